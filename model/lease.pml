@@ -57,7 +57,7 @@ bit foundNone, foundStill;
 #define less(time) if :: time > 0 -> time-- :: else fi
 #define more(time) if :: time < WAIT -> time++ :: else fi
 
-/* src/guard/hold.ts: a lease that has ended stays ended. */
+/* src/guard/deadline-enforcer.ts: a lease that has ended stays ended. */
 inline prolong(time) {
 #ifdef REVIVES /* planted: a later deadline lets a suspended service go on */
   if :: time > left -> left = time; holder = RUNS :: else fi

@@ -211,7 +211,7 @@ inline arrive() {
   weigh()
 }
 
-/* ---- A living node that gives way: src/ownership/pass-peers.ts ---- */
+/* ---- A living node that gives way: src/ownership/peers-stopped.ts ---- */
 
 #define isAlive (isHeard && me.promised && isSameInForce)
 #define givesWay (me.claim == STOPPED || me.claim == READY && n == 0)

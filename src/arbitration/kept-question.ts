@@ -3,7 +3,7 @@
  * `ha replay` reads it with question.ts, and repeats the decision.
  */
 
-import type {JudgeQuestion} from '../judge/types.ts';
+import type {JudgeInput} from '../judge/types.ts';
 
 /**
  * Increase this number whenever a field of the question is removed, or changes its meaning. A new
@@ -11,10 +11,10 @@ import type {JudgeQuestion} from '../judge/types.ts';
  */
 export const questionVersion = 3;
 
-export interface KeptQuestion extends JudgeQuestion {
+export interface KeptQuestion extends JudgeInput {
   readonly version: number;
 }
 
-export function keepQuestion(question: JudgeQuestion): KeptQuestion {
+export function keepQuestion(question: JudgeInput): KeptQuestion {
   return {version: questionVersion, ...question};
 }

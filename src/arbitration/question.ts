@@ -8,7 +8,7 @@ import {err, ok, type Result} from '../base/common/result.ts';
 
 import type {
   DiskEvidence,
-  JudgeQuestion,
+  JudgeInput,
   LinkEvidence,
   OwnEvidence,
   PeerEvidence,
@@ -128,7 +128,7 @@ const kept: Record<keyof KeptQuestion, Table[string]> = {
  * Validates the recorded inputs of a takeover decision (the "question"), so that the decision can
  * be replayed. Returns the question, or an error message that says why a replay is not possible.
  */
-export function parseQuestion(value: unknown): Result<JudgeQuestion, string> {
+export function parseQuestion(value: unknown): Result<JudgeInput, string> {
   if (value === undefined)
     return err('this decision was recorded by a version that did not save the evidence');
   const version = isObject(value) && value['version'];
@@ -139,5 +139,5 @@ export function parseQuestion(value: unknown): Result<JudgeQuestion, string> {
     );
   }
   const read = readFields(kept, value, 'question', 'ignored');
-  return read.ok ? ok(value as JudgeQuestion) : err(`damaged (${read.error})`);
+  return read.ok ? ok(value as JudgeInput) : err(`damaged (${read.error})`);
 }

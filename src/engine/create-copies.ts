@@ -1,8 +1,8 @@
 /**
  * Determines how a service replicates its data, and restores what a new daemon knows about the
  * service's replicas, which the code calls *copies*. A *feed* is a resource that replicates data to
- * other nodes. service/copy-record.ts describes the kinds of replication, and the record that says
- * which replicas are up to date.
+ * other nodes. service/replication-record.ts describes the kinds of replication, and the record
+ * that says which replicas are up to date.
  */
 
 import {allOf} from '../base/common/copy-record.ts';
@@ -16,7 +16,7 @@ import {Replica} from '../state/replica.ts';
 import type {ServiceFacts} from '../state/saved-state.ts';
 import type {ServiceRuntime} from '../state/service.ts';
 import type {Engine} from '../state/state.ts';
-import {eachAlone} from './proof/copy-reports.ts';
+import {singleNodeQuorums} from './proof/copy-reports.ts';
 
 /**
  * The kinds of replication: commits wait for a standby (`awaited`, as in PostgreSQL), writes are
@@ -37,7 +37,7 @@ function copyingOf(config: ServiceConfig): Copying | null {
       one.disabled ? [] : (feedOf(config, one) ?? []),
     );
     const kind = strictestFirst.find((one) => feeds.some((feed) => feed.kind === one));
-    // `isSynchronous` means synchronous: an up-to-date replica has every confirmed write.
+    // `isSynchronous` means that an up-to-date replica has every confirmed write.
     const isWhole = kind === 'awaited' || kind === 'mirror';
     copying =
       kind === undefined || config.flex !== undefined
@@ -95,7 +95,7 @@ export function savedCopies(
   // is a brand-new service (epoch 0), which cannot have run on a node that we have had contact
   // with.
   const unheard = [...peers.keys(), ...named].filter(
-    (name) => name !== node && !(epoch === 0 && peers.get(name)?.heardThisLife === true),
+    (name) => name !== node && !(epoch === 0 && peers.get(name)?.wasEverConnected === true),
   );
   return {
     replica: new Replica(node, copyingOf, {record, isUnsure: saved?.unsure === true}, unheard),
@@ -114,7 +114,7 @@ export function savedCopies(
       // The replica sets of earlier records on which another node may still base a promotion. Only
       // the fact that there were some is saved, so assume one for each other node.
       earlierQuorums:
-        saved?.open === true ? eachAlone(config.nodes.filter((name) => name !== node)) : [],
+        saved?.open === true ? singleNodeQuorums(config.nodes.filter((name) => name !== node)) : [],
       start: null,
       isInterrupted: false,
     },

@@ -19,13 +19,13 @@ import {createFence} from './proof/fencing.ts';
 import {enterLeftovers, interruptedPlan} from './service/leftovers.ts';
 import {savedRemoved} from './service/removed.ts';
 import {avoidTakenName, followFolders, renameService} from './service/renamed.ts';
-import {engineName, reportWithNames} from '../state/host-names.ts';
+import {currentNameOf, reportWithNames} from '../state/renamed-services.ts';
 import {createNews} from './turn/frames.ts';
 import {createServiceActor} from './service/machine.ts';
 import {keptUntilMs, knownIncarnations} from './turn/peer-memory.ts';
 import type {EngineOptions} from '../state/ports.ts';
 import {createTracking} from '../state/tracking.ts';
-import {createReach} from './placement/reach.ts';
+import {createReach} from './placement/client-reach.ts';
 import {markAllDirty, type Engine, type MediumRuntime} from '../state/state.ts';
 import type {ServiceFacts} from '../state/saved-state.ts';
 import {createWatchdog} from './proof/watchdog.ts';
@@ -37,7 +37,7 @@ import type {ServiceRuntime, StartedAs} from '../state/service.ts';
 import {savedEnding} from '../ownership/endings.ts';
 import {savedSlots} from '../ownership/slot-trust.ts';
 import {chooseNames, renameOrders} from './orders/follow-renames.ts';
-import {enterNodeFreezes} from './orders/obey-node.ts';
+import {addOrdersForSavedFreezes} from './orders/obey-node.ts';
 import {createStanding} from '../state/standing.ts';
 import {createFailback} from '../state/failback.ts';
 import {createReady} from '../state/readiness.ts';
@@ -48,14 +48,14 @@ import {updateCopyReport} from './proof/copy-reports.ts';
 import {LeaseHold} from '../state/lease-hold.ts';
 import {Announcement} from '../state/announcement.ts';
 import {Holders} from '../state/holders.ts';
-import {PendingStart} from '../state/start-order.ts';
+import {PendingStart} from '../state/pending-start.ts';
 import {Stall} from '../state/stall.ts';
 import {ProbeSchedule} from '../state/probe-schedule.ts';
 import {savedStanding} from '../ownership/left-out.ts';
 import {Reprobe} from '../state/reprobe.ts';
 import {refreshHolds} from './inventory/holds.ts';
 import {emptyInventory} from './inventory/items.ts';
-import {markOutdatedItems, openInventory, presumeHolds} from './inventory/new-files.ts';
+import {markOutdatedItems, restoreInventory, presumeHoldsOnPeers} from './inventory/on-reload.ts';
 
 /** Returns a new engine with all configured peers and services, each marked for evaluation. */
 export function buildEngine(options: EngineOptions): Engine {
@@ -114,7 +114,7 @@ function emptyEngine(options: EngineOptions): Engine {
     intents: [],
     internal: [],
     dirty: [],
-    orders: new Map(),
+    commandsInProgress: new Map(),
     moves: [],
     drains: [],
     preparing: [],
@@ -150,7 +150,8 @@ function addFirstServices(engine: Engine, options: EngineOptions): void {
   const add = (service: ServiceConfig): ServiceRuntime => {
     const facts = savedFacts(engine, service.name);
     const added = addService(engine, {service, index: engine.services.length, facts});
-    if (facts !== undefined) openInventory(engine, added, {facts, was: former.get(service.name)});
+    if (facts !== undefined)
+      restoreInventory(engine, added, {facts, was: former.get(service.name)});
     return added;
   };
   // `before` is the previous daemon's configuration. Skip the renames that it has already applied.
@@ -170,7 +171,7 @@ function addFirstServices(engine: Engine, options: EngineOptions): void {
     avoidTakenName(engine, service);
     markOutdatedItems(engine, service, {written: service.inventory.written, before});
   }
-  presumeHolds(engine, before);
+  presumeHoldsOnPeers(engine, before);
   refreshHolds(engine);
   // Make the stored directives, such as freezes, refer to the new names.
   for (const {from, to} of renames) renameOrders(engine, from, to);
@@ -178,12 +179,12 @@ function addFirstServices(engine: Engine, options: EngineOptions): void {
   if (proposed !== undefined) followFolders(engine, proposed);
   // Take over the actions that the previous daemon left running (`leftovers`) and the reports of
   // the guard process. Both may still use a service's old name.
-  const names = (name: ServiceName): ServiceName => engineName(engine, name);
+  const names = (name: ServiceName): ServiceName => currentNameOf(engine, name);
   enterLeftovers(
     engine,
     new Map([...(options.leftovers ?? [])].map(([name, kind]) => [names(name), kind])),
   );
-  enterNodeFreezes(engine);
+  addOrdersForSavedFreezes(engine);
   for (const report of guard) onGuard(engine, reportWithNames(report, names));
 }
 
@@ -201,7 +202,7 @@ export function savedFacts({storedFacts}: Engine, name: ServiceName): ServiceFac
  * them.
  */
 const nothingReported = {
-  wanted: false,
+  isResendRequested: false,
   readsAgain: false,
   rotation: 0,
   isPartial: false,
@@ -211,7 +212,7 @@ const nothingReported = {
 
 /** Initial values for the fields that record a fault of this node or its recovery. */
 const noTrouble = {
-  fenced: null,
+  selfFenceCause: null,
   storageFault: null,
   reviewLeft: 0,
   duplicateNode: false,
@@ -222,8 +223,8 @@ const noTrouble = {
 const notLeaving = {
   leaving: 'no',
   keepMs: 0,
-  leaveOrder: null,
-  goodbye: null,
+  pendingShutdown: null,
+  finalHeartbeats: null,
   keepSequence: 0,
   isPatching: false,
 } as const;
@@ -232,11 +233,12 @@ const notLeaving = {
  * Returns the initial state of the protocol for configuration changes, with no change in progress.
  */
 function noChange({config, node, facts, bootId}: EngineOptions): Engine['change'] {
-  // `inStep` lists the peers that had our configuration when the previous daemon exited.
+  // `peersSameAtLastExit` lists the peers that had our configuration when the previous daemon
+  // exited.
   const inStep = config.nodes.filter((one) => one !== node && !facts.node.skewed?.includes(one));
   const hasBooted = [...facts.services.values()].every((one) => one.bootId !== bootId);
-  const none = {proposal: null, former: null, doubtsUnheard: false, askedMs: -Infinity};
-  return {...none, inStep, hasBooted, beside: []};
+  const none = {proposal: null, former: null, assumesSkewUntilReport: false, askedMs: -Infinity};
+  return {...none, peersSameAtLastExit: inStep, isFirstRunSinceBoot: hasBooted, extraLinks: []};
 }
 
 /** Creates the object that verifies heartbeats and tracks when each peer last sent one. */
@@ -301,7 +303,7 @@ export function addPeer(engine: Engine, name: NodeName): void {
     incarnation: 0,
     left: false,
     keepingUntilMs: keptUntilMs(engine, name, 0),
-    spared: null,
+    graceAfterReturn: null,
     leaseSeenMs: null,
     slots: savedSlots(engine, name),
     fence: createFence(
@@ -317,7 +319,7 @@ export function addPeer(engine: Engine, name: NodeName): void {
     configReport: null,
     ...savedStanding(engine, name),
     isSkewed: engine.facts.skewed?.includes(name) ?? false,
-    tooOldLife: 0,
+    tooOldIncarnation: 0,
     leaseMs: 0,
     watchdogMs: 0,
     guard: null,
@@ -335,12 +337,12 @@ export function addPeer(engine: Engine, name: NodeName): void {
     ackSequence: 0,
     lacksClaims: true,
     appliedSequence: 0,
-    signMs: engine.nowMs,
+    lastSignOfLifeMs: engine.nowMs,
     proven: false,
-    heardThisLife: false,
+    wasEverConnected: false,
     claimsTotal: 0,
     claimsDigest: 0,
-    witness: new Map(),
+    thirdNodeReports: new Map(),
     daemonSinceMs: engine.nowMs,
     isYoung: false,
     claims: new Map(),
@@ -379,9 +381,9 @@ const nothingSeen = {
 const nothingAdrift = {
   stopAll: false,
   replicaBackoff: null,
-  severedMs: null,
-  byHand: false,
-  dual: false,
+  replicaDisconnectedMs: null,
+  isStartedByHand: false,
+  isSplitBrain: false,
   dirty: false,
 } as const;
 
@@ -429,7 +431,7 @@ export function addService(
     ...savedCopies(engine, entry.service, facts),
     holders: new Holders(facts),
     isUnseen: entry.facts === undefined || facts.unseen === true,
-    held: new Set(facts.held),
+    stoppedByOperator: new Set(facts.held),
     planCount: 0,
     startGrounds: {},
     progress: null,
@@ -446,7 +448,7 @@ export function addService(
     freezeAfterStart: null,
     isOf03: facts.of03 === true,
     persisted: '',
-    sent: null,
+    lastReport: null,
     dueMs: engine.nowMs,
     announceLeft: 0,
     autostarted: false,

@@ -10,10 +10,10 @@ import type {Engine} from '../state/state.ts';
 import type {ServiceProbe} from '../failover/types.ts';
 import type {NodeName, ServiceName} from '../base/common/ids.ts';
 import type {ServiceConfig} from '../config/types.ts';
-import {fromHost, hostConfigOf, serviceOnHost, toHost} from '../state/host-names.ts';
+import {fromHost, hostConfigOf, serviceOnHost, toHost} from '../state/renamed-services.ts';
 import type {LastRun} from '../base/common/copy-readiness.ts';
 import {isEndingOutdated} from '../ownership/endings.ts';
-import {runnerOf} from './service/orders.ts';
+import {peerRunningService} from './service/commands-in-progress.ts';
 import {takeStep} from './step.ts';
 import type {Effect, Input} from '../state/types.ts';
 import type {AgedCheck} from '../base/common/readiness.ts';
@@ -23,11 +23,11 @@ import {buildView, serviceView} from './status/view-builder.ts';
 import type {EngineView} from '../state/view.ts';
 import {beginChange} from './change/change.ts';
 import {isTooOld} from '../state/peer.ts';
-import {lacksCopy} from './service/copy-record.ts';
+import {lacksCurrentReplica} from './service/replication-record.ts';
 
 export {admit, type Admission} from './change/admit.ts';
 export {waitText} from './status/change-view.ts';
-export {engineName} from '../state/host-names.ts';
+export {currentNameOf} from '../state/renamed-services.ts';
 export type {Engine} from '../state/state.ts';
 export type * from '../state/ports.ts';
 export type * from '../state/saved-state.ts';
@@ -128,12 +128,14 @@ export function lastPrimaryOf(engine: Engine, name: ServiceName): LastRun | null
   if (record === null || record.isBlank === true) return null;
   const {writer: node, epoch} = record;
   const isHere = runningEpoch(engine, name) !== null;
-  const runner = isHere ? engine.node : runnerOf(engine, service, ['STARTED', 'FROZEN_START']);
+  const runner = isHere
+    ? engine.node
+    : peerRunningService(engine, service, ['STARTED', 'FROZEN_START']);
   const sinceMs = engine.peers.get(node)?.claims.get(name)?.sinceMs ?? service.sinceMs;
   // `upMs` is how long that primary has been running, or null if it no longer runs. `isAhead` means
   // that it runs on another node, and no replica could take over without losing data.
   const upMs = runner === node ? engine.nowMs - sinceMs : null;
-  return {node, epoch, upMs, isAhead: upMs !== null && !isHere && lacksCopy(service)};
+  return {node, epoch, upMs, isAhead: upMs !== null && !isHere && lacksCurrentReplica(service)};
 }
 
 /** Returns true if this node reports to its peers that it could take the service over. */

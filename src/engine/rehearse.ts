@@ -10,7 +10,7 @@ import type {NodeName, ServiceName} from '../base/common/ids.ts';
 import {onCommand} from './commands/commands.ts';
 import {continueMoves} from './service/companions.ts';
 import {copyEngine} from './copy-engine.ts';
-import {Reading} from '../ownership/evidence.ts';
+import {TurnEvidence} from '../ownership/evidence.ts';
 import {chooseTarget} from './service/hand-over.ts';
 import {servicesMax} from '../base/common/limits.ts';
 import {confirmProbes} from './service/probe-freshness.ts';
@@ -206,7 +206,7 @@ function runUntilIdle(
  */
 function settle(copy: Engine): void {
   for (let turn = 0; turn < servicesMax && copy.dirty.length > 0; turn += 1) {
-    const reading = new Reading(copy);
+    const reading = new TurnEvidence(copy);
     for (const service of copy.dirty.splice(0)) {
       service.dirty = false;
       reviewService(copy, service, reading);

@@ -14,25 +14,25 @@ import {adoptMedia} from './media/saved-trust.ts';
 import {acceptWitness} from './media/witness-access.ts';
 import {endLastLease} from './proof/last-node.ts';
 import {planTests} from './proof/fence-test.ts';
-import {announceService, forgetClaim, keepClaim, isDown} from '../state/claims.ts';
+import {announceService, forgetClaim, storePeerClaim, isDown} from '../state/claims.ts';
 import {addPeer, addService, createMedia, createPeerView, savedFacts} from './create.ts';
 import {answer, cause, notice, persistChanged, record, reply} from '../state/emit.ts';
 import {chooseNames, renameOrders} from './orders/follow-renames.ts';
 import {makeRetryDue} from './service/failed-start.ts';
-import {withdrawStart} from './service/orders.ts';
+import {withdrawStart} from './service/commands-in-progress.ts';
 import {asRemoved, mayStillRun, hasStandbyResourceUp} from './service/removed.ts';
 import {avoidTakenName, renameService} from './service/renamed.ts';
 import {knownIncarnations} from './turn/peer-memory.ts';
-import {leasesLeft} from '../ownership/node-lease.ts';
+import {captureLeaseExpiries} from '../ownership/node-lease.ts';
 import {markAllDirty, type Engine} from '../state/state.ts';
 import {isAlive} from '../state/peer.ts';
 import type {ServiceRuntime} from '../state/service.ts';
 import {saveConfirmations, confirmDeadUntilJoined} from '../ownership/endings.ts';
-import {noteInForce} from './change/change.ts';
+import {onConfigActivated} from './change/change.ts';
 import {cedeOwnership} from '../ownership/epoch.ts';
 import {activeStates, plainStates} from '../base/common/words.ts';
 import {refreshHolds} from './inventory/holds.ts';
-import {markOutdatedItems, presumeHolds} from './inventory/new-files.ts';
+import {markOutdatedItems, presumeHoldsOnPeers} from './inventory/on-reload.ts';
 
 /**
  * Makes `config` the active configuration, and updates the links, the witness, the peers and the
@@ -43,7 +43,10 @@ export function onReload(engine: Engine, config: ClusterConfig): void {
   // End the extended lease of a last surviving node. Then remember when the current leases expire,
   // before the new timings replace the old ones.
   if (config.digest !== before.digest) endLastLease(engine);
-  engine.leasesLeft = {...leasesLeft(engine), proven: leasesLeft(engine, 'proven')};
+  engine.leasesLeft = {
+    ...captureLeaseExpiries(engine),
+    proven: captureLeaseExpiries(engine, 'proven'),
+  };
   engine.config = config;
   engine.contests = contestsIn(config);
   if (mediaKey(before) !== mediaKey(config)) {
@@ -72,12 +75,12 @@ export function onReload(engine: Engine, config: ClusterConfig): void {
   reloadServices(engine, before);
   // Recompute the *holds*: resources that are still up for one service although the new
   // configuration gives them to another.
-  presumeHolds(engine, before);
-  noteInForce(engine, before);
+  presumeHoldsOnPeers(engine, before);
+  onConfigActivated(engine, before);
   engine.areHoldsStale = true;
   refreshHolds(engine);
   engine.claimsDigest = null;
-  engine.announce = engine.guard.isStale = true;
+  engine.announce = engine.guard.needsFullUpdate = true;
   const why = cause('operator-order', `configuration reloaded, checksum ${config.digest}`);
   record(engine, {
     kind: 'config',
@@ -227,7 +230,7 @@ function hasConfigChanged(before: ServiceConfig, now: ServiceConfig): boolean {
 function markStoppedOnDepartedPeers(engine: Engine, service: ServiceRuntime): void {
   const nothing = {epoch: 0, owner: false, handTo: 0, unable: false, sinceMs: engine.nowMs};
   for (const peer of engine.peers.values()) {
-    if (peer.left && !peer.isSkewed) keepClaim(peer, service, {...nothing, state: 'STOPPED'});
+    if (peer.left && !peer.isSkewed) storePeerClaim(peer, service, {...nothing, state: 'STOPPED'});
   }
 }
 
@@ -293,8 +296,10 @@ function forgetSettings(engine: Engine, service: ServiceName): void {
 function isAtRest(engine: Engine, one: ServiceRuntime): boolean {
   // `pendingStart` is a start that was requested but has not begun, and `sidePlan` is a running
   // action on individual resources.
-  const {config, pendingStart: ordered, sidePlan: side} = one;
-  const isAwaited = [...engine.orders.values()].some(({service}) => service === config.name);
+  const {config, pendingStart, sidePlan} = one;
+  const isAwaited = [...engine.commandsInProgress.values()].some(
+    ({service}) => service === config.name,
+  );
   if (mayStillRun(engine, one) || hasStandbyResourceUp(one)) return false;
-  return ordered.kind === null && side === null && !isAwaited;
+  return pendingStart.kind === null && sidePlan === null && !isAwaited;
 }

@@ -9,7 +9,7 @@ import type {Serving} from '../base/common/serving.ts';
 import {deadlineOf, type BothLeases} from '../ownership/deadline.ts';
 import {NodeLease} from '../ownership/node-lease.ts';
 import {willSuspend} from './proof/guard.ts';
-import {runnerOf} from './service/orders.ts';
+import {peerRunningService} from './service/commands-in-progress.ts';
 import {ordersAbout} from '../state/order-record.ts';
 import type {ServiceRuntime} from '../state/service.ts';
 import type {Engine} from '../state/state.ts';
@@ -78,11 +78,13 @@ function seemsWell(engine: Engine, service: ServiceRuntime): boolean {
   if (state === 'UNKNOWN') {
     if (probe?.state === 'unknown' || (service.interrupted ?? service.lease.suspension) !== null)
       return false;
-    if (runnerOf(engine, service, ['STARTING', 'STARTED', 'FROZEN_START']) !== null) return false;
+    if (peerRunningService(engine, service, ['STARTING', 'STARTED', 'FROZEN_START']) !== null)
+      return false;
   } else if (state !== 'STARTED' && state !== 'FROZEN_START') return false;
   // The guard process has begun to stop the service (`doomed`), or has already acted on its
-  // deadline (`spent`).
-  if (engine.guard.doomed.has(config.name) || engine.guard.spent.has(config.name)) return false;
+  // deadline (`expiredDeadlines`).
+  if (engine.guard.doomed.has(config.name) || engine.guard.expiredDeadlines.has(config.name))
+    return false;
   const isDown = probe?.partial === true || probe?.state === 'down';
   return !isDown && faults.every(({severity}) => severity !== 'critical');
 }

@@ -9,69 +9,69 @@
  *
  * A *stall* is a pause of the daemon, after which its knowledge may be outdated. It recovers in two
  * phases: it reads all queued packets (`isDraining`), and then re-evaluates every service
- * (`isReviewing`). Commands and action results wait in `deferred` until then. `engine.fenced` is
- * set once this node has decided to reset itself.
+ * (`isRecoveringFromStall`). Commands and action results wait in `deferred` until then.
+ * `engine.selfFenceCause` is set once this node has decided to reset itself.
  */
 
 import {exitCodes} from '../base/common/exit-codes.ts';
 import {priorityDefault} from '../config/options/placement.ts';
 import {ordersMax, servicesPerTurnMax} from '../base/common/limits.ts';
 import {unreachable} from '../base/common/assert.ts';
-import {arbiterDueMs, onArbiterAnswer, tendArbiter} from './proof/arbiter.ts';
+import {arbiterDueMs, onArbiterAnswer, sendDueWitnessRequest} from './proof/arbiter.ts';
 import {refreshAlarms} from './status/alarms.ts';
-import {tendOrders} from './commands/tend-orders.ts';
-import {noteSpared, noteAnnouncedFreezeOrKeep} from './proof/spared.ts';
+import {processOrders} from './commands/process-orders.ts';
+import {updateLeaseExemption, noteAnnouncedFreezeOrKeep} from './proof/spared.ts';
 import {continueMoves} from './service/companions.ts';
 import {onCommand} from './commands/commands.ts';
-import {settleDrains} from './commands/drain.ts';
+import {replyToFinishedDrains} from './commands/drain.ts';
 import {answer, cause, notice, record, reply} from '../state/emit.ts';
-import {Reading} from '../ownership/evidence.ts';
+import {TurnEvidence} from '../ownership/evidence.ts';
 import {driveFencing, fencingDueMs} from './service/automatic-fencing.ts';
-import {onGuard, tendGuard} from './proof/guard.ts';
-import {tendLastLease} from './proof/last-node.ts';
+import {onGuard, sendGuardDeadlines} from './proof/guard.ts';
+import {updateLastNodeLease} from './proof/last-node.ts';
 import {checkDueMs, checkForLongLeaseRequests} from './proof/check-for-request.ts';
-import {noteAware} from './proof/lease-request.ts';
-import {ownLeaseDueMs, tendOwnLease} from './proof/own-lease.ts';
-import {onFenceNews} from './proof/fencing.ts';
+import {noteLongLeaseRequestDelivery} from './proof/lease-request.ts';
+import {ownLeaseDueMs, chooseLeaseLength} from './proof/own-lease.ts';
+import {onFenceReport} from './proof/fencing.ts';
 import {newsDueMs, sendDue} from './turn/frames.ts';
-import {recordJudged} from './proof/verdict-log.ts';
+import {recordVerdicts} from './proof/verdict-log.ts';
 import {continueLeave, countGoodbye, endLeave} from './commands/leave.ts';
 import {onLeftover} from './service/leftovers.ts';
 import {raiseIncarnationIfBehind} from './turn/recovered-incarnation.ts';
 import {sendEvent} from './service/machine.ts';
 import {tendTakeoverCheck} from './service/takeover-check.ts';
-import {wakeOverdue} from './service/orders.ts';
+import {wakeOverdueCommands} from './service/commands-in-progress.ts';
 import {onPacket, onSlot, refreshPeer, refreshDuplicate} from './turn/peers.ts';
 import {onPinged} from './proof/ping.ts';
 import {onPlanProgress, onPlanResult} from './turn/plan-results.ts';
 import {onPower} from './proof/power-check.ts';
 import {onProbeResult} from './turn/probes.ts';
 import {onCommandResult} from './service/role-commands.ts';
-import {onInterfaces, tendReach} from './placement/reach.ts';
+import {onInterfaces, updateClientReach} from './placement/client-reach.ts';
 import {dropRemovedServices, onReload} from './reload.ts';
 import {dropEndedHolds, refreshHolds} from './inventory/holds.ts';
 import {onProcessEnded} from './resources/checks.ts';
 import {transferHeldResources} from './resources/hand-on.ts';
-import {onReadyResult} from './readiness/ask.ts';
-import {expectDueMs, tendExpectation} from './readiness/expect.ts';
-import {tendProofs} from './readiness/proofs.ts';
+import {onReadyResult} from './readiness/rounds.ts';
+import {expectDueMs, announceLikelyStart} from './readiness/likely-start.ts';
+import {refreshMeansOfProof} from './readiness/proofs.ts';
 import {onTransfers} from './commands/prepare-move.ts';
-import {onPeerChecks, tendReadiness} from './readiness/report.ts';
+import {onPeerChecks, updateReadiness} from './readiness/report.ts';
 import type {NodeLease} from '../ownership/node-lease.ts';
 import {reviewService, serviceDueMs} from './turn/decide-service.ts';
-import {detectStall, endGraceEarly, isReviewing, onDrained} from './turn/stall.ts';
+import {detectStall, endGraceEarly, isRecoveringFromStall, onDrained} from './turn/stall.ts';
 import {markAllDirty, markDirty, type Engine} from '../state/state.ts';
 import type {Effect, Input} from '../state/types.ts';
-import {onWatchdog, tendWatchdog, watchdogDueMs} from './proof/watchdog.ts';
+import {onWatchdog, driveWatchdog, watchdogDueMs} from './proof/watchdog.ts';
 import type {ServiceRuntime} from '../state/service.ts';
 import {onDiskState} from './turn/disk-state.ts';
-import {tendSavedTrust} from './media/saved-trust.ts';
-import {onChangeNews, tendChange} from './change/change.ts';
+import {saveTrustIfDue} from './media/saved-trust.ts';
+import {onConfigChangeInput, advanceConfigChange} from './change/change.ts';
 import {beginFailbacks} from './commands/failback.ts';
 import {tendPlannedMoves} from './commands/planned-moves.ts';
 import {checkInvariants} from '../ownership/invariants.ts';
-import {lapseCopies} from './proof/copy-reports.ts';
-import {onCopied} from './service/copy-record.ts';
+import {doubtRecordsIfLeaseLost} from './proof/copy-reports.ts';
+import {onCopied} from './service/replication-record.ts';
 
 /** Runs one step for the input, and returns its effects. */
 export function takeStep(engine: Engine, input: Input, nowMs: number): readonly Effect[] {
@@ -79,18 +79,18 @@ export function takeStep(engine: Engine, input: Input, nowMs: number): readonly 
   engine.nowMs = Math.max(engine.nowMs, nowMs);
   // Check for a stall. Once the recovery from a stall is complete, handle the inputs that waited.
   const stalled = detectStall(engine, engine.nowMs, input.waitedMs);
-  if (engine.deferred.length > 0 && !isReviewing(engine)) {
+  if (engine.deferred.length > 0 && !isRecoveringFromStall(engine)) {
     for (const late of engine.deferred.splice(0)) dispatchInput(engine, late);
   }
   dispatchInput(engine, input);
   refreshHolds(engine);
   // If more inputs are queued (`hasMore`), act only after the last of them.
   const isLast = input.hasMore !== true || engine.stall.isDraining;
-  const mayAct = isLast && !engine.stall.isDraining && !stalled && engine.fenced === null;
+  const mayAct = isLast && !engine.stall.isDraining && !stalled && engine.selfFenceCause === null;
   const touched = mayAct ? decideAndSend(engine) : [];
   // Skip the invariant checks if this node is resetting itself, because a failed assertion must not
   // prevent the reset.
-  if (engine.fenced === null) checkInvariants(engine, touched);
+  if (engine.selfFenceCause === null) checkInvariants(engine, touched);
   if (isLast) engine.dueMs = nextStepMs(engine);
   const effects = engine.out;
   engine.out = [];
@@ -113,7 +113,7 @@ function dispatchInput(engine: Engine, input: Input): void {
     case 'drained':
       return onDrained(engine);
     case 'command':
-      if (isReviewing(engine)) return deferCommand(engine, input);
+      if (isRecoveringFromStall(engine)) return deferCommand(engine, input);
       return onCommand(engine, input.command, input);
     case 'plan-progress':
       return onPlanProgress(engine, input.progress);
@@ -141,7 +141,7 @@ function dispatchInput(engine: Engine, input: Input): void {
     case 'fence-ready':
     case 'fence-tried':
     case 'fence-result':
-      return onFenceNews(engine, input);
+      return onFenceReport(engine, input);
     case 'power':
       return onPower(engine, input);
     case 'pinged':
@@ -161,7 +161,7 @@ function dispatchInput(engine: Engine, input: Input): void {
     case 'propose':
     case 'packet-beside':
     case 'turned-away':
-      return onChangeNews(engine, input);
+      return onConfigChangeInput(engine, input);
     case 'reload':
       return onReload(engine, input.config);
     default:
@@ -174,7 +174,7 @@ function dispatchInput(engine: Engine, input: Input): void {
  * no limit here, because each running action has only one result.
  */
 function handleOrDeferResult(engine: Engine, input: Input & {readonly type: 'plan-result'}): void {
-  if (isReviewing(engine)) engine.deferred.push(input);
+  if (isRecoveringFromStall(engine)) engine.deferred.push(input);
   else onPlanResult(engine, input);
 }
 
@@ -184,7 +184,7 @@ function handleOrDeferResult(engine: Engine, input: Input & {readonly type: 'pla
  */
 function onTooOld({peers}: Engine, {node, life}: Input & {readonly type: 'too-old'}): void {
   const peer = peers.get(node);
-  if (peer !== undefined) peer.tooOldLife = life;
+  if (peer !== undefined) peer.tooOldIncarnation = life;
 }
 
 /** Stores a report about the host: its load, whether it is being patched, or its local time. */
@@ -229,56 +229,56 @@ function decideAndSend(engine: Engine): readonly ServiceRuntime[] {
   }
   if (beat) {
     raiseIncarnationIfBehind(engine);
-    tendReach(engine);
-    tendProofs(engine);
+    updateClientReach(engine);
+    refreshMeansOfProof(engine);
     for (const service of engine.services) tendTakeoverCheck(engine, service);
   }
   if (beat || nowMs >= engine.expectDueMs) {
-    for (const service of engine.services) tendExpectation(engine, service);
+    for (const service of engine.services) announceLikelyStart(engine, service);
   }
-  // Update everything that the leases depend on, because `Reading` caches the evidence for the rest
-  // of the step.
+  // Update everything that the leases depend on, because `TurnEvidence` caches the evidence for the
+  // rest of the step.
   endGraceEarly(engine);
   noteAnnouncedFreezeOrKeep(engine);
-  noteAware(engine);
-  tendLastLease(engine);
+  noteLongLeaseRequestDelivery(engine);
+  updateLastNodeLease(engine);
   checkForLongLeaseRequests(engine);
-  const reading = new Reading(engine);
-  if (beat) lapseCopies(engine, reading.nodeLease);
+  const reading = new TurnEvidence(engine);
+  if (beat) doubtRecordsIfLeaseLost(engine, reading.nodeLease);
   // Decide about the services, and advance the commands, moves and fencing that are in progress.
   if (beat || nowMs >= engine.serviceDueMs) {
     markDueServices(engine, reading.nodeLease, {all: beat});
   }
   dropEndedHolds(engine);
-  if (!isReviewing(engine)) transferHeldResources(engine);
-  if (!isReviewing(engine)) tendPlannedMoves(engine);
-  if (beat && !isReviewing(engine)) beginFailbacks(engine);
+  if (!isRecoveringFromStall(engine)) transferHeldResources(engine);
+  if (!isRecoveringFromStall(engine)) tendPlannedMoves(engine);
+  if (beat && !isRecoveringFromStall(engine)) beginFailbacks(engine);
   const reviewed = reviewDirty(engine, reading);
-  if (!isReviewing(engine)) tendOrders(engine);
+  if (!isRecoveringFromStall(engine)) processOrders(engine);
   continueMoves(engine);
-  if (engine.config.fences.length > 0) driveFencing(engine, () => new Reading(engine));
+  if (engine.config.fences.length > 0) driveFencing(engine, () => new TurnEvidence(engine));
   if (beat) {
     dropRemovedServices(engine);
-    tendSavedTrust(engine);
-    for (const service of engine.services) noteSpared(engine, service);
-    settleDrains(engine);
-    wakeOverdue(engine);
+    saveTrustIfDue(engine);
+    for (const service of engine.services) updateLeaseExemption(engine, service);
+    replyToFinishedDrains(engine);
+    wakeOverdueCommands(engine);
     refreshAlarms(engine);
   }
   // Pass the outcome on to the lease, the guard process that enforces it, and the watchdog.
-  tendOwnLease(engine, beat);
-  tendGuard(engine, reading, beat);
-  if (!isReviewing(engine)) continueLeave(engine);
-  tendWatchdog(engine, reading, beat);
-  if (engine.fenced !== null) return [];
+  chooseLeaseLength(engine, beat);
+  sendGuardDeadlines(engine, reading, beat);
+  if (!isRecoveringFromStall(engine)) continueLeave(engine);
+  driveWatchdog(engine, reading, beat);
+  if (engine.selfFenceCause !== null) return [];
   // Finally advance a configuration change, talk to the witness (`arbiter`), and send the
   // heartbeats.
-  tendChange(engine);
+  advanceConfigChange(engine);
   refreshHolds(engine);
-  tendArbiter(engine, beat);
+  sendDueWitnessRequest(engine, beat);
   if (sendDue(engine)) countGoodbye(engine);
   endLeave(engine);
-  recordJudged(engine);
+  recordVerdicts(engine);
   return beat ? engine.services : reviewed;
 }
 
@@ -309,7 +309,7 @@ function markDueServices(
  * Evaluates the dirty services, up to a limit per step. The rest are evaluated in the next step,
  * which follows at once.
  */
-function reviewDirty(engine: Engine, reading: Reading): readonly ServiceRuntime[] {
+function reviewDirty(engine: Engine, reading: TurnEvidence): readonly ServiceRuntime[] {
   if (engine.dirty.length === 0) return [];
   // Do not sort during the recovery from a stall: the first `reviewLeft` entries are the services
   // that still have to be checked, and they must stay in front.
@@ -318,7 +318,7 @@ function reviewDirty(engine: Engine, reading: Reading): readonly ServiceRuntime[
   engine.reviewLeft = Math.max(0, engine.reviewLeft - reviewed.length);
   for (const service of reviewed) service.dirty = false;
   for (const service of reviewed) reviewUntilStable(engine, service, reading);
-  for (const service of reviewed) tendReadiness(engine, service);
+  for (const service of reviewed) updateReadiness(engine, service);
   // Move the engine's next wake-up earlier if one of these services is due before it. The wake-up
   // is never moved later here, so the engine can wake when no service is due. That is harmless:
   // `markDueServices` then recomputes the time.
@@ -338,7 +338,7 @@ function byPriority(one: ServiceRuntime, other: ServiceRuntime): number {
  * Evaluates a service repeatedly until its state stops changing. A few rounds are enough, because
  * the state machine has no cycles without new input.
  */
-function reviewUntilStable(engine: Engine, service: ServiceRuntime, reading: Reading): void {
+function reviewUntilStable(engine: Engine, service: ServiceRuntime, reading: TurnEvidence): void {
   const passesMax = 6;
   for (let pass = 0; pass < passesMax; pass += 1) {
     const before = service.state;
@@ -387,14 +387,14 @@ function onStorageState(engine: Engine, input: Input & {readonly type: 'storage-
 
 /** Returns when the engine must run its next step, even if no input arrives. */
 function nextStepMs(engine: Engine): number {
-  if (engine.stall.isDraining || engine.fenced !== null)
+  if (engine.stall.isDraining || engine.selfFenceCause !== null)
     return engine.nowMs + engine.config.timing.beatMs;
   if (engine.dirty.length > 0 || engine.deferred.length > 0) return engine.nowMs;
   let dueMs = Math.min(engine.nextBeatMs, engine.burst[0] ?? Infinity, engine.serviceDueMs);
   dueMs = Math.min(dueMs, newsDueMs(engine), engine.standing.dueMs);
   dueMs = Math.min(dueMs, watchdogDueMs(engine), fencingDueMs(engine), arbiterDueMs(engine));
   dueMs = Math.min(dueMs, ownLeaseDueMs(engine), checkDueMs(engine));
-  if (engine.wanted) dueMs = Math.min(dueMs, engine.answerFromMs);
+  if (engine.isResendRequested) dueMs = Math.min(dueMs, engine.answerFromMs);
   engine.peerDueMs = engine.peerView.nextDueMs(engine.nowMs) ?? Infinity;
   engine.expectDueMs = expectDueMs(engine);
   dueMs = Math.min(dueMs, engine.peerDueMs, engine.expectDueMs);

@@ -15,12 +15,26 @@
 
 import type {KillTarget} from '../base/common/kill-target.ts';
 import type {ServiceName} from '../base/common/ids.ts';
-import {Hold, watcherGraceMs, stalledMs, type HoldPorts, type Situation} from './hold.ts';
+import {
+  DeadlineEnforcer,
+  watcherGraceMs,
+  stalledMs,
+  type EnforcerPorts,
+  type SharedGuardState,
+} from './deadline-enforcer.ts';
 import type {Renewal} from './renewals.ts';
-import type {Ask, FoundHold, Grant, KillTargets, GuardNews, GuardOrder, Term} from './types.ts';
+import type {
+  LeaseRequestTimes,
+  PendingDeadline,
+  LeaseExtension,
+  KillTargets,
+  GuardNews,
+  GuardOrder,
+  ServiceDeadline,
+} from './types.ts';
 import type {SavedDeadlines} from './types.ts';
 
-export interface GuardPorts extends HoldPorts {
+export interface GuardPorts extends EnforcerPorts {
   /**
    * Called when the service no longer has a deadline. It cancels a normal stop that the guard has
    * begun.
@@ -36,15 +50,15 @@ const nothingGranted = {service: -Infinity, addresses: -Infinity};
 /** Holds the deadlines of all services, and enforces them on each call of `tick`. */
 export class Guard {
   readonly #ports: GuardPorts;
-  readonly #enforcers = new Map<ServiceName, Hold>();
+  readonly #enforcers = new Map<ServiceName, DeadlineEnforcer>();
   /** For each service and resource, which processes and addresses to suspend or kill. */
   readonly #killTargets = new Map<ServiceName, Map<string, KillTarget>>();
-  readonly #situation: {-readonly [Field in keyof Situation]: Situation[Field]};
+  readonly #situation: {-readonly [Field in keyof SharedGuardState]: SharedGuardState[Field]};
   /** When the next tick is due. A tick that comes much later reveals a stall. */
   #dueMs = Infinity;
   #resettableMs = Infinity;
   #stallCount = 0;
-  #requestTimes: Ask | undefined;
+  #requestTimes: LeaseRequestTimes | undefined;
   /** When the node last changed from the long lease to the short one. */
   #shortSinceMs = -Infinity;
 
@@ -55,18 +69,25 @@ export class Guard {
   constructor(ports: GuardPorts, lagMs = 0) {
     this.#ports = ports;
     const never = {
-      absentMs: -Infinity,
-      keptMs: -Infinity,
+      daemonAbsentMs: -Infinity,
+      noTakeoverBeforeMs: -Infinity,
       wokeMs: -Infinity,
-    } satisfies Partial<Situation>;
+    } satisfies Partial<SharedGuardState>;
     const unset = {
-      isExpecting: false,
+      isDaemonStarting: false,
       mayReset: false,
       isAlone: false,
       grantedMs: nothingGranted,
-    } satisfies Partial<Situation>;
+    } satisfies Partial<SharedGuardState>;
     const verify = (service: ServiceName): void => this.#recheckMainProcesses(service);
-    this.#situation = {ports, lagMs, killTargets: this.#killTargets, verify, ...never, ...unset};
+    this.#situation = {
+      ports,
+      lagMs,
+      killTargets: this.#killTargets,
+      recheckMainProcesses: verify,
+      ...never,
+      ...unset,
+    };
   }
 
   /** True if no deadline is pending. */
@@ -84,21 +105,21 @@ export class Guard {
 
   /** The time before which the lease watcher has ruled out a takeover. */
   get keptMs(): number {
-    return this.#situation.keptMs;
+    return this.#situation.noTakeoverBeforeMs;
   }
 
   /** When and how to request the long lease, according to the daemon's last order. */
-  get ask(): Ask | undefined {
+  get ask(): LeaseRequestTimes | undefined {
     return this.#requestTimes;
   }
 
   /** Returns true if the daemon has disconnected, or if its next order is overdue. */
   isDaemonAbsent(nowMs: number): boolean {
-    return nowMs >= this.#situation.absentMs;
+    return nowMs >= this.#situation.daemonAbsentMs;
   }
 
   /** Returns the pending deadlines, so that a new daemon can adopt them. */
-  found(): readonly FoundHold[] {
+  pendingDeadlines(): readonly PendingDeadline[] {
     return [...this.#enforcers.values()].filter(({isOver}) => !isOver).map(({found}) => found);
   }
 
@@ -114,8 +135,8 @@ export class Guard {
    * Applies to the backup guard an action that the real guard has reported, so that the backup
    * guard does not repeat it.
    */
-  settle({service, kind}: GuardNews, nowMs: number): void {
-    this.#enforcers.get(service)?.settle(kind, nowMs);
+  mirrorRealGuard({service, kind}: GuardNews, nowMs: number): void {
+    this.#enforcers.get(service)?.mirrorRealGuard(kind, nowMs);
   }
 
   /**
@@ -123,44 +144,44 @@ export class Guard {
    * taken anything over, and that none can before that time. The call is ignored while other nodes
    * may believe that this node has the short lease.
    */
-  keep(untilMs: number): void {
+  extendByWatcher(untilMs: number): void {
     if (this.#requestTimes !== undefined) return;
-    this.#situation.keptMs = Math.max(this.#situation.keptMs, untilMs);
+    this.#situation.noTakeoverBeforeMs = Math.max(this.#situation.noTakeoverBeforeMs, untilMs);
     this.#stallCount = 0;
-    for (const enforcer of this.#enforcers.values()) enforcer.keep(untilMs);
+    for (const enforcer of this.#enforcers.values()) enforcer.extendByWatcher(untilMs);
   }
 
   /**
    * Postpones the deadlines after the guard's own request for the long lease has succeeded. A
    * request from before the lease last became short does not count.
    */
-  grant({askedMs, atMs, untilMs}: Grant): void {
+  extendByLeaseRequest({askedMs, atMs, untilMs}: LeaseExtension): void {
     if (askedMs < this.#shortSinceMs) return;
     const {service, addresses} = this.#situation.grantedMs;
     this.#situation.grantedMs = {
       service: Math.max(service, untilMs.service),
       addresses: Math.max(addresses, untilMs.addresses),
     };
-    for (const enforcer of this.#enforcers.values()) enforcer.grant(atMs);
+    for (const enforcer of this.#enforcers.values()) enforcer.extendByLeaseRequest(atMs);
   }
 
   /**
    * Stores the instructions for a lease request. If the lease has become short since the last
    * order, all extensions that were gained under the long lease are discarded.
    */
-  #storeRequestTimes(ask: Ask | undefined): void {
+  #storeRequestTimes(ask: LeaseRequestTimes | undefined): void {
     this.#requestTimes = ask;
     if (ask === undefined || ask.sinceMs <= this.#shortSinceMs) return;
     this.#shortSinceMs = ask.sinceMs;
-    this.#situation.keptMs = -Infinity;
+    this.#situation.noTakeoverBeforeMs = -Infinity;
     this.#situation.grantedMs = nothingGranted;
   }
 
   /** Applies an order from the daemon, which sets, postpones or releases deadlines. */
   order({atMs, quietMs, mayReset, isAlone, ask, terms, resumed, released}: GuardOrder): void {
     this.#storeRequestTimes(ask);
-    this.#situation.absentMs = atMs + quietMs;
-    this.#situation.isExpecting = false;
+    this.#situation.daemonAbsentMs = atMs + quietMs;
+    this.#situation.isDaemonStarting = false;
     this.#situation.mayReset = mayReset;
     this.#situation.isAlone = isAlone === true;
     // Each entry of `terms` is one deadline, which several services may share.
@@ -169,13 +190,13 @@ export class Guard {
         const enforcer = this.#enforcers.get(name);
         // A later deadline for a service whose enforcement has finished gets a new enforcer.
         if (enforcer === undefined || (enforcer.isOver && deadline.endMs > enforcer.endMs)) {
-          this.#enforcers.set(name, new Hold(this.#situation, name, deadline, atMs));
-        } else enforcer.move(deadline, atMs, resumed?.includes(name) === true);
+          this.#enforcers.set(name, new DeadlineEnforcer(this.#situation, name, deadline, atMs));
+        } else enforcer.applyNewDeadline(deadline, atMs, resumed?.includes(name) === true);
       }
     }
     // `others` releases every service that this order gives no deadline.
     for (const name of released === 'others' ? this.#servicesMissingFrom(terms) : released) {
-      this.#enforcers.get(name)?.letGo(resumed?.includes(name) === true);
+      this.#enforcers.get(name)?.release(resumed?.includes(name) === true);
       this.#forget(name);
     }
   }
@@ -183,14 +204,14 @@ export class Guard {
   /** Applies a renewal, which is the last order with later times (renewals.ts). */
   renew({order, atMs, movedMs}: Renewal): void {
     this.order(order);
-    this.#situation.absentMs = atMs + order.quietMs;
+    this.#situation.daemonAbsentMs = atMs + order.quietMs;
     // The next tick is due later as well. Otherwise it would seem late, and be mistaken for a
     // stall.
     this.#dueMs += movedMs;
   }
 
   /** Returns the services that have a deadline but do not appear in `terms`. */
-  #servicesMissingFrom(terms: readonly Term[]): readonly ServiceName[] {
+  #servicesMissingFrom(terms: readonly ServiceDeadline[]): readonly ServiceName[] {
     const named = new Set(terms.flatMap(({services}) => services));
     return [...this.#enforcers.keys()].filter((name) => !named.has(name));
   }
@@ -207,12 +228,12 @@ export class Guard {
    * half of the time reserved for it, so that the daemon has a chance to renew the lease.
    */
   expectDaemon(): void {
-    this.#situation.isExpecting = true;
+    this.#situation.isDaemonStarting = true;
   }
 
   /** Notes that the daemon has disconnected, so that it counts as absent at once. */
   daemonGone(): void {
-    this.#situation.absentMs = -Infinity;
+    this.#situation.daemonAbsentMs = -Infinity;
   }
 
   /**
@@ -245,7 +266,7 @@ export class Guard {
   }
 
   /** Notes that the guard's own stop has stopped a resource, which then need not be killed. */
-  stepDone(service: ServiceName, rid: string): void {
+  resourceStopped(service: ServiceName, rid: string): void {
     this.#killTargets.get(service)?.delete(rid);
   }
 
@@ -261,7 +282,7 @@ export class Guard {
   tick(nowMs: number): number {
     const enforcers = [...this.#enforcers.values()];
     if (nowMs - this.#dueMs > stalledMs) this.#handleStall(nowMs);
-    const first = (time: (enforcer: Hold) => number): number =>
+    const first = (time: (enforcer: DeadlineEnforcer) => number): number =>
       enforcers.reduce((ms, enforcer) => Math.min(ms, time(enforcer)), Infinity);
     this.#resettableMs = this.#situation.mayReset
       ? first((enforcer) => enforcer.resettableMs)
@@ -269,9 +290,9 @@ export class Guard {
     // Checking the result takes longer than suspending or killing, so all services are suspended or
     // killed before any of them is checked.
     this.#dueMs = Math.min(
-      first((enforcer) => enforcer.tend(nowMs)),
-      first((enforcer) => enforcer.watch(nowMs)),
-      first((enforcer) => enforcer.check(nowMs)),
+      first((enforcer) => enforcer.enforceDeadline(nowMs)),
+      first((enforcer) => enforcer.monitorSuspension(nowMs)),
+      first((enforcer) => enforcer.confirmKill(nowMs)),
     );
     return this.#dueMs;
   }

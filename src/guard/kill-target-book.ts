@@ -14,7 +14,7 @@ import type {ResourceConfig, ServiceConfig} from '../config/types.ts';
 import {traitsOf} from '../drivers/traits.ts';
 import type {PlanProgress} from '../failover/types.ts';
 import {canSuspend} from './suspension.ts';
-import type {KillTargets, GuardOrder, GuardReport, Term} from './types.ts';
+import type {KillTargets, GuardOrder, GuardReport, ServiceDeadline} from './types.ts';
 import {noKillTarget, type KillTarget} from '../base/common/kill-target.ts';
 import type {ServiceName} from '../base/common/ids.ts';
 
@@ -48,7 +48,7 @@ interface Entry {
   /** Counts the measurements, so that only the result of the most recently started one is used. */
   round: number;
   /** What was last passed to `changed`, as text, so that it is not sent twice. */
-  told: string;
+  publishedText: string;
 }
 
 /**
@@ -81,7 +81,7 @@ export class KillTargetBook {
    * Tracks the services to which an order gives a deadline, and returns those whose
    * deadline it releases. Call this before the guard receives the order.
    */
-  follow({terms, released}: GuardOrder): readonly ServiceName[] {
+  trackOrder({terms, released}: GuardOrder): readonly ServiceName[] {
     for (const term of terms) for (const name of term.services) this.#track(name, term);
     const held = new Set(terms.flatMap(({services}) => services));
     const named = released === 'others' ? [...this.#entries.keys()] : released;
@@ -92,7 +92,7 @@ export class KillTargetBook {
    * Begins or continues to track a service, and measures it if it is new or its configuration has
    * changed. Until then, a new service gets empty targets, unless the guard has inherited some.
    */
-  #track(name: ServiceName, {isStopping}: Term): void {
+  #track(name: ServiceName, {isStopping}: ServiceDeadline): void {
     const isInherited = this.#inherited.delete(name);
     const config = this.#ports.service(name);
     const known = this.#entries.get(name);
@@ -102,13 +102,13 @@ export class KillTargetBook {
       killTargets: new Map(),
       down: new Set(),
       round: 0,
-      told: '',
+      publishedText: '',
       isStopping,
     };
     entry.isStopping = isStopping;
     if (known?.config === config) return;
     entry.config = config;
-    entry.told = '';
+    entry.publishedText = '';
     this.#entries.set(name, entry);
     if (known === undefined && !isInherited) this.#publish(entry, false);
     this.#measure(entry);
@@ -117,7 +117,7 @@ export class KillTargetBook {
   /** Sends all kill targets again, for a new guard. */
   resendAll(): void {
     for (const entry of this.#entries.values()) {
-      entry.told = '';
+      entry.publishedText = '';
       if (entry.killTargets.size > 0) this.#publish(entry, true);
     }
   }
@@ -172,8 +172,8 @@ export class KillTargetBook {
       left.map(({rid}) => [rid, entry.killTargets.get(rid) ?? noKillTarget]),
     );
     const told = `${isMeasured} ${JSON.stringify(killTargets)}`;
-    if (told === entry.told) return;
-    entry.told = told;
+    if (told === entry.publishedText) return;
+    entry.publishedText = told;
     this.#ports.changed(entry.config.name, killTargets, isMeasured);
   }
 }

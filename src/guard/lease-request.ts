@@ -12,11 +12,11 @@ import type {ArbiterAnswer, ArbiterQuestion} from '../arbitration/arbiter.ts';
 import type {NodeName} from '../base/common/ids.ts';
 import {drive, type Timers, type Work} from '../base/common/work.ts';
 import type {ClusterConfig, DiskConfig} from '../config/types.ts';
-import type {Child, ChildListener, FromLeaseWatcher, Parcel} from './messages.ts';
-import type {Ask, Grant} from './types.ts';
+import type {Child, ChildListener, FromLeaseWatcher, PackedInstructions} from './messages.ts';
+import type {LeaseRequestTimes, LeaseExtension} from './types.ts';
 
 /** What the helper process needs in order to write the request. */
-export interface RequestOrder {
+export interface LeaseRequestInstructions {
   readonly node: NodeName;
   readonly config: Pick<ClusterConfig, 'name' | 'nodes' | 'timing' | 'disks' | 'arbiter'>;
   /**
@@ -27,12 +27,12 @@ export interface RequestOrder {
 }
 
 /** The parts of the engine's state that `requestOf` reads. */
-interface Known extends Pick<RequestOrder, 'node' | 'config'> {
+interface Known extends Pick<LeaseRequestInstructions, 'node' | 'config'> {
   readonly arbiter: {readonly lease: {readonly id: string | null}};
 }
 
 /** Builds the helper's instructions from the engine's state. */
-export function requestOf({node, config, arbiter}: Known): RequestOrder {
+export function requestOf({node, config, arbiter}: Known): LeaseRequestInstructions {
   return {node, config, leaseId: arbiter.lease.id};
 }
 
@@ -52,7 +52,10 @@ export interface RequestPorts {
  * Writes the request, and reports when a majority of the disks has it, and when etcd has it. This
  * runs in the helper process.
  */
-export function storeRequest({config: {disks}, leaseId}: RequestOrder, ports: RequestPorts): void {
+export function storeRequest(
+  {config: {disks}, leaseId}: LeaseRequestInstructions,
+  ports: RequestPorts,
+): void {
   let count = 0;
   for (const disk of disks) {
     ports.writeRequest(disk, () => {
@@ -74,19 +77,22 @@ export function storeRequest({config: {disks}, leaseId}: RequestOrder, ports: Re
  */
 const helperMsMax = 5_000;
 
-/** What `Requests` needs from the guard: its clock, a helper process, and a result callback. */
+/**
+ * What `LongLeaseRequester` needs from the guard: its clock, a helper process, and a result
+ * callback.
+ */
 interface GuardSide {
   nowMs(): number;
-  start(listener: ChildListener<FromLeaseWatcher>): Child<Parcel>;
-  granted(grant: Grant): void;
+  start(listener: ChildListener<FromLeaseWatcher>): Child<PackedInstructions>;
+  granted(grant: LeaseExtension): void;
 }
 
 /**
  * Starts the helper process when a request is due, and reports its success. This runs in the guard.
  */
-export class Requests {
-  /** The packed `RequestOrder` from the daemon, which is passed on to the helper. */
-  order: Parcel | null = null;
+export class LongLeaseRequester {
+  /** The packed `LeaseRequestInstructions` from the daemon, which is passed on to the helper. */
+  order: PackedInstructions | null = null;
   readonly #ports: GuardSide;
   /** The `Ask.atMs` for which the last request was made, so that it is made only once. */
   #madeMs = -Infinity;
@@ -107,7 +113,7 @@ export class Requests {
    * Makes the request if it is due (`ask.atMs`) or the daemon has exited, and kills a helper whose
    * time is up. Returns when to call this again.
    */
-  tend(ask: Ask | undefined, isDaemonGone: boolean): number {
+  requestIfDue(ask: LeaseRequestTimes | undefined, isDaemonGone: boolean): number {
     const nowMs = this.#ports.nowMs();
     if (ask !== undefined && this.order !== null && ask.atMs > this.#madeMs) {
       if (nowMs < ask.atMs && !isDaemonGone) return ask.atMs;
@@ -120,10 +126,14 @@ export class Requests {
   }
 
   /**
-   * Starts a helper that writes the request. Each success that it reports becomes a `Grant` with
-   * the new deadlines that the daemon has computed for that medium.
+   * Starts a helper that writes the request. Each success that it reports becomes a
+   * `LeaseExtension` with the new deadlines that the daemon has computed for that medium.
    */
-  #startRequest({atMs, diskMs, arbiterMs, addressesMs}: Ask, order: Parcel, askedMs: number): void {
+  #startRequest(
+    {atMs, diskMs, arbiterMs, addressesMs}: LeaseRequestTimes,
+    order: PackedInstructions,
+    askedMs: number,
+  ): void {
     this.#killHelper?.();
     this.#madeMs = atMs;
     this.#busyMs = askedMs + helperMsMax;

@@ -6,10 +6,10 @@
  */
 
 import type {ServiceName} from '../base/common/ids.ts';
-import type {FoundHold, Grant, GuardNews, GuardOrder, KillTargets} from './types.ts';
+import type {PendingDeadline, LeaseExtension, GuardNews, GuardOrder, KillTargets} from './types.ts';
 
 /** Packed instructions for a helper process. The guard passes them on without reading them. */
-export type Parcel = string | object;
+export type PackedInstructions = string | object;
 
 /** Receives a helper's messages and its exit. Neither function is called after `Child.kill`. */
 export interface ChildListener<From> {
@@ -27,16 +27,21 @@ export interface Child<To> {
 export type ToGuard =
   | {readonly order: GuardOrder}
   /** A packed `WatchOrder`, sent when it has changed. Null if no lease watcher should run. */
-  | {readonly watch: Parcel | null}
+  | {readonly watch: PackedInstructions | null}
   /**
-   * A packed `RequestOrder`, which tells how to request the long lease. Sent when it has changed.
+   * A packed `LeaseRequestInstructions`, which tells how to request the long lease. Sent when it
+   * has changed.
    */
-  | {readonly request: Parcel}
+  | {readonly request: PackedInstructions}
   /**
    * `grips` tells the guard how to kill each resource of the service. `stop` is a packed
-   * `StopOrder`, which is sent when the configuration has changed.
+   * `StopInstructions`, which is sent when the configuration has changed.
    */
-  | {readonly service: ServiceName; readonly grips: KillTargets; readonly stop?: Parcel};
+  | {
+      readonly service: ServiceName;
+      readonly grips: KillTargets;
+      readonly stop?: PackedInstructions;
+    };
 
 /**
  * The guard's greeting, with its pending deadlines. It has the same form in every version, so that
@@ -44,7 +49,7 @@ export type ToGuard =
  */
 export interface Hello {
   readonly version: string;
-  readonly found: readonly FoundHold[];
+  readonly found: readonly PendingDeadline[];
   /** Absent if the guard has no shared memory, and so receives lease renewals only as messages. */
   readonly shared?: SharedPlace;
 }
@@ -68,7 +73,7 @@ export type FromGuard = {readonly hello: Hello} | GuardUpdate;
 export type GuardUpdate =
   | {readonly news: GuardNews; readonly atMs: number}
   | {readonly keptMs: number}
-  | {readonly grant: Grant}
+  | {readonly grant: LeaseExtension}
   /**
    * The answer to an order. If it has a ticket, the daemon may renew the order through shared
    * memory instead of sending a message (renewals.ts).
@@ -84,8 +89,8 @@ export type FromLeaseWatcher =
    */
   | {readonly stored: 'disks' | 'arbiter'};
 
-/** Tells the stop helper to begin a stop (a packed `StopOrder`), or to cancel one. */
-export type ToStopHelper = {readonly stop: Parcel} | {readonly cancel: ServiceName};
+/** Tells the stop helper to begin a stop (a packed `StopInstructions`), or to cancel one. */
+export type ToStopHelper = {readonly stop: PackedInstructions} | {readonly cancel: ServiceName};
 
 /**
  * The stop helper reports that it has loaded (`ready`), that it has stopped one resource (`rid`),

@@ -17,20 +17,20 @@ import {checkMs, noteMs} from '../base/common/ending.ts';
 import type {ServiceName} from '../base/common/ids.ts';
 import {Guard} from './guard.ts';
 import {resetNode, ticker, type GuardHost} from './host.ts';
-import {Requests} from './lease-request.ts';
+import {LongLeaseRequester} from './lease-request.ts';
 import type {
   Child,
   ChildListener,
   FromGuard,
   FromLeaseWatcher,
   FromStopHelper,
-  Parcel,
+  PackedInstructions,
   SharedPlace,
   ToGuard,
   ToStopHelper,
 } from './messages.ts';
 import {RenewalReader, type SharedMemory} from './renewals.ts';
-import type {Grant, GuardNews, GuardOrder} from './types.ts';
+import type {LeaseExtension, GuardNews, GuardOrder} from './types.ts';
 
 export interface ProcessPorts {
   readonly host: GuardHost;
@@ -43,9 +43,9 @@ export interface ProcessPorts {
   deadMan<Value>(ms: number, work: () => Value): Value;
   startStopHelper(listener: ChildListener<FromStopHelper>): Child<ToStopHelper>;
   /** Starts the lease watcher. The same program also writes a request for the long lease. */
-  startLeaseWatcher(listener: ChildListener<FromLeaseWatcher>): Child<Parcel>;
+  startLeaseWatcher(listener: ChildListener<FromLeaseWatcher>): Child<PackedInstructions>;
   /** Announces a lease extension to the HTTP server, which keeps running without the daemon. */
-  publish?(grant: Grant): void;
+  publish?(grant: LeaseExtension): void;
   exit(): void;
 }
 
@@ -67,7 +67,7 @@ export class GuardProcess {
   readonly #ports: ProcessPorts;
   readonly #guard: Guard;
   readonly #stops: NormalStops;
-  readonly #requests: Requests;
+  readonly #requests: LongLeaseRequester;
   readonly #renewals: RenewalReader | null;
   readonly #reasonsToStay = new Set<() => void>();
   readonly #endInitialWait: () => void;
@@ -101,11 +101,11 @@ export class GuardProcess {
     });
     this.wake = ticker(host, () => this.#tick());
     this.#stops = new NormalStops(ports, this.#guard, this.wake);
-    this.#requests = new Requests({
+    this.#requests = new LongLeaseRequester({
       nowMs: () => host.nowMs(),
       start: (listener) => ports.startLeaseWatcher(listener),
       granted: (grant) => {
-        this.#guard.grant(grant);
+        this.#guard.extendByLeaseRequest(grant);
         this.#daemon?.say({grant});
         ports.publish?.(grant);
         this.wake();
@@ -123,7 +123,11 @@ export class GuardProcess {
     former?.close();
     this.#endInitialWait();
     daemon.say({
-      hello: {version, found: this.#guard.found(), ...(shared && {shared: shared.place})},
+      hello: {
+        version,
+        found: this.#guard.pendingDeadlines(),
+        ...(shared && {shared: shared.place}),
+      },
     });
   }
 
@@ -183,7 +187,7 @@ export class GuardProcess {
    */
   #switchRenewals(order: GuardOrder | null): number | undefined {
     this.#applyRenewal();
-    return this.#renewals?.follow(order, this.#ports.host.nowMs());
+    return this.#renewals?.switchToOrder(order, this.#ports.host.nowMs());
   }
 
   /**
@@ -198,7 +202,7 @@ export class GuardProcess {
     const dueMs = this.#guard.tick(nowMs);
     this.#stops.endIdleHelper();
     this.#saveDeadlines();
-    const askMs = this.#requests.tend(this.#guard.ask, this.#daemon === null);
+    const askMs = this.#requests.requestIfDue(this.#guard.ask, this.#daemon === null);
     const isBusy = this.#stops.isBusy || this.#requests.isBusy(nowMs);
     const isNeeded = this.#daemon !== null || this.#reasonsToStay.size > 0 || isBusy;
     if (!isNeeded && this.#guard.isIdle) this.#ports.exit();
@@ -264,7 +268,7 @@ export class GuardProcess {
    * null. The watcher runs whenever all other nodes are off, even while the daemon works, because a
    * busy machine might not start it in time later.
    */
-  #replaceLeaseWatcher(order: Parcel | null): void {
+  #replaceLeaseWatcher(order: PackedInstructions | null): void {
     const {host} = this.#ports;
     this.#stopLeaseWatcher?.();
     this.#stopLeaseWatcher = undefined;
@@ -273,7 +277,7 @@ export class GuardProcess {
       hear: (message) => {
         if (!('keptMs' in message)) return;
         const {keptMs} = message;
-        this.#guard.keep(keptMs);
+        this.#guard.extendByWatcher(keptMs);
         if (!this.#guard.isDaemonAbsent(host.nowMs())) this.#daemon?.say({keptMs});
         this.wake();
       },
@@ -293,7 +297,7 @@ class NormalStops {
   readonly #ports: ProcessPorts;
   readonly #guard: Guard;
   readonly #wake: () => void;
-  readonly #stopInstructions = new Map<ServiceName, Parcel>();
+  readonly #stopInstructions = new Map<ServiceName, PackedInstructions>();
   readonly #running = new Set<ServiceName>();
   #helper: Child<ToStopHelper> | null = null;
   #state: 'loading' | 'ready' | 'failed' = 'loading';
@@ -309,7 +313,7 @@ class NormalStops {
   }
 
   /** Stores the instructions that the helper needs in order to stop the service. */
-  describe(service: ServiceName, order: Parcel): void {
+  describe(service: ServiceName, order: PackedInstructions): void {
     this.#stopInstructions.set(service, order);
   }
 
@@ -347,7 +351,7 @@ class NormalStops {
   /** Handles the helper's report that it is ready, or has stopped a resource or a whole service. */
   #hear(message: FromStopHelper): void {
     if ('ready' in message) this.#state = 'ready';
-    else if ('rid' in message) this.#guard.stepDone(message.service, message.rid);
+    else if ('rid' in message) this.#guard.resourceStopped(message.service, message.rid);
     else this.#reportStopResult(message.service, message.isClean);
     this.#wake();
   }

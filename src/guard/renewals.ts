@@ -9,7 +9,7 @@
  * daemon.
  */
 
-import {askTimes, type GuardOrder} from './types.ts';
+import {leaseRequestTimeKeys, type GuardOrder} from './types.ts';
 
 /**
  * An array of numbers that the daemon and the guard share, where `at` is an index. Neither function
@@ -28,7 +28,7 @@ export interface SharedMemory {
  */
 const slotSize = 255;
 const askAt = 4;
-const headSize = askAt + askTimes.length;
+const headSize = askAt + leaseRequestTimeKeys.length;
 export const sharedSize = 1 + 2 * slotSize;
 const slotAt = (count: number): number => 1 + (count % 2) * slotSize;
 
@@ -55,7 +55,7 @@ export class RenewalWriter {
    * Permits renewals with this ticket. Call it once the guard has answered all orders. Without a
    * ticket, the next order must be sent as a message.
    */
-  allow(ticket: number | undefined): void {
+  setTicket(ticket: number | undefined): void {
     this.#ticket = ticket;
   }
 
@@ -82,7 +82,12 @@ export class RenewalWriter {
     this.#serial += 1;
     const slot = new Float64Array(headSize + 2 * order.terms.length);
     slot.set(
-      [this.#ticket, this.#serial, order.atMs, ...askTimes.map((name) => order.ask?.[name] ?? 0)],
+      [
+        this.#ticket,
+        this.#serial,
+        order.atMs,
+        ...leaseRequestTimeKeys.map((name) => order.ask?.[name] ?? 0),
+      ],
       1,
     );
     order.terms.forEach(({stopMs, endMs}, at) => slot.set([stopMs, endMs], headSize + 2 * at));
@@ -93,7 +98,7 @@ export class RenewalWriter {
   }
 
   /** Invalidates the ticket. Call this before an order is sent as a message. */
-  sent(order: GuardOrder): void {
+  noteSentAsMessage(order: GuardOrder): void {
     this.#last = {order, shape: textWithoutTimes(order)};
     this.#ticket = undefined;
   }
@@ -139,7 +144,7 @@ export class RenewalReader {
    * Switches to a new order, and returns the ticket for its renewals if it can be renewed. Call
    * this with each order, and with null when a daemon connects or disconnects.
    */
-  follow(order: GuardOrder | null, nowMs: number): number | undefined {
+  switchToOrder(order: GuardOrder | null, nowMs: number): number | undefined {
     this.#ticket += 1;
     this.#serial = 0;
     this.#order = order !== null && isRenewable(order) ? order : null;
@@ -177,7 +182,7 @@ function withTimes(order: GuardOrder, slot: Float64Array): GuardOrder {
   });
   if (order.ask === undefined) return {...order, terms};
   const ask = {...order.ask};
-  askTimes.forEach((name, at) => (ask[name] = slot[askAt + at]!));
+  leaseRequestTimeKeys.forEach((name, at) => (ask[name] = slot[askAt + at]!));
   return {...order, terms, ask};
 }
 

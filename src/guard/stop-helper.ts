@@ -9,10 +9,10 @@ import type {ServiceConfig} from '../config/types.ts';
 import {buildPlan} from '../failover/plan.ts';
 import type {PlanRunner, RunnerPorts} from '../failover/run/runner.ts';
 import type {PlanId} from '../failover/types.ts';
-import type {FromStopHelper, Parcel, ToStopHelper} from './messages.ts';
+import type {FromStopHelper, PackedInstructions, ToStopHelper} from './messages.ts';
 
 /** The service to stop, with its epoch, the number that grows with each start. */
-export interface StopOrder {
+export interface StopInstructions {
   readonly config: ServiceConfig;
   readonly epoch: number;
 }
@@ -22,7 +22,7 @@ export interface StopHelperPorts {
   createRunner(
     listeners: Pick<RunnerPorts, 'onProgress' | 'onResult' | 'onLog'>,
   ): Pick<PlanRunner, 'run' | 'abort'>;
-  unpack(parcel: Parcel): StopOrder;
+  unpack(parcel: PackedInstructions): StopInstructions;
   /**
    * Terminates the starts and tasks that an absent daemon has left running, because a start that
    * continued after the stop would bring its resource up again. `done` receives true if none is
@@ -50,7 +50,7 @@ export function serveStops(ports: StopHelperPorts): (message: ToStopHelper) => v
     onLog: () => undefined,
   });
   // Terminates leftover starts, and then runs the stop, unless it was cancelled meanwhile.
-  const stop = ({config, epoch}: StopOrder): void => {
+  const stop = ({config, epoch}: StopInstructions): void => {
     const service = config.name;
     const plan = buildPlan(config, {kind: 'stop', epoch, ranHere: true, count: 0});
     if (!plan.ok) return ports.say({service, isClean: false});

@@ -18,15 +18,15 @@ import type {PlanProgress} from '../failover/types.ts';
 import {Guard} from './guard.ts';
 import {resetNode, ticker, type GuardHost} from './host.ts';
 import {remeasureMs, KillTargetBook, reportOf, type KillTargetsPorts} from './kill-target-book.ts';
-import type {RequestOrder} from './lease-request.ts';
-import type {GuardUpdate, Hello, Parcel, ToGuard} from './messages.ts';
+import type {LeaseRequestInstructions} from './lease-request.ts';
+import type {GuardUpdate, Hello, PackedInstructions, ToGuard} from './messages.ts';
 import {RenewalWriter, type SharedMemory} from './renewals.ts';
-import type {StopOrder} from './stop-helper.ts';
-import {askTimes, type Grant, type SavedDeadlines} from './types.ts';
-import type {FoundHold, GuardNews, GuardOrder, GuardReport, KillTargets} from './types.ts';
+import type {StopInstructions} from './stop-helper.ts';
+import {leaseRequestTimeKeys, type LeaseExtension, type SavedDeadlines} from './types.ts';
+import type {PendingDeadline, GuardNews, GuardOrder, GuardReport, KillTargets} from './types.ts';
 
 /** The daemon's end of the connection to one guard process. */
-export interface Line {
+export interface GuardConnection {
   readonly pid: number;
   /** The guard's greeting, or null if it did not arrive in time. */
   readonly hello: Hello | null;
@@ -40,7 +40,7 @@ export interface Line {
   close(): unknown;
 }
 
-export type LineListener = Pick<Supervisor, 'hear' | 'closed'>;
+export type GuardConnectionListener = Pick<Supervisor, 'hear' | 'closed'>;
 
 export interface SupervisorPorts extends Pick<KillTargetsPorts, 'ask'> {
   /** The machine's interface for the backup guard. It uses the engine's clock. */
@@ -49,23 +49,23 @@ export interface SupervisorPorts extends Pick<KillTargetsPorts, 'ask'> {
   readonly offsetMs: number;
   readonly version: string;
   /** Returns what the guard needs for the normal stop of the service. `pack` serializes it. */
-  service(name: ServiceName): StopOrder | undefined;
-  pack(order: StopOrder): Parcel;
+  service(name: ServiceName): StopInstructions | undefined;
+  pack(order: StopInstructions): PackedInstructions;
   /**
    * Returns the instructions for the lease watcher, the guard's helper that runs while all other
    * nodes are off. The result is the same value for as long as nothing has changed.
    */
-  watch(): Parcel;
+  watch(): PackedInstructions;
   /**
    * Returns what the guard needs in order to request the full-length ("long") lease, which it does
    * if the daemon fails while the node has a short lease. `packRequest` serializes the result.
    */
-  request(): RequestOrder;
-  packRequest(order: RequestOrder): Parcel;
+  request(): LeaseRequestInstructions;
+  packRequest(order: LeaseRequestInstructions): PackedInstructions;
   /** Preloads what the backup guard needs, because the disk may hang by the time of a deadline. */
   prepare(): void;
   /** Starts a guard process. It never throws. */
-  start(done: (connection: Result<Line, string>) => void): void;
+  start(done: (connection: Result<GuardConnection, string>) => void): void;
   /** Returns why this daemon could not reset its machine, or null if it could. */
   resetFault(): string | null;
   /** Deletes the notes in which the guard has recorded its actions for an absent daemon. */
@@ -102,16 +102,16 @@ export class Supervisor {
    * that one must not be saved for the next daemon.
    */
   readonly #recoveredMs = new Map<ServiceName, number>();
-  #connection: Line | null = null;
+  #connection: GuardConnection | null = null;
   #renewals: RenewalWriter | null = null;
   /** Earlier guards, which keep running until their successor has answered its first order. */
-  #former: Line[] = [];
+  #former: GuardConnection[] = [];
   /** How many orders the current guard has not answered yet. */
   #unanswered = 0;
   /** The instructions that the guard has for its lease watcher. Undefined if that is not known. */
-  #sentWatcherInstructions: Parcel | null | undefined;
+  #sentWatcherInstructions: PackedInstructions | null | undefined;
   /** The instructions that the guard has for requesting the long lease. */
-  #sentRequestInstructions: RequestOrder | undefined;
+  #sentRequestInstructions: LeaseRequestInstructions | undefined;
   #isGuardNeeded = false;
   /**
    * False until the first order. Until then the backup guard knows less than the saved deadlines,
@@ -150,7 +150,7 @@ export class Supervisor {
    * earlier daemons have left, normally one or none. The first report is made before `done` is
    * called.
    */
-  open(config: ClusterConfig, connections: readonly Line[], done?: () => void): void {
+  open(config: ClusterConfig, connections: readonly GuardConnection[], done?: () => void): void {
     if (connections.length > 0 || needsGuard(config)) this.#reportOrphanedDeadlines(connections);
     if (connections.length === 0) return this.apply(config, done);
     const {offsetMs, version} = this.#ports;
@@ -182,7 +182,7 @@ export class Supervisor {
    * Passes an order of the engine to the guard and to the backup guard, and saves the deadlines.
    */
   order(order: GuardOrder): void {
-    for (const name of this.#killTargetBook.follow(order)) this.#sentConfigs.delete(name);
+    for (const name of this.#killTargetBook.trackOrder(order)) this.#sentConfigs.delete(name);
     // `ask` is set while the lease is short, and `isAlone` while all other nodes are off.
     if (order.ask !== undefined) this.#sendLeaseRequestOrder();
     this.#sendOrder(shifted(order, this.#ports.offsetMs));
@@ -211,49 +211,49 @@ export class Supervisor {
 
   /**
    * Handles a message from a guard: an action that it has taken (`news`), a deadline that it has
-   * extended with the long lease (`grant`) or through the lease watcher (`keptMs`), or its answer
-   * to an order.
+   * extended with the long lease (`extendByLeaseRequest`) or through the lease watcher (`keptMs`),
+   * or its answer to an order.
    */
-  hear(connection: Line, message: GuardUpdate): void {
+  hear(connection: GuardConnection, message: GuardUpdate): void {
     if ('news' in message) {
       const {news, atMs} = message;
       const ageMs = this.#ports.host.nowMs() + this.#ports.offsetMs - atMs;
       // The guard also writes a note if the daemon seems to hang. That note is no longer needed,
       // because this daemon has now received the report.
       this.#ports.dropNotes();
-      this.#renewals?.allow(undefined);
-      this.#backupGuard.settle(news, this.#ports.host.nowMs() - backupMs);
+      this.#renewals?.setTicket(undefined);
+      this.#backupGuard.mirrorRealGuard(news, this.#ports.host.nowMs() - backupMs);
       this.#saveDeadlines();
       this.#ports.report({kind: 'news', news, ...(ageMs > pollMs && {ageMs})});
     } else if ('grant' in message) {
-      this.#backupGuard.grant(shiftedGrant(message.grant, -this.#ports.offsetMs));
+      this.#backupGuard.extendByLeaseRequest(shiftedGrant(message.grant, -this.#ports.offsetMs));
       this.#saveDeadlines();
       this.#wakeBackupGuard();
     } else if ('keptMs' in message) {
-      this.#backupGuard.keep(message.keptMs - this.#ports.offsetMs);
+      this.#backupGuard.extendByWatcher(message.keptMs - this.#ports.offsetMs);
       this.#saveDeadlines();
       this.#wakeBackupGuard();
     } else if (connection === this.#connection) {
       // The current guard has answered an order. Once it has answered all of them, its ticket
       // permits renewals through shared memory. The earlier guards are no longer needed.
       this.#unanswered -= 1;
-      if (this.#unanswered === 0) this.#renewals?.allow(message.ticket);
+      if (this.#unanswered === 0) this.#renewals?.setTicket(message.ticket);
       this.#awaitAnswer(silentPollsMax);
       for (const former of this.#former.splice(0)) former.kill();
     }
   }
 
   /** Starts a new guard if the connection to the current one has ended. */
-  closed(connection: Line): void {
+  closed(connection: GuardConnection): void {
     if (connection === this.#connection && this.#isGuardNeeded) this.#replace();
   }
 
-  get #allConnections(): readonly Line[] {
+  get #allConnections(): readonly GuardConnection[] {
     return this.#connection === null ? this.#former : [this.#connection, ...this.#former];
   }
 
   /** Reports to the engine the saved deadlines that none of the existing guards holds. */
-  #reportOrphanedDeadlines(connections: readonly Line[]): void {
+  #reportOrphanedDeadlines(connections: readonly GuardConnection[]): void {
     const ports = this.#ports;
     const saved = ports.saved();
     if (saved === null) {
@@ -301,7 +301,7 @@ export class Supervisor {
     const nowMs = this.#ports.host.nowMs() + this.#ports.offsetMs;
     if (this.#renewals?.write(order, nowMs) === true) return;
     const silentMs = this.#renewals?.silentMs(nowMs) ?? 0;
-    this.#renewals?.sent(order);
+    this.#renewals?.noteSentAsMessage(order);
     if (this.#connection !== null) this.#unanswered += 1;
     // Earlier guards get the order too. One of a different version may not understand it, but
     // without it the guard would act on outdated deadlines.
@@ -357,7 +357,7 @@ export class Supervisor {
    * Starts a guard process and adopts it. `found` lists the deadlines of the earlier guards. `done`
    * is called whether or not the start succeeds.
    */
-  #start(found: readonly FoundHold[], done?: () => void): void {
+  #start(found: readonly PendingDeadline[], done?: () => void): void {
     this.#ports.start((started) => {
       try {
         if (!started.ok) this.#retryStartLater(started.error);
@@ -378,7 +378,7 @@ export class Supervisor {
   }
 
   /** Makes this the current guard, sends it all kill targets, and reports it to the engine. */
-  #adopt(connection: Line, found: readonly FoundHold[]): void {
+  #adopt(connection: GuardConnection, found: readonly PendingDeadline[]): void {
     const ports = this.#ports;
     this.#connection = connection;
     this.#renewals = connection.memory && new RenewalWriter(connection.memory);
@@ -417,12 +417,12 @@ function shifted(order: GuardOrder, ms: number): GuardOrder {
     endMs: one.endMs + ms,
   }));
   const ask = order.ask && {...order.ask, sinceMs: order.ask.sinceMs + ms};
-  for (const name of askTimes) if (ask) ask[name] += ms;
+  for (const name of leaseRequestTimeKeys) if (ask) ask[name] += ms;
   return {...order, atMs: order.atMs + ms, terms, ...(ask && {ask})};
 }
 
 /** Converts the times of a granted lease request to another clock by adding `ms`. */
-function shiftedGrant({askedMs, atMs, untilMs}: Grant, ms: number): Grant {
+function shiftedGrant({askedMs, atMs, untilMs}: LeaseExtension, ms: number): LeaseExtension {
   const [service, addresses] = [untilMs.service + ms, untilMs.addresses + ms];
   return {askedMs: askedMs + ms, atMs: atMs + ms, untilMs: {service, addresses}};
 }

@@ -29,7 +29,7 @@ export class Suspension {
    */
   readonly killTargets: ReadonlyMap<string, KillTarget>;
   /** True once all resources were seen to be suspended. */
-  isSettled = false;
+  hasTakenEffect = false;
   readonly #ports: ResourcePorts;
   readonly #checks: Check[] = [];
 
@@ -46,7 +46,7 @@ export class Suspension {
       else if (killTarget.suspend === 'end')
         this.#checks.push(ports.kill({...killTarget, addresses: []}));
       else this.#checks.push(() => 'it can not be suspended');
-      this.#checks.push(removalOf(ports, killTarget));
+      this.#checks.push(deferredAddressRemoval(ports, killTarget));
     }
   }
 
@@ -66,7 +66,7 @@ export class Suspension {
  * Returns a check that removes the addresses when it is first called. The removal is deferred until
  * all processes have been killed or paused, because it can block on a network driver that hangs.
  */
-export function removalOf(ports: ResourcePorts, {addresses = []}: KillTarget): Check {
+export function deferredAddressRemoval(ports: ResourcePorts, {addresses = []}: KillTarget): Check {
   let check: Check | undefined;
   return () => (check ??= ports.kill({addresses, isWhole: true}))();
 }

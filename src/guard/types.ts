@@ -11,7 +11,7 @@ import type {KillTarget} from '../base/common/kill-target.ts';
 import type {ServiceName} from '../base/common/ids.ts';
 
 /** The deadline of one or more services. */
-export interface Term {
+export interface ServiceDeadline {
   readonly services: readonly ServiceName[];
   /**
    * What the guard acts on. `addresses` is used for class `address`: the guard then only removes
@@ -38,7 +38,7 @@ export interface Term {
 }
 
 /** Tells the guard when to request the long lease if the daemon fails to, and what that gains. */
-export interface Ask {
+export interface LeaseRequestTimes {
   /** When the lease became short. A request from before that time does not count. */
   readonly sinceMs: number;
   /** When the guard makes the request. */
@@ -53,14 +53,14 @@ export interface Ask {
 }
 
 /** The fields of `LeaseRequestTimes` that move with each renewal. */
-export const askTimes = ['atMs', 'diskMs', 'arbiterMs', 'addressesMs'] as const;
+export const leaseRequestTimeKeys = ['atMs', 'diskMs', 'arbiterMs', 'addressesMs'] as const;
 
 /** The result of a successful request for the long lease, with the new deadlines in `untilMs`. */
-export interface Grant {
+export interface LeaseExtension {
   /** When the request began (`askedMs`), and when it completed (`atMs`). */
   readonly askedMs: number;
   readonly atMs: number;
-  readonly untilMs: Readonly<Record<Term['scope'], number>>;
+  readonly untilMs: Readonly<Record<ServiceDeadline['scope'], number>>;
 }
 
 /** A message in which the engine sets, postpones or releases the guard's deadlines. */
@@ -77,9 +77,9 @@ export interface GuardOrder {
    */
   readonly isAlone?: true;
   /** Set while a shared disk or etcd may show this node's lease as short. */
-  readonly ask?: Ask;
+  readonly ask?: LeaseRequestTimes;
   /** The deadlines to set or postpone. */
-  readonly terms: readonly Term[];
+  readonly terms: readonly ServiceDeadline[];
   /** The suspended services that are permitted to resume. `terms` has their new deadline. */
   readonly resumed?: readonly ServiceName[];
   /** The services that no longer need a deadline. `others` means all that `terms` does not name. */
@@ -125,7 +125,7 @@ export interface GuardNews {
 }
 
 /** A pending deadline that an existing guard reports to a new daemon. */
-export interface FoundHold {
+export interface PendingDeadline {
   readonly service: ServiceName;
   readonly endMs: number;
   /** True if the guard has begun to stop, suspend or kill the service. */
@@ -148,7 +148,7 @@ export interface SavedDeadlines {
 }
 
 /** What the guard could do with a running service, according to its kill targets. */
-export interface Measured {
+export interface KillCapabilities {
   /** The resources that the guard could not stop completely by killing them. */
   readonly loose: readonly string[];
   /** The resources that a suspension removes, so that they need a start afterwards. */
@@ -166,13 +166,13 @@ export type GuardReport =
       readonly kind: 'holding';
       readonly pid: number;
       readonly resetFault: string | null;
-      readonly found: readonly FoundHold[];
+      readonly found: readonly PendingDeadline[];
     }
   // No guard could be started.
   | {readonly kind: 'failed'; readonly detail: string}
   /** The saved deadlines that no guard holds. Null if neither a guard nor its file was found. */
   | {readonly kind: 'recovered'; readonly saved: SavedDeadlines | null}
-  | ({readonly kind: 'kill-targets'; readonly service: ServiceName} & Measured)
+  | ({readonly kind: 'kill-targets'; readonly service: ServiceName} & KillCapabilities)
   /**
    * An action of the guard. `date` is set if it happened before this daemon started, and `ageMs` if
    * it happened while this daemon was hanging.

@@ -23,10 +23,10 @@
 
 import {proofMeanings, byAddition} from '../base/common/proof.ts';
 import type {ReasonCode} from '../base/common/reasons.ts';
-import {proofNeeded, proofRank, refusal, take, type Part} from './types.ts';
+import {proofNeeded, proofRank, refusal, take, type RuleDecision} from './types.ts';
 import type {
   Evidence,
-  JudgeQuestion,
+  JudgeInput,
   LinkEvidence,
   PeerEvidence,
   ProofClass,
@@ -39,9 +39,9 @@ import {judgeLeases} from './leases.ts';
  * Returns the verdict on one peer for one service, with its reason, the rules that decided, and the
  * evidence.
  */
-export function judge(question: JudgeQuestion): Verdict {
+export function judge(question: JudgeInput): Verdict {
   const evidence = summarizeEvidence(question.peer);
-  const build = (part: Part): Verdict => ({
+  const build = (part: RuleDecision): Verdict => ({
     decision: part.decision,
     proof: part.proof ?? 'P0',
     waitMs: part.waitMs ?? null,
@@ -63,7 +63,7 @@ export function judge(question: JudgeQuestion): Verdict {
  * Blocks the takeover if this node has a fault itself: its daemon was stalled, or another machine
  * uses its name (rules D18, D21).
  */
-function judgeOwnFaults({own}: JudgeQuestion): Part | null {
+function judgeOwnFaults({own}: JudgeInput): RuleDecision | null {
   if (own.stalled)
     return refusal(
       'hold',
@@ -82,7 +82,7 @@ function judgeOwnFaults({own}: JudgeQuestion): Part | null {
  * Permits the takeover if the peer shut down cleanly, or if an operator confirmed that it is dead.
  * Otherwise waits if the peer announced maintenance (rules D15, D23, D16).
  */
-function judgeAnnouncements(peer: PeerEvidence): Part | null {
+function judgeAnnouncements(peer: PeerEvidence): RuleDecision | null {
   // `left` means a clean shutdown, and `outdated` that the peer may have restarted unnoticed since.
   if (peer.left && peer.outdated !== true) {
     const detail = `${peer.node} stopped its services and shut down cleanly`;
@@ -106,7 +106,7 @@ function judgeAnnouncements(peer: PeerEvidence): Part | null {
 }
 
 /** Refuses a takeover from a frozen node, whatever automatic proof exists (rule D26). */
-function judgeFreeze({node, frozen}: PeerEvidence): Part | null {
+function judgeFreeze({node, frozen}: PeerEvidence): RuleDecision | null {
   if (frozen !== true) return null;
   const detail =
     `the service may still run on ${node}, which is frozen. ` +
@@ -118,7 +118,7 @@ function judgeFreeze({node, frozen}: PeerEvidence): Part | null {
  * Adds to a refusal that the peer's clean shutdown, fencing or confirmation did not count, because
  * the peer may have been started again since (rule D24).
  */
-function explainPossibleRestart({node, outdated}: PeerEvidence, part: Part): Part {
+function explainPossibleRestart({node, outdated}: PeerEvidence, part: RuleDecision): RuleDecision {
   if (outdated !== true || part.decision !== 'refuse') return part;
   const detail =
     `${part.detail}; ${node} was off, but may have been started again since. If it is still off, ` +
@@ -131,7 +131,7 @@ function explainPossibleRestart({node, outdated}: PeerEvidence, part: Part): Par
  * takeover while heartbeats with a wrong signature arrive, because they may come from the live peer
  * (rules D1, D2).
  */
-function judgeDeadTime(peer: PeerEvidence): Part | null {
+function judgeDeadTime(peer: PeerEvidence): RuleDecision | null {
   // A fence device has reported the power as off since the last heartbeat, so no wait is needed.
   if (peer.wentOff === true) return null;
   const auth = peer.links.find((link) => link.authFailing);
@@ -147,7 +147,7 @@ function judgeDeadTime(peer: PeerEvidence): Part | null {
 }
 
 /** Returns a decision to wait if the dead time of any link or disk has not passed, or else null. */
-function waitForDeadTime(peer: PeerEvidence): Part | null {
+function waitForDeadTime(peer: PeerEvidence): RuleDecision | null {
   const waitMs = Math.max(
     0,
     ...peer.links.map(remainingLinkDeadMs),
@@ -164,7 +164,7 @@ function waitForDeadTime(peer: PeerEvidence): Part | null {
  * Looks for proof that the peer has stopped, once it is unreachable on all links and disks (rules
  * D3-D12).
  */
-function judgeProof(question: JudgeQuestion): Part {
+function judgeProof(question: JudgeInput): RuleDecision {
   const {peer} = question;
   if (peer.fence === 'confirmed' && peer.outdated !== true) {
     return requireEnoughProof(
@@ -207,7 +207,10 @@ function judgeProof(question: JudgeQuestion): Part {
  * its guard process cannot stop the service (rule D25). In the second case a reset by the peer's
  * watchdog (P3) still counts. Otherwise returns `lease` unchanged.
  */
-function rejectUnenforcedLease({node, unguarded}: PeerEvidence, lease: Part | null): Part | null {
+function rejectUnenforcedLease(
+  {node, unguarded}: PeerEvidence,
+  lease: RuleDecision | null,
+): RuleDecision | null {
   if (unguarded === undefined || lease?.decision !== 'take') return lease;
   // A frozen node keeps feeding its watchdog without a lease, so not even P3 counts for it.
   if (lease.proof !== 'P2' && unguarded !== 'frozen') return lease;
@@ -220,7 +223,7 @@ function rejectUnenforcedLease({node, unguarded}: PeerEvidence, lease: Part | nu
 }
 
 /** Returns true if the proof is at least as strong as the service's class requires. */
-function isProofEnough({serviceClass}: JudgeQuestion, {proof}: Part): boolean {
+function isProofEnough({serviceClass}: JudgeInput, {proof}: RuleDecision): boolean {
   return proofRank(proof ?? 'P0') >= proofRank(proofNeeded[serviceClass]);
 }
 
@@ -229,7 +232,7 @@ function isProofEnough({serviceClass}: JudgeQuestion, {proof}: Part): boolean {
  * peer's lease has expired. Without that, there is only the weak proof that this node's own network
  * works, which suggests that the fault is at the peer.
  */
-function judgeWithoutFencing(question: JudgeQuestion, lease: Part | null): Part {
+function judgeWithoutFencing(question: JudgeInput, lease: RuleDecision | null): RuleDecision {
   const {own} = question;
   if (lease !== null && proofRank(lease.proof ?? 'P0') >= proofRank('P2')) {
     return requireEnoughProof(question, lease);
@@ -254,7 +257,7 @@ function judgeWithoutFencing(question: JudgeQuestion, lease: Part | null): Part 
  * Refuses to take over from a peer that announced maintenance and has not come back in time. Its
  * services may still run.
  */
-function refuseOverdueMaintenance(peer: PeerEvidence): Part {
+function refuseOverdueMaintenance(peer: PeerEvidence): RuleDecision {
   const detail =
     `${peer.node} announced maintenance, left its services running and did not come back; ` +
     `if it is off, type: ha confirm-dead ${peer.node} --i-have-checked`;
@@ -265,7 +268,7 @@ function refuseOverdueMaintenance(peer: PeerEvidence): Part {
  * Lets a decision to take over stand only if its proof is strong enough for the service's class,
  * and if automatic takeovers are enabled. Other decisions are returned unchanged.
  */
-function requireEnoughProof(question: JudgeQuestion, part: Part): Part {
+function requireEnoughProof(question: JudgeInput, part: RuleDecision): RuleDecision {
   const need = proofNeeded[question.serviceClass];
   const proof = part.proof ?? 'P0';
   if (part.decision !== 'take') return part;
@@ -293,7 +296,7 @@ function requireEnoughProof(question: JudgeQuestion, part: Part): Part {
 }
 
 /** Returns the reason code for a proof that is too weak. */
-function weakProofReason({serviceClass, own}: JudgeQuestion, proof: ProofClass): ReasonCode {
+function weakProofReason({serviceClass, own}: JudgeInput, proof: ProofClass): ReasonCode {
   if (proofRank(proof) >= proofRank('P2')) return 'proof-too-weak';
   if (serviceClass === 'address' && own.pingReachable === false) return 'ping-unanswered';
   return 'peer-not-proven-dead';
@@ -304,7 +307,7 @@ function weakProofReason({serviceClass, own}: JudgeQuestion, proof: ProofClass):
  * level is P1 if this node's own network works: a link has carrier, and any configured ping targets
  * answer. Otherwise it is P0, the lowest level.
  */
-function weakProof({peer, own}: JudgeQuestion): Part {
+function weakProof({peer, own}: JudgeInput): RuleDecision {
   if (own.carrier && own.pingReachable !== false) {
     const detail =
       own.pingReachable === true ? 'our ping targets answer' : 'our links have carrier';
@@ -347,7 +350,7 @@ function summarizeEvidence(peer: PeerEvidence): Evidence[] {
  * fences, because it may be the one that is cut off. Despite its name, `disk` is the combined
  * decision from the leases on the disks, the witness and the quorum.
  */
-function judgeFence(question: JudgeQuestion, disk: Part | null): Part | null {
+function judgeFence(question: JudgeInput, disk: RuleDecision | null): RuleDecision | null {
   const {peer} = question;
   const rest = disk?.decision === 'wait' && disk.waitMs !== undefined ? {waitMs: disk.waitMs} : {};
   const base = {decision: 'fence', reason: 'fencing', clauses: ['D10'], ...rest} as const;
@@ -359,7 +362,7 @@ function judgeFence(question: JudgeQuestion, disk: Part | null): Part | null {
 }
 
 /** Returns true if the service needs a strong proof, and the peer may be fenced automatically. */
-function isToBeFenced({peer, serviceClass, takeover}: JudgeQuestion): boolean {
+function isToBeFenced({peer, serviceClass, takeover}: JudgeInput): boolean {
   if (peer.fence !== 'none' || !peer.heardThisLife || takeover === 'manual') return false;
   // A peer that announced maintenance is not fenced, and neither is one that holds its lease on the
   // witness, because it may be alive.
@@ -368,7 +371,7 @@ function isToBeFenced({peer, serviceClass, takeover}: JudgeQuestion): boolean {
 }
 
 /** Returns true if this node, rather than the peer, may be the one that has lost contact. */
-function mayBeCutOff({own}: JudgeQuestion, disk: Part | null): boolean {
+function mayBeCutOff({own}: JudgeInput, disk: RuleDecision | null): boolean {
   return own.isolated || own.pingReachable === false || lacksMedium(disk);
 }
 
@@ -376,7 +379,7 @@ function mayBeCutOff({own}: JudgeQuestion, disk: Part | null): boolean {
  * Returns true if the decision from all leases says that this node cannot use its shared disks or
  * the witness.
  */
-export function lacksMedium(lease: Part | null): boolean {
+export function lacksMedium(lease: RuleDecision | null): boolean {
   return lease?.reason === 'disk-unreadable' || lease?.reason === 'arbiter-unreachable';
 }
 
@@ -384,7 +387,7 @@ export function lacksMedium(lease: Part | null): boolean {
  * Extends the message of a refused takeover with the reason why fencing did not help: either
  * fencing failed, or it is paused because the peer was fenced recently.
  */
-function explainFenceFailure(question: JudgeQuestion, part: Part): Part {
+function explainFenceFailure(question: JudgeInput, part: RuleDecision): RuleDecision {
   const {peer, own} = question;
   const {fence, node} = peer;
   const needsExplanation = fence === 'failed' || fence === 'damped';

@@ -21,14 +21,14 @@
  */
 
 import {formatAge} from '../base/common/duration.ts';
-import type {DiskEvidence, Part, PeerEvidence} from './types.ts';
+import type {DiskEvidence, RuleDecision, PeerEvidence} from './types.ts';
 
 /**
  * Combines the decisions from the disk lease, the witness and the quorum into one. The most
  * cautious one wins: a refusal comes first, then a wait. If all permit the takeover, the weakest of
  * their proofs is used. Returns null if no lease is configured.
  */
-export function judgeLeases(peer: PeerEvidence): Part | null {
+export function judgeLeases(peer: PeerEvidence): RuleDecision | null {
   const parts = [judgeDisks(peer), judgeArbiter(peer), judgeQuorum(peer)];
   const leases = parts.filter((part) => part !== null);
   const refused = leases.find((part) => part.decision === 'refuse');
@@ -42,7 +42,7 @@ export function judgeLeases(peer: PeerEvidence): Part | null {
   }
   const [first, ...others] = leases;
   if (first === undefined) return null;
-  return others.reduce((weaker, part): Part => {
+  return others.reduce((weaker, part): RuleDecision => {
     const isWeaker = (part.proof ?? 'P0') < (weaker.proof ?? 'P0');
     const base = isWeaker ? part : weaker;
     const clauses = [...new Set([...weaker.clauses, ...part.clauses])];
@@ -78,7 +78,7 @@ export function hasLostLease(
  * Decides from the peer's disk heartbeats whether to take over, wait or refuse. Returns null if no
  * heartbeat disk is configured.
  */
-function judgeDisks(peer: PeerEvidence): Part | null {
+function judgeDisks(peer: PeerEvidence): RuleDecision | null {
   if (peer.disks.length === 0) return null;
   const usable = peer.disks.filter(isUsable);
   // A majority of the disks must be usable: two of three, both of two, or the only one.
@@ -109,7 +109,7 @@ function shortEndedText({node}: PeerEvidence): string {
  * Permits the takeover once the peer's slots have been unchanged for the whole waiting time, and
  * otherwise waits.
  */
-function judgeLongLease(peer: PeerEvidence, usable: readonly DiskEvidence[]): Part {
+function judgeLongLease(peer: PeerEvidence, usable: readonly DiskEvidence[]): RuleDecision {
   const waitMs = Math.max(
     ...usable.map((disk) => disk.waitMs - unchangedMs(disk)),
     ...usable.map((disk) => remainingRunTimeMs(peer, disk.stopMs)),
@@ -165,7 +165,7 @@ function names(disks: readonly DiskEvidence[]): string {
  * Decides from the entries on the witness whether to take over, wait or refuse. Returns null if no
  * witness is configured.
  */
-function judgeArbiter(peer: PeerEvidence): Part | null {
+function judgeArbiter(peer: PeerEvidence): RuleDecision | null {
   const {arbiter} = peer;
   if (arbiter === null) return null;
   const {fault, member} = arbiter;
@@ -208,7 +208,7 @@ function judgeArbiter(peer: PeerEvidence): Part | null {
  * must have stopped its services (proof P2). If the peer has a watchdog, the proof rises to P3
  * after `resetMs`, because by then a peer that failed to stop has been reset.
  */
-function judgeAfterClaim(peer: PeerEvidence, markedMs: number): Part {
+function judgeAfterClaim(peer: PeerEvidence, markedMs: number): RuleDecision {
   const {resetMs, member} = peer.arbiter!;
   const ago = formatAge(markedMs);
   const detail = `the lease of ${peer.node} has ended, as the witness confirmed ${ago} ago`;
@@ -226,7 +226,7 @@ function judgeAfterClaim(peer: PeerEvidence, markedMs: number): Part {
  * proof only if it makes a node stop its services. So this returns null unless the option
  * `no_quorum` is `stop` or `self-fence`.
  */
-function judgeQuorum(peer: PeerEvidence): Part | null {
+function judgeQuorum(peer: PeerEvidence): RuleDecision | null {
   const {quorum} = peer;
   if (quorum === null) return null;
   const {needed, waitMs, stopMs, stepMs} = quorum;

@@ -7,10 +7,10 @@
  */
 
 import {formatAge} from '../base/common/duration.ts';
-import {refusal, type LinkEvidence, type Part, type PeerEvidence} from './types.ts';
+import {refusal, type LinkEvidence, type RuleDecision, type PeerEvidence} from './types.ts';
 
 /** Returns the refusal for the first sign of life, or null if there is none. */
-export function signOfLife(peer: PeerEvidence): Part | null {
+export function signOfLife(peer: PeerEvidence): RuleDecision | null {
   // If the peer has shut down cleanly, its recent heartbeats are no sign of life, because they are
   // the ones that announced the shutdown. The first heartbeat of a later daemon would have reset
   // `left`.
@@ -23,7 +23,7 @@ export function signOfLife(peer: PeerEvidence): Part | null {
  * device has reported the peer as off since our last heartbeat from it, only a newer heartbeat that
  * a third node has received counts.
  */
-function refuseIfRecentHeartbeat(peer: PeerEvidence): Part | null {
+function refuseIfRecentHeartbeat(peer: PeerEvidence): RuleDecision | null {
   if (peer.wentOff === true) return refuseIfThirdNodeHeard(peer);
   return (
     refuseIfAliveOnLink(peer) ??
@@ -34,7 +34,7 @@ function refuseIfRecentHeartbeat(peer: PeerEvidence): Part | null {
 }
 
 /** Refuses if a heartbeat has arrived on a network link within its dead time (rule D1). */
-function refuseIfAliveOnLink({node, links}: PeerEvidence): Part | null {
+function refuseIfAliveOnLink({node, links}: PeerEvidence): RuleDecision | null {
   const fresh = links.filter(isFresh);
   const proven = fresh.find((link) => link.proven);
   if (proven !== undefined) {
@@ -48,7 +48,7 @@ function refuseIfAliveOnLink({node, links}: PeerEvidence): Part | null {
 }
 
 /** Refuses if the peer's heartbeat on a shared disk has changed within the dead time (rule D5). */
-function refuseIfAliveOnDisk({node, disks}: PeerEvidence): Part | null {
+function refuseIfAliveOnDisk({node, disks}: PeerEvidence): RuleDecision | null {
   const living = disks.find(hasChanged);
   if (living === undefined) return null;
   const ago = `${age(living.changeAgeMs)} ago`;
@@ -60,7 +60,7 @@ function refuseIfAliveOnDisk({node, disks}: PeerEvidence): Part | null {
 }
 
 /** Refuses if a third node has recently received a newer heartbeat than this node (rule D22). */
-function refuseIfThirdNodeHeard({node, hearsay}: PeerEvidence): Part | null {
+function refuseIfThirdNodeHeard({node, hearsay}: PeerEvidence): RuleDecision | null {
   if (hearsay === undefined) return null;
   const detail = `${hearsay.node} heard ${node} ${age(hearsay.ageMs)} ago`;
   return {...refusal('refuse', 'peer-alive', detail, 'D22'), waitMs: hearsay.restMs};
@@ -70,7 +70,7 @@ function refuseIfThirdNodeHeard({node, hearsay}: PeerEvidence): Part | null {
  * Refuses unless each node that answers us has reported at least two heartbeat intervals without a
  * heartbeat from the peer (rule D22). This applies only where quorum acts as the lease.
  */
-function refuseIfQuorumHeard({node, quorum}: PeerEvidence): Part | null {
+function refuseIfQuorumHeard({node, quorum}: PeerEvidence): RuleDecision | null {
   if (quorum === null) return null;
   const [, ...others] = quorum.quietMs;
   const heardMs = Math.max(0, Math.min(...others));
@@ -84,7 +84,7 @@ function refuseIfQuorumHeard({node, quorum}: PeerEvidence): Part | null {
  * Refuses if a second machine may be using the peer's name (rule D18). A proof about one of the two
  * machines says nothing about the other.
  */
-function refuseIfNameDuplicated({node, twinMs}: PeerEvidence): Part | null {
+function refuseIfNameDuplicated({node, twinMs}: PeerEvidence): RuleDecision | null {
   if (twinMs === undefined) return null;
   const detail = `a second machine may be using the name ${node}`;
   return {...refusal('refuse', 'duplicate-node', detail, 'D18'), waitMs: twinMs};
@@ -102,7 +102,7 @@ function waitIfWitnessLease({
   left,
   confirmedDead,
   fence,
-}: PeerEvidence): Part | null {
+}: PeerEvidence): RuleDecision | null {
   const isSaidOff = left || confirmedDead !== null || fence === 'confirmed';
   if (arbiter?.lease === undefined || (arbiter.lease === 'held' && !isSaidOff)) return null;
   return refusal('wait', 'arbiter-wait', `${node} holds its lease on the witness`, 'D12');

@@ -253,7 +253,7 @@ export interface OwnEvidence {
 }
 
 /** The complete input of one decision: may this node take `service` over from `peer`? */
-export interface JudgeQuestion {
+export interface JudgeInput {
   readonly service: ServiceName;
   readonly serviceClass: keyof typeof proofNeeded;
   /** `proven` allows an automatic takeover if there is proof, and `manual` allows none. */
@@ -293,7 +293,7 @@ export interface Verdict {
 }
 
 /** The result of one takeover rule: a verdict without its list of evidence. */
-export interface Part {
+export interface RuleDecision {
   readonly decision: Verdict['decision'];
   readonly reason: ReasonCode;
   readonly detail: string;
@@ -303,7 +303,12 @@ export interface Part {
 }
 
 /** Builds a result that permits the takeover on the given proof. `clause` is the rule's number. */
-export function take(proof: ProofClass, reason: ReasonCode, detail: string, clause: string): Part {
+export function take(
+  proof: ProofClass,
+  reason: ReasonCode,
+  detail: string,
+  clause: string,
+): RuleDecision {
   return {decision: 'take', proof, reason, detail, clauses: [clause]};
 }
 
@@ -315,6 +320,6 @@ export function refusal(
   decision: 'hold' | 'refuse' | 'wait' | 'fence',
   reason: ReasonCode,
   ...rest: [string, string]
-): Part {
+): RuleDecision {
   return {decision, reason, detail: rest[0], clauses: [rest[1]]};
 }

@@ -37,7 +37,7 @@ export function isAlone(engine: Engine): boolean {
   if (mayAppearToHaveShortLease(engine)) return false;
   // Shortly after a stall of the daemon, a fault of a medium is ignored: an access that was in
   // progress during the stall has timed out, even if the medium works.
-  return hasMedium(engine) || engine.nowMs < engine.guard.trustedMs;
+  return hasMedium(engine) || engine.nowMs < engine.guard.stallGraceUntilMs;
 }
 
 /**

@@ -75,7 +75,7 @@ function lastHeartbeatPrecedes({config}: Engine, peer: PeerRuntime, endMs: numbe
   // peer 0.4: that release stores no claim. But it takes over only if it has written to the disk
   // within the disk's dead time, so its last heartbeat must be older by that much.
   const unwrittenMs = peer.storesClaims ? 0 : Math.max(...config.disks.map(({deadMs}) => deadMs));
-  return peer.signMs + unwrittenMs < endMs;
+  return peer.lastSignOfLifeMs + unwrittenMs < endMs;
 }
 
 /**

@@ -25,7 +25,7 @@ import {isAcross} from '../config/times/sites.ts';
 import {isAlive, acceptsNoServices, type PeerRuntime} from '../state/peer.ts';
 import type {ServiceRuntime} from '../state/service.ts';
 import {claimOf, type Engine} from '../state/state.ts';
-import {refuseIfNewerDataMayExist, unsafe, type Question} from './doubts.ts';
+import {refuseIfNewerDataMayExist, dataLossRefusal, type PromotionCheck} from './doubts.ts';
 import {no, type Refusal} from './refusal.ts';
 
 const noBid = {isFinal: false, score: 0};
@@ -39,9 +39,9 @@ export function refuseUnsafePromotion(
   service: ServiceRuntime,
   gone: readonly PeerRuntime[],
 ): Refusal | null {
-  const {config, replica, pendingStart: ordered} = service;
+  const {config, replica, pendingStart} = service;
   const copying = replica.copyingOf(config);
-  if (copying === null || ordered.isForced) return null;
+  if (copying === null || pendingStart.isForced) return null;
   const question = {engine, service, copying};
   const {record} = replica;
   const lack =
@@ -51,14 +51,17 @@ export function refuseUnsafePromotion(
 
 /** Refuses if another node's record names a different primary for the same epoch. */
 function refuseIfRecordsConflict(
-  {engine: {node}, service}: Question,
+  {engine: {node}, service}: PromotionCheck,
   record: CopyRecord,
 ): Refusal | null {
   const {writer} = record;
   for (const [name, {record: other}] of service.copies.heard) {
     if (!isRival(record, other)) continue;
     const both = `${node} has ${writer} as the last writer, and ${name} has ${other!.writer}`;
-    return unsafe('copy-behind', `the records of the copies disagree: ${both}; compare the two`);
+    return dataLossRefusal(
+      'copy-behind',
+      `the records of the copies disagree: ${both}; compare the two`,
+    );
   }
   return null;
 }
@@ -68,7 +71,7 @@ function refuseIfRecordsConflict(
  * reachable, a mirror (DRBD, HAST) or a scheduled replica (such as rsync) need not be up to date,
  * because its start fetches from that primary or compares itself with it.
  */
-function refuseIfReplicaStale(question: Question, record: CopyRecord): Refusal | null {
+function refuseIfReplicaStale(question: PromotionCheck, record: CopyRecord): Refusal | null {
   const {engine, service, copying} = question;
   const {node} = engine;
   const {writer} = record;
@@ -78,7 +81,7 @@ function refuseIfReplicaStale(question: Question, record: CopyRecord): Refusal |
   if (isPrimaryReachable && copying.kind === 'mirror') return null;
   if (service.replica.isUnsure) {
     const why = `the saved state of ${node} is older than the last run on ${writer}, or was lost`;
-    return unsafe('copy-behind', `${why}, so its replica may be old too: check its data`);
+    return dataLossRefusal('copy-behind', `${why}, so its replica may be old too: check its data`);
   }
   if (isPrimaryReachable && copying.kind === 'scheduled') return null;
   if (writer === node) return refuseIfCrashLostWrites(question, record);
@@ -89,13 +92,16 @@ function refuseIfReplicaStale(question: Question, record: CopyRecord): Refusal |
  * Refuses to restart a primary that has crashed while one of its standbys stayed up. The primary
  * may have reloaded an older file, and would then overwrite the standby's newer data.
  */
-function refuseIfCrashLostWrites(question: Question, {copies}: CopyRecord): Refusal | null {
+function refuseIfCrashLostWrites(question: PromotionCheck, {copies}: CopyRecord): Refusal | null {
   const {engine, service} = question;
   if (!service.copies.isReloaded) return null;
   const standby = copies.find((name) => hasStayedUp(question, name));
   if (standby === undefined) return null;
   const what = `the instance on ${engine.node} has crashed, and may have lost writes`;
-  return unsafe('copy-behind', `${what} that ${standby} still has: start the service there`);
+  return dataLossRefusal(
+    'copy-behind',
+    `${what} that ${standby} still has: start the service there`,
+  );
 }
 
 /**
@@ -103,7 +109,7 @@ function refuseIfCrashLostWrites(question: Question, {copies}: CopyRecord): Refu
  * standby does not count if its resource agent has barred it or has refused its promotion, because
  * the agent may know more about its data than this daemon does.
  */
-function hasStayedUp(question: Question, name: NodeName): boolean {
+function hasStayedUp(question: PromotionCheck, name: NodeName): boolean {
   const {engine, service} = question;
   const peer = livingPeer(question, name);
   if (peer === null || isAcross(service.config, engine.node, name)) return false;
@@ -119,7 +125,7 @@ function hasStayedUp(question: Question, name: NodeName): boolean {
  * older state together with its record, so the record alone is not enough. A replica that was
  * monitored (`hasRunUninterrupted`) can only lack writes that were never confirmed to a client.
  */
-function refuseIfBehindPrimary(question: Question, writer: NodeName): Refusal | null {
+function refuseIfBehindPrimary(question: PromotionCheck, writer: NodeName): Refusal | null {
   const {engine, service, copying} = question;
   const peer = livingPeer(question, writer);
   const bids = service.ready.election?.bids;
@@ -135,7 +141,7 @@ function refuseIfBehindPrimary(question: Question, writer: NodeName): Refusal | 
     return no('waiting-for-probe', `the local replica is being compared with that of ${writer}`);
   if (own.score >= theirs.score) return null;
   const why = `the local replica ends before that of ${writer}, which has written last`;
-  return unsafe('copy-behind', `${why}: start the service on ${writer}`);
+  return dataLossRefusal('copy-behind', `${why}: start the service on ${writer}`);
 }
 
 /**
@@ -154,19 +160,22 @@ function willReportPosition(service: ServiceRuntime, writer: PeerRuntime): boole
  * Refuses unless the record and the reported positions show that the local replica has every
  * confirmed write.
  */
-function refuseIfIncomplete(question: Question, record: CopyRecord): Refusal | null {
+function refuseIfIncomplete(question: PromotionCheck, record: CopyRecord): Refusal | null {
   const {node} = question.engine;
   const {writer} = record;
   if (isComplete(record, node, positionsOf(question))) return null;
   const isPrimaryReachable = livingPeer(question, writer) !== null;
   const way = isPrimaryReachable ? `start the service on ${writer}` : `bring ${writer} back online`;
   if (!record.copies.includes(node)) {
-    return unsafe('copy-behind', `the local replica lacks the last writes of ${writer}: ${way}`);
+    return dataLossRefusal(
+      'copy-behind',
+      `the local replica lacks the last writes of ${writer}: ${way}`,
+    );
   }
   const others = record.copies.filter((name) => name !== node).join(', ');
   const detail = `the last writes of ${writer} may only be on ${others}`;
   return livingBids(question).every(([, bid]) => bid.isFinal)
-    ? unsafe('copy-behind', `${detail}: start the service there, or ${way}`)
+    ? dataLossRefusal('copy-behind', `${detail}: start the service there, or ${way}`)
     : no('waiting-for-probe', `${detail}, and the copies are being compared`);
 }
 
@@ -174,7 +183,7 @@ function refuseIfIncomplete(question: Question, record: CopyRecord): Refusal | n
  * Returns the replication position of each reachable node that has reported one. The result is
  * empty unless the replication is synchronous (`isSynchronous`).
  */
-function positionsOf(question: Question): ReadonlyMap<NodeName, number> {
+function positionsOf(question: PromotionCheck): ReadonlyMap<NodeName, number> {
   const bids = question.copying.isSynchronous ? livingBids(question) : [];
   return new Map(
     bids.flatMap(([name, {isFinal, score}]) => (isFinal && score > 0 ? [[name, score]] : [])),
@@ -182,13 +191,13 @@ function positionsOf(question: Question): ReadonlyMap<NodeName, number> {
 }
 
 /** Returns the position reports of this node and of the reachable peers. */
-function livingBids({engine: {node, peers}, service}: Question): readonly [NodeName, Bid][] {
+function livingBids({engine: {node, peers}, service}: PromotionCheck): readonly [NodeName, Bid][] {
   const bids = [...(service.ready.election?.bids ?? [])];
   return bids.filter(([name]) => name === node || (peers.has(name) && isAlive(peers.get(name)!)));
 }
 
 /** Returns the named peer if it is reachable and is one of the service's nodes, otherwise null. */
-function livingPeer({engine, service}: Question, name: NodeName): PeerRuntime | null {
+function livingPeer({engine, service}: PromotionCheck, name: NodeName): PeerRuntime | null {
   const peer = engine.peers.get(name);
   return peer !== undefined && isAlive(peer) && service.config.nodes.includes(name) ? peer : null;
 }

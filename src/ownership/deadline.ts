@@ -44,11 +44,14 @@ export function deadlineOf(
   }: {readonly nodeLease: BothLeases; readonly lastMs: number},
 ): {readonly stopMs: number; readonly endMs: number} {
   const reserveMs = presumed.reserveMs(service);
-  const provenMs = proven.endsMs(service);
+  const provenMs = proven.guardDeadlineMs(service);
   // `graceMs` is the latest deadline that a lease which is only presumed can justify. It leaves
   // time for a normal stop, except for a service that is just starting.
   const isNew = lastMs === Infinity && service.state === 'STARTING';
-  const graceMs = Math.max(presumed.endsMs(service), isNew ? -Infinity : nowMs + reserveMs);
+  const graceMs = Math.max(
+    presumed.guardDeadlineMs(service),
+    isNew ? -Infinity : nowMs + reserveMs,
+  );
   // There is no such grace with the short lease, or for a first deadline while another node may
   // believe that the lease is short. Otherwise the grace applies, but never beyond `lastMs`.
   const needsProvenLease = ownLease.isShort || (lastMs === Infinity && ownLease.unaware.size > 0);

@@ -28,20 +28,20 @@ import type {ServiceRuntime} from '../state/service.ts';
 import {claimOf, type Engine, type MediumRuntime} from '../state/state.ts';
 import {takeoverClaimAgainst} from './arbiter.ts';
 import {isUnbrokenSince, witnessVouches} from './medium-trust.ts';
-import {no, ours, type Refusal} from './refusal.ts';
+import {no, asLocalRefusal, type Refusal} from './refusal.ts';
 import {hasOtherConfig} from './skew.ts';
 import {isDiskless, readsSlotOf} from './slot-trust.ts';
 
 /** The service whose promotion is being checked, and how it replicates its data. */
-export interface Question {
+export interface PromotionCheck {
   readonly engine: Engine;
   readonly service: ServiceRuntime;
   readonly copying: Copying;
 }
 
 /** Builds the refusal for a start that could lose data. */
-export function unsafe(reason: 'copy-behind' | 'copy-unheard', detail: string): Refusal {
-  return ours({...no(reason, detail), exit: exitCodes.unsafe});
+export function dataLossRefusal(reason: 'copy-behind' | 'copy-unheard', detail: string): Refusal {
+  return asLocalRefusal({...no(reason, detail), exit: exitCodes.unsafe});
 }
 
 /**
@@ -49,7 +49,7 @@ export function unsafe(reason: 'copy-behind' | 'copy-unheard', detail: string): 
  * otherwise. `gone` lists the unreachable nodes that are proven to have stopped the service.
  */
 export function refuseIfNewerDataMayExist(
-  question: Question,
+  question: PromotionCheck,
   gone: readonly PeerRuntime[],
 ): Refusal | null {
   const {engine, service} = question;
@@ -59,11 +59,11 @@ export function refuseIfNewerDataMayExist(
   );
   // First, a node that has lost its saved state cannot resolve our doubt about it.
   const lost = doubted.find(
-    (name) => isServiceNode(service, name) && hasForgotten(engine, service, name),
+    (name) => isServiceNode(service, name) && hasLostSavedState(engine, service, name),
   );
   if (lost !== undefined) {
     const why = `${lost} has an old saved state or none, and its replica might have newer data`;
-    return unsafe('copy-unheard', `${why}: compare the two`);
+    return dataLossRefusal('copy-unheard', `${why}: compare the two`);
   }
   // Second, a node that was removed from the service will never send the missing report.
   const removed = doubted.find(
@@ -182,7 +182,10 @@ export function settleDoubts(engine: Engine, service: ServiceRuntime): void {
   for (const name of replica.doubts.keys()) {
     const peer = engine.peers.get(name);
     if (peer?.state !== 'dead' && peer?.state !== 'left') continue;
-    if (!hasForgotten(engine, service, name) && refuseIfPeerMayBeAhead(question, peer) === null)
+    if (
+      !hasLostSavedState(engine, service, name) &&
+      refuseIfPeerMayBeAhead(question, peer) === null
+    )
       replica.settle(name);
   }
 }
@@ -191,7 +194,11 @@ export function settleDoubts(engine: Engine, service: ServiceRuntime): void {
  * Returns true if the saved state of `node` is outdated or lost, so that the node cannot tell
  * whether it has been the primary.
  */
-export function hasForgotten(engine: Engine, service: ServiceRuntime, node: NodeName): boolean {
+export function hasLostSavedState(
+  engine: Engine,
+  service: ServiceRuntime,
+  node: NodeName,
+): boolean {
   const {copies, replica, config} = service;
   const report = copies.heard.get(node);
   const copying = replica.copyingOf(config);
@@ -220,7 +227,7 @@ function isOutsideAllRecords(service: ServiceRuntime, node: NodeName): boolean {
  * names no replica. Another replica can then have been promoted only with `--force`, and
  * asynchronous replication accepts the loss of writes in any case.
  */
-function needsNoOtherNode({engine, service: {replica, copies}, copying}: Question): boolean {
+function needsNoOtherNode({engine, service: {replica, copies}, copying}: PromotionCheck): boolean {
   const isAlone = replica.record?.writer === engine.node && replica.record.acks === 0;
   return !copying.isSynchronous && isAlone && copies.earlierQuorums.length === 0;
 }
@@ -229,7 +236,7 @@ function needsNoOtherNode({engine, service: {replica, copies}, copying}: Questio
  * Returns true if the local replica would need the writes that were made on node `name`. Scheduled
  * transfers from the disaster site do not count, because other-site.ts covers that site.
  */
-function replicatesToUs({engine, service, copying}: Question, name: NodeName): boolean {
+function replicatesToUs({engine, service, copying}: PromotionCheck, name: NodeName): boolean {
   if (copying.kind === 'scheduled' && service.config.drpnodes.includes(name)) return false;
   return copying.feeds.some((feed) => feed.reaches(name, engine.node));
 }
@@ -260,7 +267,7 @@ function wasInRecord(service: ServiceRuntime, name: NodeName): boolean {
  * - `lapsed`: this node has been without its lease, so the other node may have taken over.
  * - `leased`: the node is the primary, and may drop this standby at any time.
  */
-function doubtAbout({service: {replica}, copying}: Question, name: NodeName): Doubt | null {
+function doubtAbout({service: {replica}, copying}: PromotionCheck, name: NodeName): Doubt | null {
   const doubt = replica.doubts.get(name) ?? null;
   if (doubt === null || doubt.cause === 'unheard') return doubt;
   // A doubt about the primary matters only if commits wait for the replicas (`awaited`). With the
@@ -271,7 +278,7 @@ function doubtAbout({service: {replica}, copying}: Question, name: NodeName): Do
 
 /** Builds the refusal that asks the operator to bring node `name` back. */
 function bringBackRefusal(name: NodeName, why: string): Refusal {
-  return unsafe(
+  return dataLossRefusal(
     'copy-unheard',
     `${why}, and its replica might have newer data: bring ${name} back`,
   );
@@ -281,7 +288,7 @@ function bringBackRefusal(name: NodeName, why: string): Refusal {
  * Returns a refusal if a peer that no longer runs the service may have accepted writes without this
  * node's knowledge, and null otherwise.
  */
-function refuseIfPeerMayBeAhead(question: Question, peer: PeerRuntime): Refusal | null {
+function refuseIfPeerMayBeAhead(question: PromotionCheck, peer: PeerRuntime): Refusal | null {
   const {name} = peer;
   const doubt = doubtAbout(question, name);
   if (doubt?.cause === 'unheard')
@@ -301,7 +308,7 @@ function refuseIfPeerMayBeAhead(question: Question, peer: PeerRuntime): Refusal 
  * without a lease since then.
  */
 function mayHaveStartedAlone(
-  question: Question,
+  question: PromotionCheck,
   peer: PeerRuntime,
   wasWithoutLease: boolean,
 ): boolean {
@@ -321,12 +328,12 @@ function mayHaveStartedAlone(
 }
 
 /** Returns what the node has stored on the witness about the service's replicas. */
-function witnessEntryOf({engine, service}: Question, name: NodeName) {
+function witnessEntryOf({engine, service}: PromotionCheck, name: NodeName) {
   return engine.arbiter.rows.get(name)?.member?.copies?.[service.config.name];
 }
 
 /** Returns true if the node is known to store its records where this node can read them. */
-function storesRecords(question: Question, name: NodeName): boolean {
+function storesRecords(question: PromotionCheck, name: NodeName): boolean {
   const {config} = question.engine;
   const hasEntry = config.arbiter === null || witnessEntryOf(question, name) !== undefined;
   return isLeasedByMajority(config) || (question.service.copies.heard.has(name) && hasEntry);
@@ -337,7 +344,7 @@ function storesRecords(question: Question, name: NodeName): boolean {
  * since the doubt arose.
  */
 function refuseIfRecordUnread(
-  question: Question,
+  question: PromotionCheck,
   peer: PeerRuntime,
   {sinceMs}: Doubt,
 ): Refusal | null {
@@ -368,7 +375,7 @@ function refuseIfRecordUnread(
  * became unreachable or went off, and the medium must not have been replaced or restored since
  * `sinceMs`.
  */
-function hasReadLastRecord(question: Question, peer: PeerRuntime, sinceMs: number): boolean {
+function hasReadLastRecord(question: PromotionCheck, peer: PeerRuntime, sinceMs: number): boolean {
   const {engine} = question;
   const {config, arbiter} = engine;
   if (isLeasedByMajority(config)) return hasHeardMajority(question, peer);
@@ -389,12 +396,14 @@ function hasReadLastRecord(question: Question, peer: PeerRuntime, sinceMs: numbe
  * Returns true if this node knows the records of a majority of the nodes. Where quorum acts as the
  * lease, the peer must have stored its record on a majority, and two majorities overlap.
  */
-function hasHeardMajority({engine: {peers}, service}: Question, peer: PeerRuntime): boolean {
+function hasHeardMajority({engine: {peers}, service}: PromotionCheck, peer: PeerRuntime): boolean {
   const knowing = [...peers.values()].filter((one) => {
     if (isAlive(one)) return service.copies.heard.get(one.name)?.isUnsure !== true;
     // A node that was already off when the peer's last heartbeat arrived has stored nothing since,
     // so it counts too.
-    return (one.state === 'dead' || one.state === 'left') && one.stateSinceMs < peer.signMs;
+    return (
+      (one.state === 'dead' || one.state === 'left') && one.stateSinceMs < peer.lastSignOfLifeMs
+    );
   });
   return 2 * (knowing.length + 1) > peers.size + 1;
 }

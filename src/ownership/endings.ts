@@ -44,19 +44,23 @@ export function savedEnding(
 /** Returns the peer's latest incarnation that this node knows of. */
 export function lastIncarnation(
   {facts}: Engine,
-  {name, latestIncarnation, heardThisLife}: PeerRuntime,
+  {name, latestIncarnation, wasEverConnected}: PeerRuntime,
 ): number {
   // If this daemon has never been in contact with the peer, the previous daemon may have saved a
   // later incarnation.
   const known = facts.peers.find(({node}) => node === name)?.incarnation ?? 0;
-  return heardThisLife ? latestIncarnation : Math.max(latestIncarnation, known);
+  return wasEverConnected ? latestIncarnation : Math.max(latestIncarnation, known);
 }
 
 /**
  * Saves an operator's confirmation that the peer is powered off. The caller must have checked that
  * the peer shows no sign of life.
  */
-export function confirm(engine: Engine, peer: PeerRuntime, confirmation: Confirmation): void {
+export function recordDeathConfirmation(
+  engine: Engine,
+  peer: PeerRuntime,
+  confirmation: Confirmation,
+): void {
   writable(peer).latestIncarnation = confirmation.incarnation;
   writable(peer).confirmedDead = confirmation;
   peer.state = 'dead';
@@ -75,7 +79,7 @@ export function confirm(engine: Engine, peer: PeerRuntime, confirmation: Confirm
  */
 export function confirmDeadUntilJoined(engine: Engine, peer: PeerRuntime): void {
   const bootId = leasesOf(engine.config).length === 0 ? engine.bootId : '';
-  confirm(engine, peer, {node: peer.name, by: byAddition, incarnation: 0, bootId});
+  recordDeathConfirmation(engine, peer, {node: peer.name, by: byAddition, incarnation: 0, bootId});
 }
 
 /** Saves the confirmations of the nodes that belong to the cluster. */
@@ -90,7 +94,7 @@ export function saveConfirmations(engine: Engine): void {
  */
 export function noteHeartbeat(engine: Engine, peer: PeerRuntime): void {
   writable(peer).latestIncarnation = peer.incarnation;
-  unconfirm(engine, peer);
+  cancelDeathConfirmation(engine, peer);
 }
 
 /**
@@ -118,13 +122,17 @@ export function discardStaleShutdown(
 /**
  * Cancels an operator's confirmation that the peer is dead. Call this for each sign of life from
  * the peer. If the confirmation has been replacing this node's lease, this node may keep running
- * its services a little longer (`spared`), so that the peer has time to acknowledge our heartbeats.
+ * its services a little longer (`graceAfterReturn`), so that the peer has time to acknowledge our
+ * heartbeats.
  */
-export function unconfirm(engine: Engine, peer: PeerRuntime): void {
+export function cancelDeathConfirmation(engine: Engine, peer: PeerRuntime): void {
   if (peer.confirmedDead === null) return;
   if (isExcludedAsDead(engine, peer)) {
     const quorumMs = quorumLeaseEndMs(engine, 'proven');
-    writable(peer).spared = {promiseMs: engine.nowMs + promiseMs(engine.config), quorumMs};
+    writable(peer).graceAfterReturn = {
+      promiseMs: engine.nowMs + promiseMs(engine.config),
+      quorumMs,
+    };
   }
   writable(peer).confirmedDead = null;
   saveConfirmations(engine);
@@ -145,7 +153,7 @@ export function noteIncarnation(engine: Engine, peer: PeerRuntime, incarnation: 
 function cancelEnding(engine: Engine, peer: PeerRuntime): void {
   if (!peer.left && !isOff(peer)) return;
   writable(peer).left = false;
-  unconfirm(engine, peer);
+  cancelDeathConfirmation(engine, peer);
   if (peer.fence.state === 'confirmed') peer.fence.state = 'none';
   engine.peerDueMs = engine.nowMs;
   markAllDirty(engine);
@@ -186,7 +194,7 @@ export function noteHeardByOther(engine: Engine, peer: PeerRuntime): void {
   if (!isOff(peer) || hearsayOf(engine, peer) === null) return;
   if (peer.fence.reportedBy !== null && peer.fence.state === 'confirmed')
     cancelEnding(engine, peer);
-  else unconfirm(engine, peer);
+  else cancelDeathConfirmation(engine, peer);
 }
 
 /**

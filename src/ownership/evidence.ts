@@ -12,7 +12,7 @@ import {judge} from '../judge/judge.ts';
 import type {
   ArbiterEvidence,
   DiskEvidence,
-  JudgeQuestion,
+  JudgeInput,
   LinkEvidence,
   OwnEvidence,
   PeerEvidence,
@@ -26,7 +26,7 @@ import {holdsWitnessLease, takeoverClaimAgainst, leaseOf} from './arbiter.ts';
 import {hasQuorum, quorumEvidence, hearsayOf} from './quorum.ts';
 import {NodeLease} from './node-lease.ts';
 import type {Engine, MediumRuntime} from '../state/state.ts';
-import {fencesOf, isInFenceCooldown, wentOff} from '../state/fences.ts';
+import {fencesOf, isInFenceCooldown, isReportedOffAndSilent} from '../state/fences.ts';
 import {outliveReasonOn} from '../state/guard.ts';
 import {pingReachable} from '../state/ping.ts';
 import {judgedBurst} from '../base/common/limits.ts';
@@ -35,13 +35,13 @@ import {shortEvidence} from './short-lease.ts';
 import {distrustOf} from './medium-trust.ts';
 import {slotDoubt} from './slot-trust.ts';
 import {hasOtherConfig} from './skew.ts';
-import {isFrozenThere} from './orders-rule.ts';
+import {isFrozenThere} from './directives-rule.ts';
 
 /**
  * Caches the evidence on which the engine decides during one turn, such as this node's
  * lease. Each part is computed when it is first needed.
  */
-export class Reading {
+export class TurnEvidence {
   readonly #engine: Engine;
   #judged: Map<string, Judged> | null = null;
   #own: Omit<OwnEvidence, 'configSkew'> | null = null;
@@ -67,7 +67,7 @@ export class Reading {
    * Decides whether services of this class may be taken over from `peer`. Returns the verdict
    * together with the evidence on which it is based, because the journal records both.
    */
-  judged(peer: PeerRuntime, service: ServiceName, serviceClass: ServiceClass): Judged {
+  judgePeer(peer: PeerRuntime, service: ServiceName, serviceClass: ServiceClass): Judged {
     const takeover = this.#takeoverOf(service);
     // Two facts depend on the service rather than on its class, so they are part of the cache key:
     // whether it keeps running after the peer's lease has expired (`unguarded`), and whether it may
@@ -82,7 +82,7 @@ export class Reading {
     const outdated = isEndingOutdated(this.#engine, peer, serviceClass)
       ? {outdated: true as const}
       : {};
-    const question: JudgeQuestion = {
+    const question: JudgeInput = {
       service,
       serviceClass,
       takeover,
@@ -105,7 +105,7 @@ export class Reading {
    * the mode is `proven`, because `manual` would block the request. Otherwise it is the configured
    * value.
    */
-  #takeoverOf(service: ServiceName): JudgeQuestion['takeover'] {
+  #takeoverOf(service: ServiceName): JudgeInput['takeover'] {
     const {byName, config} = this.#engine;
     return byName.get(service)!.pendingStart.isExplicit ? 'proven' : config.takeover;
   }
@@ -147,12 +147,12 @@ export function peerEvidence(engine: Engine, peer: PeerRuntime): PeerEvidence {
     ...(twinMs > 0 ? {twinMs} : {}),
     ...(hearsay === null ? {} : {hearsay}),
     fence: fenceEvidence(engine, peer),
-    ...(wentOff(engine, peer) && {wentOff: true}),
+    ...(isReportedOffAndSilent(engine, peer) && {wentOff: true}),
     // With `lease = short`, this adds whether the short lease of the peer has ended.
     ...shortEvidence(engine, peer),
     arbiter: arbiterEvidence(engine, peer),
     quorum: quorumEvidence(engine, peer, links),
-    heardThisLife: peer.heardThisLife,
+    heardThisLife: peer.wasEverConnected,
   };
 }
 

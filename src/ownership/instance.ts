@@ -5,7 +5,7 @@
  * the service or might run it, counts as one instance.
  *
  * A node announces each start with the state START_READY, and waits until its peers have
- * acknowledged that. `passPeer` returns a refusal for a peer that may run the service, and
+ * acknowledged that. `checkPeerStopped` returns a refusal for a peer that may run the service, and
  * `claimOf` returns what a peer last reported about it.
  */
 
@@ -14,16 +14,16 @@ import {cause} from '../state/emit.ts';
 import {isAlive, isOff, type PeerRuntime} from '../state/peer.ts';
 import type {ServiceRuntime} from '../state/service.ts';
 import {claimOf, type Engine} from '../state/state.ts';
-import type {Reading} from './evidence.ts';
-import {refuseIfDirectivesMissing} from './orders-rule.ts';
-import {passPeer, passPeers, confirmDeadHint} from './pass-peers.ts';
-import {no, ours, type Over, type Refusal} from './refusal.ts';
+import type {TurnEvidence} from './evidence.ts';
+import {refuseIfDirectivesMissing} from './directives-rule.ts';
+import {checkPeerStopped, checkPeersStopped, confirmDeadHint} from './peers-stopped.ts';
+import {no, asLocalRefusal, type StoppedPeer, type Refusal} from './refusal.ts';
 import {hasOtherConfig} from './skew.ts';
 
 interface Question {
   readonly engine: Engine;
   readonly service: ServiceRuntime;
-  readonly reading: Reading;
+  readonly reading: TurnEvidence;
 }
 
 /** The peers of a clone, sorted by whether they may run an instance. */
@@ -33,17 +33,18 @@ interface Census {
   /** The remaining peers that have announced that they are about to start an instance. */
   readonly ready: readonly PeerRuntime[];
   /** The unreachable peers that are proven to run no instance, each with its proof. */
-  readonly over: readonly Over[];
+  readonly over: readonly StoppedPeer[];
 }
 
 /** Determines for each peer of a clone whether it may run an instance. */
 export function censusOf({engine, service, reading}: Question): Census {
   const holders = new Map<PeerRuntime, Refusal>();
   const ready: PeerRuntime[] = [];
-  const over: Over[] = [];
+  const over: StoppedPeer[] = [];
   for (const peer of peersOf(engine, service)) {
     const passed =
-      refuseIfInstanceOutlivesLease(service, peer) ?? passPeer({engine, service, peer, reading});
+      refuseIfInstanceOutlivesLease(service, peer) ??
+      checkPeerStopped({engine, service, peer, reading});
     if (!passed.ok) holders.set(peer, passed);
     else if (passed.judged !== null) over.push({peer, ...passed.judged});
     else if (claimOf(service, peer)?.state === 'START_READY') ready.push(peer);
@@ -60,10 +61,10 @@ export function peersOf({peers}: Engine, {config}: ServiceRuntime): readonly Pee
  * Checks whether the state of the other nodes allows a start on this node, for a failover service
  * as well as for a clone. Returns a refusal, or the peers for which a proof was used.
  */
-export function passOthers(question: Question): ReturnType<typeof passPeers> {
+export function passOthers(question: Question): ReturnType<typeof checkPeersStopped> {
   const {engine, service, reading} = question;
   const {flex, nodes} = service.config;
-  if (flex === undefined) return passPeers(engine, service, reading);
+  if (flex === undefined) return checkPeersStopped(engine, service, reading);
   // No instance starts before this node has received all cluster-wide directives, such as stops.
   const unlearned = refuseIfDirectivesMissing(engine);
   if (unlearned !== null) return unlearned;
@@ -124,9 +125,10 @@ export function refuseUnacknowledgedInstance(question: Question): Refusal | null
  * expired, and this daemon has no newer report from that peer.
  */
 function refuseIfInstanceOutlivesLease(service: ServiceRuntime, peer: PeerRuntime): Refusal | null {
-  const isSent = peer.heardThisLife && (claimOf(service, peer)?.state ?? 'UNKNOWN') !== 'UNKNOWN';
+  const isSent =
+    peer.wasEverConnected && (claimOf(service, peer)?.state ?? 'UNKNOWN') !== 'UNKNOWN';
   if (isSent || isAlive(peer) || isOff(peer) || !service.holders.outlasting.includes(peer.name))
     return null;
   const what = `the instance on ${peer.name} was frozen or unguarded, or failed to stop`;
-  return ours(no('peer-state-unknown', `${what}; ${confirmDeadHint(peer)}`));
+  return asLocalRefusal(no('peer-state-unknown', `${what}; ${confirmDeadHint(peer)}`));
 }

@@ -17,16 +17,16 @@ import {hasOtherConfig} from './skew.ts';
 
 /**
  * Reads from the saved state whether the peer has refused this node (`greeting`), and whether both
- * had the same configuration when the previous daemon exited (`wasInStep`).
+ * had the same configuration when the previous daemon exited (`hadSameConfig`).
  */
 export function savedStanding(
   {facts}: Engine,
   name: NodeName,
-): Pick<PeerRuntime, 'greeting' | 'wasInStep'> {
+): Pick<PeerRuntime, 'greeting' | 'hadSameConfig'> {
   const {peers, skewed = [], refusedBy = []} = facts;
   return {
     greeting: refusedBy.includes(name) ? 'turned-away' : null,
-    wasInStep: peers.some(({node}) => node === name) && !skewed.includes(name),
+    hadSameConfig: peers.some(({node}) => node === name) && !skewed.includes(name),
   };
 }
 
@@ -37,15 +37,15 @@ export function savedStanding(
  */
 export function hasSuperseded(engine: Engine, peer: PeerRuntime): boolean {
   // A peer that acknowledges this node's heartbeats still counts it as a member.
-  if (peer.heardThisLife) return false;
+  if (peer.wasEverConnected) return false;
   // Without any report of the peer's configuration, the saved result stands. With one, a different
-  // configuration counts only if the two were equal before (`wasInStep`), or if it was already
+  // configuration counts only if the two were equal before (`hadSameConfig`), or if it was already
   // saved as a sign of removal.
   const isShown = peer.configReport !== null || engine.arbiter.rows.get(peer.name)?.member != null;
   const isSaved = engine.facts.supersededBy?.includes(peer.name) === true;
   if (!isShown) return isSaved;
   return (
-    (isSaved || peer.wasInStep) && hasOtherConfig(engine, peer) && !sharesProposal(engine, peer)
+    (isSaved || peer.hadSameConfig) && hasOtherConfig(engine, peer) && !sharesProposal(engine, peer)
   );
 }
 
@@ -79,6 +79,6 @@ export function saveLeftOut(engine: Engine): void {
  * configuration, because a peer whose configuration differs is then the outdated one.
  */
 export function forgetSuperseded(engine: Engine): void {
-  for (const peer of engine.peers.values()) peer.wasInStep = false;
+  for (const peer of engine.peers.values()) peer.hadSameConfig = false;
   if ((engine.facts.supersededBy ?? []).length > 0) remember(engine, {supersededBy: []});
 }

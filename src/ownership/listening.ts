@@ -18,7 +18,7 @@ import type {Engine} from '../state/state.ts';
 import {isEndingOutdated} from './endings.ts';
 import {hasSuperseded} from './left-out.ts';
 import {isExcludedAsDead} from './quorum.ts';
-import {no, ours, type Refusal} from './refusal.ts';
+import {no, asLocalRefusal, type Refusal} from './refusal.ts';
 import {hasOtherConfig, isUnmet} from './skew.ts';
 
 /**
@@ -41,7 +41,8 @@ const connectMs = 5_000;
 export function refuseIfConfigMayBeStale(engine: Engine, {config}: ServiceRuntime): Refusal | null {
   for (const peer of engine.peers.values()) {
     if (peer.greeting === 'same' || isExcludedAsDead(engine, peer)) continue;
-    if (peer.greeting === 'turned-away') return ours(no('config-skew', turnedAwayText(peer)));
+    if (peer.greeting === 'turned-away')
+      return asLocalRefusal(no('config-skew', turnedAwayText(peer)));
     const refusal = config.nodes.includes(peer.name)
       ? refuseIfWeMayBeRemoved(engine, peer)
       : refuseIfPeerMayBeNewer(engine, peer, config.serviceClass);
@@ -52,7 +53,9 @@ export function refuseIfConfigMayBeStale(engine: Engine, {config}: ServiceRuntim
 
 /** Refuses if one of the service's nodes has changed the configuration without this node. */
 function refuseIfWeMayBeRemoved(engine: Engine, peer: PeerRuntime): Refusal | null {
-  return hasSuperseded(engine, peer) ? ours(no('config-skew', supersededText(peer))) : null;
+  return hasSuperseded(engine, peer)
+    ? asLocalRefusal(no('config-skew', supersededText(peer)))
+    : null;
 }
 
 /** Returns the message for a peer that has changed the configuration without this node. */
@@ -77,7 +80,7 @@ function refuseIfPeerMayBeNewer(
   // A peer that is known to be shut down or powered off runs nothing, whatever its configuration.
   const isEnded = (peer.left || isOff(peer)) && !isEndingOutdated(engine, peer, serviceClass);
   const sign = isEnded ? null : signOfOtherConfig(engine, peer);
-  if (sign !== null) return ours({...no('config-skew', sign), waitMs});
+  if (sign !== null) return asLocalRefusal({...no('config-skew', sign), waitMs});
   if (peer.greeting !== null || reportsSameConfig(engine, peer)) return null;
   const restMs = listensUntilMs(engine, peer, serviceClass) - engine.nowMs;
   if (restMs <= 0) return null;
@@ -131,7 +134,7 @@ function listensUntilMs(engine: Engine, peer: PeerRuntime, serviceClass: Service
   const {config, startedMs, change, peers} = engine;
   // The network gets no time for a peer that was never seen, the switch's full delay after a boot,
   // and at most `connectMs` after a mere restart of the daemon.
-  const limitMs = isUnmet(engine, peer) ? 0 : change.hasBooted ? Infinity : connectMs;
+  const limitMs = isUnmet(engine, peer) ? 0 : change.isFirstRunSinceBoot ? Infinity : connectMs;
   const heard = [...peers.values()].filter(({addresses}) => addresses.size > 0);
   const upMs = startedMs + Math.min(limitMs, switchForwardDelayMs[serviceClass]);
   return Math.min(upMs, ...heard.map(({daemonSinceMs}) => daemonSinceMs)) + config.timing.deadMs;

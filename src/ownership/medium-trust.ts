@@ -51,7 +51,7 @@ export function distrustOf(engine: Engine, id: string, peer: PeerRuntime): strin
   const trust = engine.trust.get(id);
   if (trust === undefined || !needsTest(engine, trust, peer)) return null;
   // A reinstalled node that finds its peer dead can never run the test, so it trusts the medium.
-  if (trust.isFirstUse && !peer.heardThisLife) return null;
+  if (trust.isFirstUse && !peer.wasEverConnected) return null;
   return (
     `this node has not yet verified that it sees the writes of ${peer.name} there, ` +
     'which needs a working heartbeat link'

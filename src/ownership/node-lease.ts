@@ -52,7 +52,7 @@ export type LeaseBasis = 'presumed' | 'proven';
  * have promised not to take over. Call this before a reload applies a new configuration, because
  * these times still matter after the reload.
  */
-export function leasesLeft(engine: Engine, basis: LeaseBasis = 'presumed'): LeasesLeft {
+export function captureLeaseExpiries(engine: Engine, basis: LeaseBasis = 'presumed'): LeasesLeft {
   const {config, nowMs} = engine;
   return {
     atMs: nowMs,
@@ -138,7 +138,7 @@ export class NodeLease {
       : -Infinity;
     this.#quorumMs = quorumMs(engine, basis);
     this.#shortQuorumMs = shortQuorumEndMs(engine);
-    this.#leftToGuardUntilMs = basis === 'presumed' ? engine.guard.trustedMs : -Infinity;
+    this.#leftToGuardUntilMs = basis === 'presumed' ? engine.guard.stallGraceUntilMs : -Infinity;
     this.#promisesMs = promiseEndTimes(engine, basis);
   }
 
@@ -148,7 +148,7 @@ export class NodeLease {
   }
 
   /** Returns the time when this node must have stopped the service. */
-  untilMs(service: ServiceRuntime): number {
+  mustBeStoppedMs(service: ServiceRuntime): number {
     return Math.max(this.#leaseEndMs, this.#firstPromiseEndMs(service, 0));
   }
 
@@ -181,7 +181,7 @@ export class NodeLease {
    * last moment at which the guard can suspend or kill the service before another node may start
    * it.
    */
-  endsMs(service: ServiceRuntime): number {
+  guardDeadlineMs(service: ServiceRuntime): number {
     const arbiterEndMs = this.#arbiterMs - arbiterLeadMs(this.reserveMs(service));
     const shortestMs = Math.min(...this.#leases.map(({leaseMs}) => leaseMs));
     const promisedMs = this.#firstPromiseEndMs(
@@ -195,7 +195,7 @@ export class NodeLease {
    * A number that grows whenever the lease or a promise is extended: the sum of their expiry times.
    * It is only meaningful in comparison with an earlier value.
    */
-  get stamp(): number {
+  get sumOfExpiries(): number {
     const times = [this.#leaseEndMs, ...this.#promisesMs.values()];
     return times.reduce((sum, ms) => (Number.isFinite(ms) ? sum + ms : sum), 0);
   }
@@ -244,7 +244,10 @@ export function witnessKnowsLongLease({config, ownLease}: Engine): boolean {
  * Returns the deadlines that this node would get by requesting the long lease on the disks
  * (`diskMs`) or on the witness (`arbiterMs`).
  */
-export function longEndsMs(engine: Engine): {readonly diskMs: number; readonly arbiterMs: number} {
+export function longLeaseDeadlines(engine: Engine): {
+  readonly diskMs: number;
+  readonly arbiterMs: number;
+} {
   // A request on a disk that was replaced may never reach the nodes that still use the original.
   const distrusted = engine.config.disks.filter(({id}) => whyNoLease(engine, id) !== null);
   return {
@@ -329,14 +332,16 @@ function promiseEndTimes(engine: Engine, basis: LeaseBasis): ReadonlyMap<NodeNam
   const deadMs = promiseMs(engine.config);
   const promises = new Map<NodeName, number>();
   for (const peer of engine.peers.values()) {
-    const {name, spared} = peer;
+    const {name, graceAfterReturn} = peer;
     const echoMs = engine.peerView.echoSentMs(name);
     const untilMs = (echoMs ?? engine.viewSinceMs) + deadMs;
     const left = ({promisesMs}: LeasesLeft): number | undefined => promisesMs.get(name);
     const givenMs = capByExpiryAtReload(engine, untilMs, {renewedMs: echoMs, basis, left});
     // A peer that is confirmed dead counts as promising all the time. After its confirmation is
-    // cancelled, it still does so for a short while (`spared`).
-    const sparedMs = isExcludedAsDead(engine, peer) ? engine.nowMs + deadMs : spared?.promiseMs;
+    // cancelled, it still does so for a short while (`graceAfterReturn`).
+    const sparedMs = isExcludedAsDead(engine, peer)
+      ? engine.nowMs + deadMs
+      : graceAfterReturn?.promiseMs;
     promises.set(name, Math.max(givenMs, sparedMs ?? -Infinity));
   }
   return promises;

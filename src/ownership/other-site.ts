@@ -17,7 +17,7 @@ import {isDown} from '../state/claims.ts';
 import type {PeerRuntime} from '../state/peer.ts';
 import type {ServiceRuntime} from '../state/service.ts';
 import {claimOf, type Engine} from '../state/state.ts';
-import {no, ours, type Refusal} from './refusal.ts';
+import {no, asLocalRefusal, type Refusal} from './refusal.ts';
 import {handedBy, lastOwner} from './epoch.ts';
 
 /**
@@ -43,7 +43,7 @@ export function refuseAutomaticSiteStart(engine: Engine, service: ServiceRuntime
   }
   // If the service has run before (epoch above 0) and no node says where, it may have been on a
   // disaster node that this daemon has never been in contact with.
-  const unheard = drpnodes.find((node) => engine.peers.get(node)?.heardThisLife === false);
+  const unheard = drpnodes.find((node) => engine.peers.get(node)?.wasEverConnected === false);
   if (last !== null || service.epoch === 0 || unheard === undefined) return null;
   return no(
     'other-site',
@@ -73,7 +73,8 @@ export function isDownByReport(
   if (peer.isSkewed) return false;
   // This daemon must have been in contact with the peer and have all its reports, and the peer must
   // not have reported a freeze or a failed stop earlier (`latch`).
-  const isReportReliable = peer.heardThisLife && peer.complete && holders.latch?.node !== peer.name;
+  const isReportReliable =
+    peer.wasEverConnected && peer.complete && holders.latch?.node !== peer.name;
   return isReportReliable && isDown(claimOf(service, peer)?.state);
 }
 
@@ -107,7 +108,7 @@ export function refuseWeakCrossSiteProof(
   const what =
     `${peer.name} is silent and belongs to the other site, so a takeover needs proof that it ` +
     'is off';
-  return ours(
+  return asLocalRefusal(
     no(
       'proof-too-weak',
       `${what}: ${peer.name} must be fenced, or an operator must confirm that it is off`,

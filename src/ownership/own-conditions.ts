@@ -5,7 +5,7 @@
 
 import type {Cause} from '../base/common/words.ts';
 import type {Engine} from '../state/state.ts';
-import {no, ours, type Refusal} from './refusal.ts';
+import {no, asLocalRefusal, type Refusal} from './refusal.ts';
 import {NodeLease} from './node-lease.ts';
 import type {ServiceRuntime} from '../state/service.ts';
 import {cause} from '../state/emit.ts';
@@ -72,7 +72,7 @@ export function refuseWithoutLease(
   const detail =
     `${engine.node} does not hold a valid lease, and ${others}. To run this service, ` +
     `${engine.node} needs either a lease or acknowledgements from all other nodes`;
-  return ours(no('no-right', detail));
+  return asLocalRefusal(no('no-right', detail));
 }
 
 /**
@@ -96,5 +96,5 @@ export function refuseIfLeaseFlaps(
   // Only `refuseWithoutLease` notices that the lease is lost again. So check again when the delay
   // ends, or earlier if the lease would expire before that.
   const waitMs = Math.min(restMs, nodeLease.stopBeginsMs(service) - nowMs);
-  return ours({...no('no-right', detail), waitMs});
+  return asLocalRefusal({...no('no-right', detail), waitMs});
 }

@@ -10,7 +10,7 @@
 import type {ActionPlan} from '../failover/types.ts';
 import type {Engine} from '../state/state.ts';
 import type {Grounds} from '../failover/grounds.ts';
-import type {Over} from './refusal.ts';
+import type {StoppedPeer} from './refusal.ts';
 import type {PermitScope} from '../fsm/types.ts';
 import {StartRequest} from './start-request.ts';
 import type {ServiceRuntime} from '../state/service.ts';
@@ -68,21 +68,21 @@ export function issuePermit(request: StartRequest, scope: PermitScope): Permit {
 
 /**
  * Makes this node the owner under a new epoch, and journals the verdict on each absent peer in
- * `over`. The epoch and the verdicts reach the disk BEFORE the first resource is started.
+ * `stoppedPeers`. The epoch and the verdicts reach the disk BEFORE the first resource is started.
  */
-function takeOver({engine, service, over}: StartRequest): void {
+function takeOver({engine, service, stoppedPeers}: StartRequest): void {
   // The new epoch must be higher than any that an unreachable node has used. That node may have
   // started the service once more after its last heartbeat, so add 2 instead of 1.
-  const unheard = over.some(({peer}) => !peer.left);
+  const unheard = stoppedPeers.some(({peer}) => !peer.left);
   const mayBeBehind = mayLackLatestWrites(engine, service);
-  const leap = epochsUnheard(engine, service, over) + (unheard ? 2 : 1);
+  const leap = epochsUnheard(engine, service, stoppedPeers) + (unheard ? 2 : 1);
   const known = Math.max(service.epoch, service.replica.record?.epoch ?? 0);
-  takeOwnership(service, Math.max(known + leap, claimRevisionOf(engine, over)));
+  takeOwnership(service, Math.max(known + leap, claimRevisionOf(engine, stoppedPeers)));
   // Tell the resource drivers on which proof the start rests, and whether the data may be behind.
   const behind = mayBeBehind ? {behind: true} : {};
-  service.startGrounds = {...groundsFor(over), ...behind};
+  service.startGrounds = {...groundsFor(stoppedPeers), ...behind};
   service.lease.trust();
-  for (const {peer, verdict, question} of over) {
+  for (const {peer, verdict, question} of stoppedPeers) {
     peer.passedMs = engine.nowMs;
     record(engine, {
       kind: 'verdict',
@@ -103,12 +103,12 @@ function takeOver({engine, service, over}: StartRequest): void {
 }
 
 /**
- * Returns the proof on which the start is based. `over` lists the peers that are unreachable or
- * have shut down, each with its proof, and the weakest of these proofs counts. If `over` is empty,
- * the peers themselves have reported that they do not run the service. That counts as P4, the
- * strongest proof.
+ * Returns the proof on which the start is based. `stoppedPeers` lists the peers that are
+ * unreachable or have shut down, each with its proof, and the weakest of these proofs counts. If
+ * `stoppedPeers` is empty, the peers themselves have reported that they do not run the service.
+ * That counts as P4, the strongest proof.
  */
-function groundsFor(over: readonly Over[]): Grounds {
+function groundsFor(over: readonly StoppedPeer[]): Grounds {
   const gone = over.map(({peer}) => peer.name);
   const left = over.filter(({peer}) => peer.left).map(({peer}) => peer.name);
   return {proof: weakest(over)?.proof ?? 'P4', gone, left};
@@ -123,10 +123,11 @@ const epochMax = 0xffff_fff0;
 /**
  * Returns a lower bound for the service's new epoch after a takeover. If the cluster has a witness
  * (an etcd server), this node first writes a takeover claim (`mark`) there against each unreachable
- * node in `over`. The bound is the highest etcd revision of these claims, because that revision is
- * higher than the epoch of every earlier start on those nodes. Returns 0 if there is no claim.
+ * node in `stoppedPeers`. The bound is the highest etcd revision of these claims, because that
+ * revision is higher than the epoch of every earlier start on those nodes. Returns 0 if there is no
+ * claim.
  */
-function claimRevisionOf(engine: Engine, over: readonly Over[]): number {
+function claimRevisionOf(engine: Engine, over: readonly StoppedPeer[]): number {
   const revisions = over.map(({peer}) => takeoverClaimAgainst(engine, peer.name)?.revision ?? 0);
   return Math.max(0, ...revisions.filter((revision) => revision <= epochMax));
 }
@@ -143,10 +144,10 @@ function mayLackLatestWrites(engine: Engine, service: ServiceRuntime): boolean {
 }
 
 /**
- * Returns the verdict with the weakest proof among the nodes in `over`, or null if there are none.
- * A takeover from several nodes is recorded with that proof.
+ * Returns the verdict with the weakest proof among the nodes in `stoppedPeers`, or null if there
+ * are none. A takeover from several nodes is recorded with that proof.
  */
-export function weakest(over: readonly Over[]): Verdict | null {
+export function weakest(over: readonly StoppedPeer[]): Verdict | null {
   let least: Verdict | null = null;
   for (const {verdict} of over) {
     if (least === null || proofRank(verdict.proof) < proofRank(least.proof)) least = verdict;

@@ -3,15 +3,15 @@
  * and how long quorum allows this node to run services. With `no_quorum = stop` or `self-fence`,
  * quorum acts as this node's lease.
  *
- * `peer.witness` holds a peer's reports of the heartbeats that it has received from third nodes. It
- * has nothing to do with the etcd witness. All times are measured with our own clock, and such a
- * report can arrive late. This errs on the safe side, because the third node then appears to have
- * been unreachable for a shorter time than it really was, never for longer.
+ * `peer.thirdNodeReports` holds a peer's reports of the heartbeats that it has received from third
+ * nodes. It has nothing to do with the etcd witness. All times are measured with our own clock, and
+ * such a report can arrive late. This errs on the safe side, because the third node then appears to
+ * have been unreachable for a shorter time than it really was, never for longer.
  */
 
 import {shortLeaseMs} from '../config/times/short-lease.ts';
 import type {PeerEvidence} from '../judge/types.ts';
-import {isAlive, type PeerRuntime, type Witness} from '../state/peer.ts';
+import {isAlive, type PeerRuntime, type ThirdNodeReport} from '../state/peer.ts';
 import type {Engine} from '../state/state.ts';
 import type {NodeName} from '../base/common/ids.ts';
 
@@ -48,7 +48,7 @@ export function hearsayOf(
   const {deadMs} = config.timing;
   let latest: {node: NodeName; ageMs: number} | null = null;
   for (const other of peers.values()) {
-    const report = other.witness.get(peer.name);
+    const report = other.thirdNodeReports.get(peer.name);
     if (report?.heardMs == null || !isLaterThanOurs(report, peer)) continue;
     const ageMs = nowMs - report.heardMs;
     if (ageMs < (latest?.ageMs ?? deadMs)) latest = {node: other.name, ageMs};
@@ -57,7 +57,10 @@ export function hearsayOf(
 }
 
 /** Returns true if a third node reports a newer heartbeat from the peer than we have received. */
-export function isLaterThanOurs({incarnation, sequence}: Witness, peer: PeerRuntime): boolean {
+export function isLaterThanOurs(
+  {incarnation, sequence}: ThirdNodeReport,
+  peer: PeerRuntime,
+): boolean {
   return (incarnation - peer.incarnation || sequence - peer.appliedSequence) > 0;
 }
 
@@ -91,8 +94,10 @@ export function quorumLeaseEndMs(
       (ownLease.unaware.has(peer) ? shortLeaseMs(config) : leaseMs),
   );
   // When a confirmation that a peer is dead is cancelled, the majority grows. The lease that this
-  // node had until then stays valid (`spared`).
-  const sparedMs = [...peers.values()].map(({spared}) => spared?.quorumMs ?? -Infinity);
+  // node had until then stays valid (`graceAfterReturn`).
+  const sparedMs = [...peers.values()].map(
+    ({graceAfterReturn}) => graceAfterReturn?.quorumMs ?? -Infinity,
+  );
   // A daemon that has just started has no quorum yet. It gets one lease period to establish quorum,
   // and its services keep running meanwhile.
   const isPresumed = basis === 'presumed' && ownLease.unaware.size === 0;
@@ -142,7 +147,7 @@ export function quorumEvidence(
     // The other node's report is at least as recent as the heartbeat of ours that it acknowledges.
     // So it has had no news of the peer from `newsMs` until `sentMs`.
     const sentMs = peerView.echoSentMs(other.name) ?? -Infinity;
-    const newsMs = other.witness.get(peer.name)?.advancedMs ?? other.daemonSinceMs;
+    const newsMs = other.thirdNodeReports.get(peer.name)?.advancedMs ?? other.daemonSinceMs;
     quietMs.push(sentMs - newsMs);
   }
   const {waitMs, leaseMs} = quorum;

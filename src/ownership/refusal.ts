@@ -4,7 +4,7 @@
  * start.
  */
 
-import type {JudgeQuestion, Verdict} from '../judge/types.ts';
+import type {JudgeInput, Verdict} from '../judge/types.ts';
 import {exitCodes} from '../base/common/exit-codes.ts';
 import type {Cause} from '../base/common/words.ts';
 import {cause} from '../state/emit.ts';
@@ -12,14 +12,14 @@ import type {PeerRuntime} from '../state/peer.ts';
 import type {Engine} from '../state/state.ts';
 
 /** An absent peer that is proven to have stopped the service, for example because it was fenced. */
-export interface Over {
+export interface StoppedPeer {
   readonly peer: PeerRuntime;
   /** The decision that the service may be taken over, with the level of proof. */
   readonly verdict: Verdict;
   /**
    * The input from which `verdict` was computed: the evidence about the peer and about this node.
    */
-  readonly question: JudgeQuestion;
+  readonly question: JudgeInput;
 }
 
 /** Why this node may not start the service. */
@@ -38,7 +38,7 @@ export interface Refusal {
 }
 
 /** Flags a refusal as concerning only this node, so that the other nodes do not wait for it. */
-export function ours(refusal: Refusal): Refusal {
+export function asLocalRefusal(refusal: Refusal): Refusal {
   return {...refusal, isOurs: true};
 }
 
@@ -48,7 +48,7 @@ export function no(reason: Cause['reason'], detail: string): Refusal {
 }
 
 /** Builds the refusal for the grace period that follows a stall of the daemon. */
-export function stalled(engine: Engine): Refusal {
+export function stallRefusal(engine: Engine): Refusal {
   const waitMs = Math.max(0, engine.stall.graceEndsMs - engine.nowMs);
   const why = cause(
     'stalled',

@@ -20,22 +20,22 @@ import type {ServiceRuntime} from '../state/service.ts';
 import {claimOf, type Engine} from '../state/state.ts';
 import {holdsWitnessLease} from './arbiter.ts';
 import {findsNoClaim, hasRunSince} from './claim.ts';
-import {hasForgotten} from './doubts.ts';
-import type {Reading} from './evidence.ts';
+import {hasLostSavedState} from './doubts.ts';
+import type {TurnEvidence} from './evidence.ts';
 import {isUnbrokenSince, witnessVouches} from './medium-trust.ts';
 import {peersOf} from './instance.ts';
 import {contenders, witnessKnowsLongLease, NodeLease} from './node-lease.ts';
-import {passPeer} from './pass-peers.ts';
+import {checkPeerStopped} from './peers-stopped.ts';
 import {no, type Refusal} from './refusal.ts';
 
 interface ResumeCheck {
   readonly engine: Engine;
   readonly service: ServiceRuntime;
-  readonly reading: Reading;
+  readonly reading: TurnEvidence;
 }
 
 /** Refuses permanently if another node is known to have started the service. */
-export function takenOver({engine, service}: ResumeCheck): Refusal | null {
+export function refuseIfTakenOver({engine, service}: ResumeCheck): Refusal | null {
   const taken = takeoverEvidence(engine, service);
   return taken === null ? null : no('higher-epoch', taken);
 }
@@ -103,10 +103,10 @@ function refuseIfClaimBlocksLease({engine, service}: ResumeCheck): Refusal | nul
  */
 function seemsPoweredOff({arbiter, config, nowMs, peers}: Engine, peer: PeerRuntime): boolean {
   const {present, member} = arbiter.rows.get(peer.name) ?? {};
-  // `witness` is unrelated to etcd here: it lists the heartbeats that a peer has received from
-  // others.
-  const hears = ({witness}: PeerRuntime): boolean =>
-    nowMs < (witness.get(peer.name)?.advancedMs ?? -Infinity) + config.timing.deadMs;
+  // `thirdNodeReports` is unrelated to etcd here: it lists the heartbeats that a peer has received
+  // from others.
+  const hears = ({thirdNodeReports}: PeerRuntime): boolean =>
+    nowMs < (thirdNodeReports.get(peer.name)?.advancedMs ?? -Infinity) + config.timing.deadMs;
   const isKept = peer.keepingUntilMs !== null || member?.keeping === true;
   return present === null && !isKept && !isAlive(peer) && ![...peers.values()].some(hears);
 }
@@ -171,13 +171,13 @@ function refuseIfPeerMayHaveRun(question: ResumeCheck, peer: PeerRuntime): Refus
   // After a pause of this machine, an unreachable peer still counts as alive for one dead time. So
   // the time of its last heartbeat is checked as well.
   const {endMs} = service.lease.suspension!;
-  const isUnreachable = !isAlive(peer) || peer.signMs < endMs;
+  const isUnreachable = !isAlive(peer) || peer.lastSignOfLifeMs < endMs;
   if (isUnreachable && isTakeoverRuledOut(question, peer)) return null;
   const forgetful = refuseIfPeerMayHaveForgotten(question, peer);
   if (forgetful !== null) return forgetful;
   // The peer must not run the service now. In addition, a reachable peer must know of the
   // suspension, and an absent one must have shut down cleanly after reporting all its services.
-  const passed = passPeer({...question, peer});
+  const passed = checkPeerStopped({...question, peer});
   if (!passed.ok) return passed;
   if (isAlive(peer)) return refuseUntilAcknowledged(question, peer);
   if (peer.left && peer.complete) return null;
@@ -191,7 +191,7 @@ function refuseIfPeerMayHaveRun(question: ResumeCheck, peer: PeerRuntime): Refus
  */
 function refuseIfPeerMayHaveForgotten(question: ResumeCheck, peer: PeerRuntime): Refusal | null {
   const {engine, service} = question;
-  if (claimOf(service, peer)?.unseen === true || hasForgotten(engine, service, peer.name))
+  if (claimOf(service, peer)?.unseen === true || hasLostSavedState(engine, service, peer.name))
     return no('outcome-unknown', `${peer.name} has lost its saved state, and may have run it`);
   const {endMs} = service.lease.suspension!;
   const isRestarted = peer.incarnation > 0 && !hasRunSince(engine, peer, endMs);
@@ -261,8 +261,10 @@ function wasUnheardByMajority(engine: Engine, {lease}: ServiceRuntime, peer: Pee
   const {endMs} = lease.suspension!;
   const others = [...peers.values()].filter(isAlive);
   // Find when each reachable node last received a new heartbeat from the peer.
-  const heardMs = others.map(({witness}) => witness.get(peer.name)?.advancedMs ?? -Infinity);
-  if (Math.max(peer.signMs, ...heardMs) + config.timing.deadMs >= endMs) return false;
+  const heardMs = others.map(
+    ({thirdNodeReports}) => thirdNodeReports.get(peer.name)?.advancedMs ?? -Infinity,
+  );
+  if (Math.max(peer.lastSignOfLifeMs, ...heardMs) + config.timing.deadMs >= endMs) return false;
   const confirming = others.filter(
     ({name, daemonSinceMs}) => daemonSinceMs < endMs && (peerView.echoSentMs(name) ?? 0) > endMs,
   );

@@ -17,16 +17,16 @@ import {isAlive, type PeerRuntime} from '../state/peer.ts';
 import type {ServiceRuntime} from '../state/service.ts';
 import {claimOf, type Engine} from '../state/state.ts';
 import {handedBy} from './epoch.ts';
-import type {Reading} from './evidence.ts';
+import type {TurnEvidence} from './evidence.ts';
 import {refuseUntilOwnProbe} from './fresh-probe.ts';
 import {peersOf} from './instance.ts';
-import {passPeer, confirmDeadHint} from './pass-peers.ts';
-import {no, ours, type Refusal} from './refusal.ts';
+import {checkPeerStopped, confirmDeadHint} from './peers-stopped.ts';
+import {no, asLocalRefusal, type Refusal} from './refusal.ts';
 
 interface Question {
   readonly engine: Engine;
   readonly service: ServiceRuntime;
-  readonly reading: Reading;
+  readonly reading: TurnEvidence;
 }
 
 /** A conflict over one resource, where `other` is the rival service. */
@@ -54,7 +54,7 @@ export function unrivalled(question: Question): Refusal | null {
       const here = isFree
         ? refuseUntilOwnProbe(other)
         : conflictRefusal(`is ${plainStates(other.state)} on ${engine.node}`);
-      if (here !== null) return isClusterWide(rival) ? here : ours(here);
+      if (here !== null) return isClusterWide(rival) ? here : asLocalRefusal(here);
     }
     const there = rival.peers
       .map((peer) => refuseIfRivalMayRun(question, other, peer))
@@ -152,7 +152,7 @@ function refuseIfRivalMayRun(
   const state = claimOf(other, peer)?.state ?? 'UNKNOWN';
   if (isAlive(peer) && activeStates.includes(state))
     return conflictRefusal(`is ${plainStates(state)} on ${peer.name}`);
-  const passed = passPeer({...question, service: other, peer});
+  const passed = checkPeerStopped({...question, service: other, peer});
   if (!passed.ok) return passed;
   const proof = passed.judged?.verdict.proof ?? 'P4';
   // In two cases the rival may outlive the peer's lease, so that the peer must be proven to be off

@@ -7,14 +7,14 @@
  * request, either on the shared disks or in the reports of a majority. The witness (`arbiter`, an
  * etcd server) needs no separate check, because a takeover claim there fails if a request exists.
  *
- * `peer.witness` and `Witness` are unrelated to the etcd witness. They hold what a peer reports
- * about the heartbeats that it has received from third nodes.
+ * `peer.thirdNodeReports` and `ThirdNodeReport` are unrelated to the etcd witness. They hold what a
+ * peer reports about the heartbeats that it has received from third nodes.
  */
 
 import {isLeasedByMajority, leasesOf, promiseMs} from '../config/times/inequalities.ts';
 import {hasShortLease} from '../config/times/short-lease.ts';
 import type {PeerEvidence} from '../judge/types.ts';
-import type {PeerRuntime, Witness} from '../state/peer.ts';
+import type {PeerRuntime, ThirdNodeReport} from '../state/peer.ts';
 import type {Engine} from '../state/state.ts';
 import {endsWithCleanShutdown, lastIncarnation} from './endings.ts';
 import {isAnswering, isLaterThanOurs, majorityOf} from './quorum.ts';
@@ -28,7 +28,7 @@ import {readsSlotOf} from './slot-trust.ts';
 export function shortEndMs(engine: Engine, peer: PeerRuntime): number {
   const {config, media} = engine;
   if (!hasShortLease(config)) return Infinity;
-  const signsMs = [peer.signMs, ...media.map(({watchedSinceMs}) => watchedSinceMs)];
+  const signsMs = [peer.lastSignOfLifeMs, ...media.map(({watchedSinceMs}) => watchedSinceMs)];
   for (const {report} of nonGrantingPeers(engine, peer)) {
     if (isLaterThanOurs(report, peer)) signsMs.push(report.advancedMs);
   }
@@ -50,7 +50,7 @@ function uncertaintyWaitMs(engine: Engine, peer: PeerRuntime): number {
   if (peer.lease !== 'short' || peer.incarnation < peer.latestIncarnation) return Infinity;
   // If this daemon has been in contact with the peer, or the peer has shut down, no earlier grant
   // is still in effect. Otherwise wait for the longest stop, which is half a lease.
-  if (peer.heardThisLife || endsWithCleanShutdown(engine, peer)) return 0;
+  if (peer.wasEverConnected || endsWithCleanShutdown(engine, peer)) return 0;
   return Math.max(...leasesOf(engine.config).map(({leaseMs}) => leaseMs)) / 2;
 }
 
@@ -107,10 +107,10 @@ function isMissedByMajority(engine: Engine, peer: PeerRuntime, endMs: number): b
 function nonGrantingPeers(
   {peers, config}: Engine,
   peer: PeerRuntime,
-): readonly {readonly other: PeerRuntime; readonly report: Witness}[] {
+): readonly {readonly other: PeerRuntime; readonly report: ThirdNodeReport}[] {
   if (!isLeasedByMajority(config)) return [];
   return [...peers.values()].flatMap((other) => {
-    const report = other.witness.get(peer.name);
+    const report = other.thirdNodeReports.get(peer.name);
     if (report?.incarnation !== peer.incarnation || report.sequence === 0) return [];
     const isNear = report.sequence <= peer.appliedSequence + config.links.length;
     const counts = isNear && isAnswering(other) && other.configDigest === config.digest;

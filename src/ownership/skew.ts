@@ -40,8 +40,9 @@ export function refreshSkew(engine: Engine, unheard: readonly NodeName[] = []): 
   for (const peer of peers.values()) {
     const differs = mayDiffer(engine, peer, unheard);
     if (differs) skewed.push(peer.name);
-    // `doubtsUnheard` (see `doubtUnheard`) lasts only until the next reload, so it is not saved.
-    const isSkewed = differs || (peer.configReport === null && change.doubtsUnheard);
+    // `assumesSkewUntilReport` (see `doubtUnheard`) lasts only until the next reload, so it is not
+    // saved.
+    const isSkewed = differs || (peer.configReport === null && change.assumesSkewUntilReport);
     if (isSkewed !== peer.isSkewed) markAllDirty(engine);
     peer.isSkewed = isSkewed;
   }
@@ -65,6 +66,6 @@ function mayDiffer(engine: Engine, peer: PeerRuntime, unheard: readonly NodeName
  * have an error. A peer that has booted with the newer files may be using them.
  */
 export function doubtUnheard(engine: Engine): void {
-  engine.change.doubtsUnheard = true;
+  engine.change.assumesSkewUntilReport = true;
   for (const peer of engine.peers.values()) peer.isSkewed ||= peer.configReport === null;
 }

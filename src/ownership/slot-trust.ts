@@ -8,9 +8,9 @@
  * network fails. So such a slot proves nothing until it changes, even after a restart of this
  * daemon.
  *
- * A `SlotTrust` has three fields: `isStill` means that the slot is stuck, `isCarried` that the
- * peer's current daemon was seen to write to it, and `owed` is set while a change of the slot is
- * expected.
+ * A `SlotTrust` has three fields: `isStill` means that the slot is stuck, `hasSeenWrite` that the
+ * peer's current daemon was seen to write to it, and `expectedChange` is set while a change of the
+ * slot is expected.
  */
 
 import type {DiskId, NodeName} from '../base/common/ids.ts';
@@ -24,7 +24,9 @@ import {remember} from './epoch.ts';
 /** Restores from the saved state which of the node's slots were found to be stuck. */
 export function savedSlots({facts}: Engine, node: NodeName): Map<DiskId, SlotTrust> {
   const still = (facts.stillSlots ?? []).filter((one) => one.node === node);
-  return new Map(still.map(({disk}) => [disk, {isStill: true, isCarried: false, owed: null}]));
+  return new Map(
+    still.map(({disk}) => [disk, {isStill: true, hasSeenWrite: false, expectedChange: null}]),
+  );
 }
 
 /** Returns why the peer's slot on this disk proves nothing, or null if it can be relied on. */
@@ -37,12 +39,15 @@ export function slotDoubt(engine: Engine, peer: PeerRuntime, disk: DiskId): stri
 }
 
 /**
- * Returns a message if the slot is stuck (`isStill`), or if a write is expected (`owed`) and the
- * peer's current daemon has never been seen to write to this disk. Returns null otherwise.
+ * Returns a message if the slot is stuck (`isStill`), or if a write is expected (`expectedChange`)
+ * and the peer's current daemon has never been seen to write to this disk. Returns null otherwise.
  */
 function stuckSlotText({name, slots}: PeerRuntime, disk: DiskId): string | null {
   const trust = slots.get(disk);
-  if (trust === undefined || !(trust.isStill || (trust.owed !== null && !trust.isCarried))) {
+  if (
+    trust === undefined ||
+    !(trust.isStill || (trust.expectedChange !== null && !trust.hasSeenWrite))
+  ) {
     return null;
   }
   return (
@@ -80,7 +85,8 @@ export function readsSlotOf(
  * the peer, because it may use a different disk than the previous one.
  */
 export function forgetPeerWritesSeen({slots}: PeerRuntime): void {
-  for (const trust of slots.values()) Object.assign(trust, {isCarried: false, owed: null});
+  for (const trust of slots.values())
+    Object.assign(trust, {hasSeenWrite: false, expectedChange: null});
 }
 
 /**
@@ -91,8 +97,11 @@ export function forgetPeerWritesSeen({slots}: PeerRuntime): void {
 export function expectSlots({config, nowMs}: Engine, peer: PeerRuntime, diskless: boolean): void {
   for (const {id, deadMs} of config.disks) {
     const trust = trustOf(peer, id);
-    trust.owed = diskless ? null : (trust.owed ?? {sinceMs: nowMs, overdueMs: null});
-    if (trust.owed !== null && nowMs - trust.owed.sinceMs >= deadMs) trust.owed.overdueMs ??= nowMs;
+    trust.expectedChange = diskless
+      ? null
+      : (trust.expectedChange ?? {sinceMs: nowMs, overdueMs: null});
+    if (trust.expectedChange !== null && nowMs - trust.expectedChange.sinceMs >= deadMs)
+      trust.expectedChange.overdueMs ??= nowMs;
   }
 }
 
@@ -102,8 +111,8 @@ export function expectSlots({config, nowMs}: Engine, peer: PeerRuntime, diskless
  */
 export function notePeerWriteSeen(engine: Engine, peer: PeerRuntime, disk: DiskId): void {
   const trust = trustOf(peer, disk);
-  trust.isCarried = true;
-  trust.owed = null;
+  trust.hasSeenWrite = true;
+  trust.expectedChange = null;
   if (trust.isStill) setStuck(engine, {peer, disk, isStill: false});
 }
 
@@ -113,8 +122,8 @@ export function notePeerWriteSeen(engine: Engine, peer: PeerRuntime, disk: DiskI
  */
 export function noteSlotsRead(engine: Engine, disk: DiskId, issuedMs: number): void {
   for (const peer of engine.peers.values()) {
-    const {isStill, owed} = trustOf(peer, disk);
-    if (isStill || issuedMs <= (owed?.overdueMs ?? Infinity)) continue;
+    const {isStill, expectedChange} = trustOf(peer, disk);
+    if (isStill || issuedMs <= (expectedChange?.overdueMs ?? Infinity)) continue;
     setStuck(engine, {peer, disk, isStill: true});
   }
 }
@@ -132,7 +141,7 @@ export function isDiskless({config, media, nowMs}: Engine): boolean {
 
 /** Returns what is known about the peer's slot on this disk, and creates the entry if needed. */
 function trustOf({slots}: PeerRuntime, disk: DiskId): SlotTrust {
-  const trust = slots.get(disk) ?? {isStill: false, isCarried: false, owed: null};
+  const trust = slots.get(disk) ?? {isStill: false, hasSeenWrite: false, expectedChange: null};
   slots.set(disk, trust);
   return trust;
 }

@@ -6,10 +6,10 @@
  */
 
 import type {Engine} from '../state/state.ts';
-import {no, stalled, type Over, type Refusal} from './refusal.ts';
+import {no, stallRefusal, type StoppedPeer, type Refusal} from './refusal.ts';
 import {isAlive, type PeerRuntime} from '../state/peer.ts';
 import type {Preference, Rule} from '../fsm/types.ts';
-import {Reading} from './evidence.ts';
+import {TurnEvidence} from './evidence.ts';
 import type {ServiceRuntime} from '../state/service.ts';
 import {refuseUntilPeerProbe, refuseUntilOwnProbe} from './fresh-probe.ts';
 import {whyAwaitWatchdog} from './watchdog-rule.ts';
@@ -27,13 +27,13 @@ import {refuseUnsafePromotion} from './copies.ts';
 import {
   refuseIfRunElsewhere,
   refuseIfChangedOrShared,
-  takenOver,
+  refuseIfTakenOver,
   refuseUnlessLeaseRenewed,
 } from './resume.ts';
 import {refuseIfConfigMayBeStale} from './listening.ts';
 import {rivalsYield, unrivalled, unshared} from './rival-services.ts';
-import {refuseIfDirectivesMissing} from './orders-rule.ts';
-import {refuseIfResourceHeld} from './things-free.ts';
+import {refuseIfDirectivesMissing} from './directives-rule.ts';
+import {refuseIfResourceHeld} from './held-resources.ts';
 
 /**
  * Further conditions that the caller supplies, such as placement. They can delay a start, but never
@@ -73,13 +73,13 @@ const rules: Readonly<Record<Exclude<Rule, Preference>, Check>> = {
       refuseUntilPeerProbe(engine, service, peer),
     ),
   vouched,
-  awake: ({engine, reading}) => (reading.own.stalled ? stalled(engine) : null),
+  awake: ({engine, reading}) => (reading.own.stalled ? stallRefusal(engine) : null),
   copyWhole,
   entitled: ({engine, service, reading}) => refuseWithoutLease(engine, service, reading.nodeLease),
   steady: ({engine, service, reading}) => refuseIfLeaseFlaps(engine, service, reading.nodeLease),
   acknowledged,
   armed,
-  untaken: takenOver,
+  untaken: refuseIfTakenOver,
   simple: refuseIfChangedOrShared,
   renewed: refuseUnlessLeaseRenewed,
   unchanged: refuseIfRunElsewhere,
@@ -102,11 +102,11 @@ const instanceRules: typeof rules = {
 export class StartRequest {
   readonly engine: Engine;
   readonly service: ServiceRuntime;
-  readonly reading: Reading;
+  readonly reading: TurnEvidence;
   /**
    * The absent peers that are proven to have stopped the service. Set once `peersOut` has passed.
    */
-  over: readonly Over[] = [];
+  stoppedPeers: readonly StoppedPeer[] = [];
   readonly #checks: Preferences & typeof rules;
   readonly #passed = new Set<Rule>();
   #refusal: (Refusal & {readonly rule: Rule}) | null = null;
@@ -114,7 +114,7 @@ export class StartRequest {
   constructor(
     engine: Engine,
     service: ServiceRuntime,
-    reading: Reading,
+    reading: TurnEvidence,
     preferences: Preferences = {},
   ) {
     this.engine = engine;
@@ -153,7 +153,7 @@ export class StartRequest {
 function peersOut(request: StartRequest): Refusal | null {
   const passed = passOthers(request);
   if (!passed.ok) return passed;
-  request.over = passed.over;
+  request.stoppedPeers = passed.over;
   return null;
 }
 
@@ -177,11 +177,11 @@ function vouched(request: StartRequest): Refusal | null {
 }
 
 /** Requires that the local replica, if the service has one, can be promoted without data loss. */
-function copyWhole({engine, service, over}: StartRequest): Refusal | null {
+function copyWhole({engine, service, stoppedPeers}: StartRequest): Refusal | null {
   return refuseUnsafePromotion(
     engine,
     service,
-    over.map(({peer}) => peer),
+    stoppedPeers.map(({peer}) => peer),
   );
 }
 
@@ -190,10 +190,10 @@ function copyWhole({engine, service, over}: StartRequest): Refusal | null {
  * Nodes that an operator has frozen must acknowledge too, because they could be unfrozen at any
  * moment.
  */
-function acknowledged({engine, service, over}: StartRequest): Refusal | null {
+function acknowledged({engine, service, stoppedPeers}: StartRequest): Refusal | null {
   // A takeover on an expired lease (proofs P2 and P3) must first be stored on the disks or the
   // witness. The former owner may only have been cut off, and learns of the takeover from there.
-  const isByLease = over.some(({verdict: {proof}}) => proof === 'P2' || proof === 'P3');
+  const isByLease = stoppedPeers.some(({verdict: {proof}}) => proof === 'P2' || proof === 'P3');
   if (isByLease && (!hasClaimed(engine, service) || service.copies.sent?.stored === 'no')) {
     return no('unacknowledged', 'the disk or the witness does not know of this start yet');
   }

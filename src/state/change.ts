@@ -23,26 +23,26 @@ export interface ChangeRuntime {
    * set when the daemon falls back to its last accepted configuration, because the newer files have
    * an error: a peer may have booted with those files. The next reload clears it.
    */
-  doubtsUnheard: boolean;
+  assumesSkewUntilReport: boolean;
   /**
    * The peers that had the same configuration as this node when our previous daemon exited. If such
    * a peer now reports a different configuration, it has changed in our absence, so its
    * configuration is the newer one. Empty once this node has changed its own configuration.
    */
-  inStep: readonly NodeName[];
+  peersSameAtLastExit: readonly NodeName[];
   /**
    * True if the saved state shows no start or stop of a service since the machine booted. The
    * network may then still be coming up, so the daemon waits longer for the peers to report their
    * configuration.
    */
-  readonly hasBooted: boolean;
+  readonly isFirstRunSinceBoot: boolean;
   /** When the daemon was last asked to activate a configuration. */
   askedMs: number;
   /**
    * The heartbeat links that are open in addition to those of the active configuration. They only
    * carry reports about the configuration.
    */
-  beside: readonly OwnLink[];
+  extraLinks: readonly OwnLink[];
 }
 
 /** A configuration that this node has loaded, but that is not active yet. */
@@ -57,12 +57,12 @@ export interface Proposal {
    * the change could be decided with a node that has just died. It starts as `sinceMs`, and is
    * reset when a peer proposes different files before this node has decided.
    */
-  newsMs: number;
+  reportsValidFromMs: number;
   /**
    * True if the new configuration has passed its trial: this node receives every other node's
    * heartbeats on one of the new links, and can save the change.
    */
-  isTried: boolean;
+  hasPassedTrial: boolean;
   /**
    * When this node decided for the configuration, or null. From then on, the other nodes must
    * expect it to be in use here.
@@ -84,7 +84,7 @@ export interface ConfigReport {
   /**
    * When the node's last heartbeat arrived on a link that is not part of the active configuration.
    */
-  readonly besideMs: number;
+  readonly extraLinkHeardMs: number;
   /** The checksum of the node's active configuration. */
   readonly digest: string;
   /** The configuration that the node wants to activate, and the step that it has reached. */

@@ -19,7 +19,7 @@ import type {ServiceRuntime} from './service.ts';
 import {announceCopies, claimOf, type Engine} from './state.ts';
 
 /** The parts of a report that the checksum covers. */
-export type Sent = Pick<ServiceClaim, 'state' | 'epoch' | 'owner' | 'handTo'>;
+export type ChecksummedReport = Pick<ServiceClaim, 'state' | 'epoch' | 'owner' | 'handTo'>;
 
 const stateNumber = new Map<ServiceState, number>(
   serviceStates.map((state, index) => [state, index]),
@@ -29,13 +29,13 @@ const stateNumber = new Map<ServiceState, number>(
  * Returns the hash of one service's report. The checksum of a node is the sum of these hashes, so
  * it does not depend on the order in which a peer receives the reports.
  */
-export function digestPart(hash: number, sent: Sent): number {
+export function digestPart(hash: number, sent: ChecksummedReport): number {
   const state = stateNumber.get(sent.state)! * 32 + (sent.owner ? 16 : 0) + sent.handTo;
   return mix32(mix32(hash, sent.epoch), state);
 }
 
 /** Returns true if two reports agree in all fields that the checksum covers. */
-export function isSameSent(left: Sent, right: Sent): boolean {
+export function isSameReport(left: ChecksummedReport, right: ChecksummedReport): boolean {
   return (
     left.state === right.state &&
     left.epoch === right.epoch &&
@@ -49,7 +49,7 @@ export function isSameSent(left: Sent, right: Sent): boolean {
  * changes.
  */
 export function ownClaim(engine: Engine, service: ServiceRuntime): ServiceClaim {
-  const {sent} = service;
+  const {lastReport} = service;
   // Collect the fields that the checksum does not cover (see `ServiceClaim`):
   // - `looks`: the probe requests and answers.
   // - `reach`: whether clients can reach this node.
@@ -66,19 +66,20 @@ export function ownClaim(engine: Engine, service: ServiceRuntime): ServiceClaim 
   const copy = service.copies.sent?.word;
   const keeps = !service.isOf03 && service.config.placement.parents.length > 0;
   const isSame =
-    sent?.unable === unable &&
-    (sent.keeps ?? false) === keeps &&
-    (sent.unseen ?? false) === service.isUnseen &&
-    sent.looks === looks &&
-    sent.reach === reach &&
-    sent.ready === ready &&
-    sent.copy === copy &&
-    sent.bid === bid;
+    lastReport?.unable === unable &&
+    (lastReport.keeps ?? false) === keeps &&
+    (lastReport.unseen ?? false) === service.isUnseen &&
+    lastReport.looks === looks &&
+    lastReport.reach === reach &&
+    lastReport.ready === ready &&
+    lastReport.copy === copy &&
+    lastReport.bid === bid;
   // A service is unguarded if it might keep running here after this node's lease has expired.
   const unguarded = engine.guard.unguarded.has(service.config.name);
-  if (isSame && isSameSent(sent, service) && (sent.unguarded ?? false) === unguarded) return sent;
+  if (isSame && isSameReport(lastReport, service) && (lastReport.unguarded ?? false) === unguarded)
+    return lastReport;
   const {hash, state, epoch, owner, handTo} = service;
-  service.sent = {
+  service.lastReport = {
     service: hash,
     state,
     epoch,
@@ -94,7 +95,7 @@ export function ownClaim(engine: Engine, service: ServiceRuntime): ServiceClaim 
     ...(bid && {bid}),
     ...(copy && {copy}),
   };
-  return service.sent;
+  return service.lastReport;
 }
 
 /**
@@ -102,7 +103,7 @@ export function ownClaim(engine: Engine, service: ServiceRuntime): ServiceClaim 
  * that the service is being switched over because they cannot.
  */
 function reachToSend({reach, handTo}: ServiceRuntime): Reach {
-  return reach.isMovingAway && handTo !== 0 ? 'left' : reach.word;
+  return reach.isMovingAway && handTo !== 0 ? 'left' : reach.reported;
 }
 
 /**
@@ -158,7 +159,7 @@ export function claimsToRun(service: ServiceRuntime, peer: PeerRuntime): boolean
 }
 
 /** Stores a peer's report about a service, and updates the checksum of that peer's reports. */
-export function keepClaim(peer: PeerRuntime, service: ServiceRuntime, claim: PeerClaim): void {
+export function storePeerClaim(peer: PeerRuntime, service: ServiceRuntime, claim: PeerClaim): void {
   forgetClaim(peer, service.config.name, service.hash);
   peer.claims.set(service.config.name, claim);
   peer.knownDigest = (peer.knownDigest + digestPart(service.hash, claim)) >>> 0;

@@ -13,9 +13,11 @@ import {itemsText} from './inventory.ts';
  */
 export function factsOf(service: ServiceRuntime, bootId: string): ServiceFacts {
   const {items} = service.inventory;
-  // `held` lists the resources that an operator has stopped. `unlooked` means that this node is
-  // still waiting for its peers to probe the service again. saved-state.ts explains all fields.
-  const held = service.held.size === 0 ? {} : {held: [...service.held].toSorted()};
+  // `stoppedByOperator` lists the resources that an operator has stopped. `unlooked` means that
+  // this node is still waiting for its peers to probe the service again. saved-state.ts explains
+  // all fields.
+  const held =
+    service.stoppedByOperator.size === 0 ? {} : {held: [...service.stoppedByOperator].toSorted()};
   const unlooked = service.reprobe.request.isOpen ? {unlooked: true as const} : {};
   // A start that was only refused because of an obstacle is not saved as a failure. So a restarted
   // daemon tries it again.
@@ -27,7 +29,7 @@ export function factsOf(service: ServiceRuntime, bootId: string): ServiceFacts {
     ...unlooked,
     ...triesOf(service),
     ...failbackFacts(service.failback),
-    ...(service.retry.mark?.isSeen === false && {marked: true as const}),
+    ...(service.retry.failureMark?.isDetectedByChecks === false && {marked: true as const}),
     ...((service.lease.suspension !== null || service.sidePlan?.purpose === 'resume') && {
       suspended: true as const,
     }),

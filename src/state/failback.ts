@@ -20,12 +20,12 @@ export interface FailbackRuntime {
    */
   isChosen: boolean;
   /** Since when the service has been stopped here. Null while it runs here. */
-  awayMs: number | null;
+  stoppedSinceMs: number | null;
   /**
    * The most preferred node that could take the service, and since when that has been true without
    * interruption.
    */
-  fit: {readonly node: NodeName; readonly sinceMs: number} | null;
+  candidate: {readonly node: NodeName; readonly sinceMs: number} | null;
   /**
    * How often the final check has refused the move since the service came to this node, and why.
    */
@@ -34,18 +34,18 @@ export interface FailbackRuntime {
    * Where the service is due to move, and when, or why it is waiting. `ha status` shows this. Null
    * unless the service runs here and prefers another node.
    */
-  word: FailbackWord | null;
+  status: FailbackStatus | null;
   /** When to re-evaluate the failback, even if no event arrives. */
   reviewMs: number | null;
   /**
    * The reason in the last journal record about the failback, and the number of such records since
    * the service came to this node.
    */
-  sent: {readonly reason: Cause['reason']; readonly count: number} | null;
+  lastRecorded: {readonly reason: Cause['reason']; readonly count: number} | null;
 }
 
 /** The status of a pending failback to the node `to`. */
-export interface FailbackWord {
+export interface FailbackStatus {
   readonly cause: Cause;
   readonly to: NodeName;
   /** When the move will begin. Null if the move is waiting for anything other than that time. */
@@ -57,12 +57,12 @@ export function createFailback(facts?: FailbackFacts): FailbackRuntime {
   return {
     tries: facts?.tries ?? 0,
     isChosen: facts?.isChosen ?? false,
-    awayMs: null,
-    fit: null,
+    stoppedSinceMs: null,
+    candidate: null,
     refused: null,
-    word: null,
+    status: null,
     reviewMs: null,
-    sent: null,
+    lastRecorded: null,
   };
 }
 

@@ -39,8 +39,12 @@ export function fenceCooldownMs(engine: Engine, {name, fence}: PeerRuntime): num
  * must have been read since that report, or the peer's last disk heartbeat could still be mistaken
  * for a sign of life.
  */
-export function wentOff(engine: Engine, {fence}: PeerRuntime): boolean {
-  return fence.state === 'confirmed' && fence.isUnheard && areDisksRead(engine, fence.sinceMs);
+export function isReportedOffAndSilent(engine: Engine, {fence}: PeerRuntime): boolean {
+  return (
+    fence.state === 'confirmed' &&
+    fence.isSilentSincePowerOff &&
+    areDisksRead(engine, fence.sinceMs)
+  );
 }
 
 /** Returns true if every working shared disk has been read since `sinceMs`. */

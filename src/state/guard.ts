@@ -5,7 +5,7 @@
  * example after a lease renewal.
  */
 
-import type {GuardNews, Measured} from '../guard/types.ts';
+import type {GuardNews, KillCapabilities} from '../guard/types.ts';
 import type {ServiceName} from '../base/common/ids.ts';
 import type {PeerRuntime} from './peer.ts';
 import type {Outliving} from './saved-state.ts';
@@ -36,13 +36,13 @@ export interface GuardRuntime {
    * The deadlines on which the guard has already acted. For such a service, the engine sends a new
    * deadline only if it is later than the expired one.
    */
-  readonly spent: Map<ServiceName, number>;
+  readonly expiredDeadlines: Map<ServiceName, number>;
   /**
    * The services that the guard has begun to stop or kill. The engine must not keep them running.
    */
   readonly doomed: Set<ServiceName>;
   /** For each running service, what the guard could do with its resources. */
-  readonly measured: Map<ServiceName, Measured>;
+  readonly measured: Map<ServiceName, KillCapabilities>;
   /** The suspended services that have been permitted to resume since the last update. */
   readonly resumed: Set<ServiceName>;
   /**
@@ -58,14 +58,14 @@ export interface GuardRuntime {
    * After a stall of the daemon, only the guard knows whether the services may still run. Until
    * this time, the daemon leaves their stop to the guard, and meanwhile renews its lease.
    */
-  trustedMs: number;
+  stallGraceUntilMs: number;
   /** True if the next update must cover all services, and not only those in `changed`. */
-  isStale: boolean;
+  needsFullUpdate: boolean;
   /**
    * The sum of the lease's expiry times (see `NodeLease`) at the last update that covered all
    * services. A different sum shows that the lease has been renewed since.
    */
-  stamp: number;
+  lastLeaseSum: number;
   /** When the last regular heartbeat was sent, which may be later than it was due. */
   beatMs: number;
   /**
@@ -79,9 +79,13 @@ export interface GuardRuntime {
    * running without a lease, which is safe only once the other nodes know. `sequence` and `atMs`
    * identify the first heartbeat with the announcement.
    */
-  sent: {readonly isKeep: boolean; readonly sequence: number; readonly atMs: number} | null;
+  announcedFreezeOrKeep: {
+    readonly isKeep: boolean;
+    readonly sequence: number;
+    readonly atMs: number;
+  } | null;
   /** When the daemon wanted to exit, and began to wait for the guard's deadlines to be released. */
-  leavesMs: number | null;
+  exitWaitSinceMs: number | null;
   /** The guard's most recent action. */
   last: {readonly news: GuardNews; readonly atMs: number} | null;
 }
@@ -96,20 +100,20 @@ export function createGuard(): GuardRuntime {
     resetFault: null,
     deadlines: new Map(),
     recovered: new Map(),
-    spent: new Map(),
+    expiredDeadlines: new Map(),
     doomed: new Set(),
     measured: new Map(),
     resumed: new Set(),
     unguarded: new Set(),
     changed: new Set(),
     isAlone: false,
-    trustedMs: -Infinity,
-    isStale: true,
-    stamp: 0,
+    stallGraceUntilMs: -Infinity,
+    needsFullUpdate: true,
+    lastLeaseSum: 0,
     beatMs: -Infinity,
     followsLeases: false,
-    sent: null,
-    leavesMs: null,
+    announcedFreezeOrKeep: null,
+    exitWaitSinceMs: null,
     last: null,
   };
 }

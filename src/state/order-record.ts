@@ -11,7 +11,7 @@
 
 import type {NodeName, ServiceName} from '../base/common/ids.ts';
 import {liftedOrdersMax} from '../base/common/limits.ts';
-import {binds, digestOfRow, mergeRow, stands} from './order-row.ts';
+import {appliesToNode, digestOfRow, mergeRow, isActiveDirective} from './order-row.ts';
 import type {OrderKind, OrderRow, StandingOrder} from './saved-state.ts';
 
 /**
@@ -71,8 +71,9 @@ export function mergeRows(record: OrderRecord, rows: readonly OrderRow[]): reado
     if (row === known) continue;
     put(record, row, mark);
     record.mark = mark;
-    const before = known !== undefined && stands(known) ? known : null;
-    if (before !== null || stands(row)) changes.push({before, now: stands(row) ? row : null});
+    const before = known !== undefined && isActiveDirective(known) ? known : null;
+    if (before !== null || isActiveDirective(row))
+      changes.push({before, now: isActiveDirective(row) ? row : null});
   }
   // If any row has changed, drop surplus tombstones and remember the new digest.
   if (record.mark !== mark) return changes;
@@ -107,7 +108,7 @@ function put(record: OrderRecord, row: OrderRow, mark: number): void {
   record.rows.set(row.id, {row, mark});
   record.digest = (record.digest + digestOfRow(row)) >>> 0;
   record.version = Math.max(record.version, row.version);
-  if (!stands(row)) return;
+  if (!isActiveDirective(row)) return;
   const subject = row.service ?? null;
   record.bySubject.set(subject, [...ordersAbout(record, subject), row].toSorted(byVersion));
 }
@@ -116,7 +117,7 @@ function put(record: OrderRecord, row: OrderRow, mark: number): void {
 function drop(record: OrderRecord, row: OrderRow): void {
   record.rows.delete(row.id);
   record.digest = (record.digest - digestOfRow(row)) >>> 0;
-  if (!stands(row)) return;
+  if (!isActiveDirective(row)) return;
   const subject = row.service ?? null;
   const left = ordersAbout(record, subject).filter(({id}) => id !== row.id);
   if (left.length === 0) record.bySubject.delete(subject);
@@ -129,7 +130,7 @@ function drop(record: OrderRecord, row: OrderRow): void {
  */
 function forgetOldLifts(record: OrderRecord): void {
   if (record.rows.size <= liftedOrdersMax) return;
-  const lifted = rowsSince(record, 0).filter((row) => !stands(row));
+  const lifted = rowsSince(record, 0).filter((row) => !isActiveDirective(row));
   for (const row of lifted.toSorted(byVersion).slice(0, -liftedOrdersMax)) drop(record, row);
 }
 
@@ -182,7 +183,7 @@ export function nodeOrders(
 
 /** Returns true if a freeze of the given node, or of the whole cluster, applies to that node. */
 export function isNodeFrozen(record: OrderRecord, node: NodeName): boolean {
-  return ordersAbout(record, null).some((one) => one.kind === 'freeze' && binds(one, node));
+  return ordersAbout(record, null).some((one) => one.kind === 'freeze' && appliesToNode(one, node));
 }
 
 /**

@@ -12,12 +12,12 @@ import type {FreezeInfo, OrderKind, OrderRow, StandingOrder} from './saved-state
 const orderKinds: readonly OrderKind[] = ['freeze', 'stop', 'drain', 'keep', 'confirm-dead'];
 
 /** Returns true if the row is an active directive, and not a tombstone. */
-export function stands(row: OrderRow): row is StandingOrder {
+export function isActiveDirective(row: OrderRow): row is StandingOrder {
   return 'kind' in row;
 }
 
 /** Returns true if the directive applies to the given node. */
-export function binds(order: StandingOrder, node: NodeName): boolean {
+export function appliesToNode(order: StandingOrder, node: NodeName): boolean {
   return (order.node ?? node) === node && order.except?.includes(node) !== true;
 }
 
@@ -26,7 +26,9 @@ export function binds(order: StandingOrder, node: NodeName): boolean {
  * either never change or are local to a node.
  */
 export function digestOfRow(row: OrderRow): number {
-  const fate = stands(row) ? [...(row.except ?? []), ...(row.names ?? [])].join(' ') : '-';
+  const fate = isActiveDirective(row)
+    ? [...(row.except ?? []), ...(row.names ?? [])].join(' ')
+    : '-';
   return mix32(hashName(`${row.id} ${fate}`), row.version);
 }
 
@@ -35,8 +37,9 @@ export function digestOfRow(row: OrderRow): number {
  * directive. Returns `known` itself if `heard` adds nothing.
  */
 export function mergeRow(known: OrderRow, heard: OrderRow): OrderRow {
-  if (!stands(heard)) return stands(known) || heard.version > known.version ? heard : known;
-  if (!stands(known)) return known;
+  if (!isActiveDirective(heard))
+    return isActiveDirective(known) || heard.version > known.version ? heard : known;
+  if (!isActiveDirective(known)) return known;
   // Both are active. `except` lists the nodes on which the directive was lifted, so take the union.
   const except = [...new Set([...(known.except ?? []), ...(heard.except ?? [])])].toSorted();
   const merged = except.length === (known.except?.length ?? 0) ? known : {...known, except};

@@ -6,7 +6,7 @@
  * one node writes its heartbeats. The guard is the process that enforces a node's lease.
  */
 
-import type {JudgeQuestion, Verdict} from '../judge/types.ts';
+import type {JudgeInput, Verdict} from '../judge/types.ts';
 import type {FenceConfig, ServiceClass} from '../config/types.ts';
 import type {LinkId, NodeName, ServiceName, DiskId} from '../base/common/ids.ts';
 import type {NodeLoad} from '../base/common/node-load.ts';
@@ -62,7 +62,7 @@ export interface PeerRuntime {
    * without its acknowledgements and without its vote in the quorum. This node may continue to do
    * so until `promiseMs` and `quorumMs`, so that the peer has time to acknowledge our heartbeats.
    */
-  readonly spared: {readonly promiseMs: number; readonly quorumMs: number} | null;
+  readonly graceAfterReturn: {readonly promiseMs: number; readonly quorumMs: number} | null;
   /** Since when etcd has shown a lease of this peer, although the peer is believed to be off. */
   readonly leaseSeenMs: number | null;
   /** For each shared disk, whether this peer's writes have been seen on it. */
@@ -101,13 +101,13 @@ export interface PeerRuntime {
   /**
    * True if an earlier daemon last saw the peer with the configuration that is still active here.
    */
-  wasInStep: boolean;
+  hadSameConfig: boolean;
   /** True if the peer may use another configuration than this node (ownership/skew.ts). */
   isSkewed: boolean;
   /**
    * The peer's incarnation that was found to run release 0.3, which is too old. 0 if there is none.
    */
-  tooOldLife: number;
+  tooOldIncarnation: number;
   /** The peer's own lease time and watchdog timeout, as its heartbeats announce them. */
   leaseMs: number;
   watchdogMs: number;
@@ -164,16 +164,16 @@ export interface PeerRuntime {
    * When `appliedSequence` last grew, even if only by an old heartbeat from a disk. Initially, the
    * start time of this daemon.
    */
-  signMs: number;
+  lastSignOfLifeMs: number;
   /** True if both nodes receive each other's heartbeats on at least one link. */
   proven: boolean;
   /** True if `proven` has been true at some time since this daemon started. */
-  heardThisLife: boolean;
+  wasEverConnected: boolean;
   /** The number of the peer's services and the checksum of its reports, as it announces them. */
   claimsTotal: number;
   claimsDigest: number;
   /** For each third node, the newest heartbeat that the peer has received from it. */
-  readonly witness: Map<NodeName, Witness>;
+  readonly thirdNodeReports: Map<NodeName, ThirdNodeReport>;
   /** When the first heartbeat of the peer's current daemon arrived. */
   daemonSinceMs: number;
   /**
@@ -201,7 +201,7 @@ export interface Judged {
    * The input from which the verdict was computed. It names the service for which the verdict was
    * requested, but the verdict is valid for every service of the same class.
    */
-  readonly question: JudgeQuestion;
+  readonly question: JudgeInput;
   readonly verdict: Verdict;
 }
 
@@ -236,7 +236,7 @@ export interface JudgedRuntime {
 }
 
 /** The newest heartbeat that a peer has received from a third node, as the peer reports it. */
-export interface Witness {
+export interface ThirdNodeReport {
   incarnation: number;
   sequence: number;
   /**
@@ -259,13 +259,13 @@ export interface SlotTrust {
    */
   isStill: boolean;
   /** True if the peer's current daemon was seen to write to this disk. */
-  isCarried: boolean;
+  hasSeenWrite: boolean;
   /**
    * Set while the slot is expected to change, because the peer has sent a network heartbeat and
    * reported working disks since the last change. `sinceMs` is when that began, and `overdueMs` is
    * when it had lasted for the disk's heartbeat timeout.
    */
-  owed: {readonly sinceMs: number; overdueMs: number | null} | null;
+  expectedChange: {readonly sinceMs: number; overdueMs: number | null} | null;
 }
 
 /** The state of this node's attempts to fence a peer. */
@@ -317,7 +317,7 @@ export interface FenceRuntime {
   /**
    * True if a power query showed the peer as off, and no heartbeat has arrived since that query.
    */
-  isUnheard: boolean;
+  isSilentSincePowerOff: boolean;
   /**
    * Set if the peer is due to be powered on again after a fencing, until its first heartbeat. With
    * `staysOff`, it is left off because it has failed too often (proof/switch-on.ts).
@@ -327,7 +327,7 @@ export interface FenceRuntime {
    * The number of failures in a row after which the peer was powered on again, and the time of the
    * last.
    */
-  row: {readonly count: number; readonly lastMs: number};
+  failureStreak: {readonly count: number; readonly lastMs: number};
   /** The number of failed attempts since the peer became unreachable. */
   failures: number;
   /** When an automatic attempt last succeeded. */
@@ -344,7 +344,7 @@ export interface FenceRuntime {
 export type Turns = 0 | 1 | 2 | 'last';
 
 /** One `status` call to a fence device. `tookMs` is Infinity if the call failed. */
-export interface Call {
+export interface FenceStatusCall {
   readonly askedMs: number;
   readonly tookMs: number;
 }
@@ -356,7 +356,7 @@ export interface Call {
 export interface OwnDevice {
   attempt: number;
   askedMs: number | null;
-  readonly calls: Call[];
+  readonly calls: FenceStatusCall[];
 }
 
 /** The state of a fencing attempt that checks again for signs of life before it cuts the power. */
@@ -397,7 +397,7 @@ export interface PowerCheck {
   /** The test that is running. */
   testing: {readonly attempt: number; readonly test: FenceTest; readonly atMs: number} | null;
   /** The most recent calls to the first device. */
-  readonly calls: Call[];
+  readonly calls: FenceStatusCall[];
   /**
    * A checksum of the settings of the first fence device, if it has reported "on" while the node
    * was alive. Unlike the tests, this is saved across restarts of the daemon.
@@ -419,12 +419,12 @@ export interface PowerCheck {
   /** When the disks were last read because the peer had missed a heartbeat. */
   rereadMs: number;
   /** Counts the readings since the peer became unreachable. */
-  vain: number;
+  readingCount: number;
   /**
    * The device with `action = reboot` that has just found the peer off. It is set for only one turn
    * of the engine.
    */
-  dark: FenceConfig | null;
+  deviceThatFoundOff: FenceConfig | null;
   /**
    * How many heartbeats from nodes that are not in `nodes` had arrived at the time of the last
    * reading.
@@ -465,12 +465,12 @@ const tooOldMark = 'too old: ';
  * then also carries the comment "peer 0.4". `storesClaims` distinguishes both from later releases.
  */
 export function digestOf(
-  {tooOldLife}: PeerRuntime,
+  {tooOldIncarnation}: PeerRuntime,
   frame: Pick<Frame, 'configDigest' | 'incarnation' | 'orders'>,
 ): string {
   // The peer is too old if its heartbeats lack the field `orders`, or if this run of its daemon was
   // found to be release 0.3.
-  const isOld = frame.orders === undefined || frame.incarnation === tooOldLife;
+  const isOld = frame.orders === undefined || frame.incarnation === tooOldIncarnation;
   return isOld ? tooOldMark + frame.configDigest : frame.configDigest;
 }
 

@@ -28,7 +28,7 @@ import type {Replica} from './replica.ts';
 import type {LeaseHold} from './lease-hold.ts';
 import type {Announcement} from './announcement.ts';
 import type {Holders} from './holders.ts';
-import type {PendingStart} from './start-order.ts';
+import type {PendingStart} from './pending-start.ts';
 import type {ProbeSchedule} from './probe-schedule.ts';
 import type {Reprobe} from './reprobe.ts';
 import type {Inventory} from './inventory.ts';
@@ -55,7 +55,7 @@ export interface ServiceRuntime {
   index: number;
   /** The hash of the service's name, which identifies the service in heartbeats. */
   hash: number;
-  /** Set while the service runs on this host under a former name (host-names.ts). */
+  /** Set while the service runs on this host under a former name (renamed-services.ts). */
   startedAs: StartedAs | null;
   /** The resources that this node has started, with the definitions that it used. */
   readonly inventory: Inventory;
@@ -121,7 +121,7 @@ export interface ServiceRuntime {
    */
   replicaBackoff: {readonly tries: number; readonly nextMs: number} | null;
   /** When a local replica was first found disconnected. Null if none is disconnected. */
-  severedMs: number | null;
+  replicaDisconnectedMs: number | null;
   /** The newest replication record, which names the last primary and its up-to-date replicas. */
   readonly replica: Replica;
   /** What this node and its peers report about their replicas. */
@@ -137,7 +137,7 @@ export interface ServiceRuntime {
    * Resources that an operator stopped while the service ran. They stay down until an operator
    * starts them.
    */
-  readonly held: Set<ResourceId>;
+  readonly stoppedByOperator: Set<ResourceId>;
   /** True if the stop in progress also stops the standby resources. */
   stopAll: boolean;
   /** Counts the plans that were begun, including side plans. */
@@ -154,13 +154,14 @@ export interface ServiceRuntime {
   /** When the next probe is due. */
   readonly probes: ProbeSchedule;
   /** The results of the periodic health checks of each resource. */
-  readonly checks: Map<ResourceId, Checked>;
+  readonly checks: Map<ResourceId, HealthCheckState>;
   /** The faults that the last probes have found. */
   faults: readonly ResourceFault[];
   /** The requests by which the nodes ask each other to probe the service again. */
   readonly reprobe: Reprobe;
   /**
-   * Whether clients can reach the service here. Only engine/placement/reach.ts changes this field.
+   * Whether clients can reach the service here. Only engine/placement/client-reach.ts changes this
+   * field.
    */
   readonly reach: Readonly<ReachRuntime>;
   /** The results of the `[track#N]` checks, which test whether this node is fit for the service. */
@@ -186,7 +187,7 @@ export interface ServiceRuntime {
   /**
    * True if the service runs here, but no daemon on this node has started it since the last boot.
    */
-  byHand: boolean;
+  isStartedByHand: boolean;
   /**
    * The second action in `monitor_action`. It runs if the first action tried to stop the service
    * and failed.
@@ -232,7 +233,7 @@ export interface ServiceRuntime {
   /** When a takeover was last exempted from `damping`, because the service was given back. */
   forgivenMs?: number;
   /** True while another node is known to run the service too (split brain). */
-  dual: boolean;
+  isSplitBrain: boolean;
   /**
    * True if this node was cut off or paused while it ran the service, and has not been in contact
    * with all other nodes since.
@@ -254,7 +255,7 @@ export interface ServiceRuntime {
    * Our last report about the service, as the heartbeats carry it.
    * Null if there is none yet.
    */
-  sent: ServiceClaim | null;
+  lastReport: ServiceClaim | null;
   /** When the service must be re-evaluated, even without an event. */
   dueMs: number;
   /**
@@ -271,7 +272,7 @@ export interface ServiceRuntime {
 }
 
 /** What the health checks of a resource have found since it was last stopped or restarted. */
-export interface Checked {
+export interface HealthCheckState {
   /** When the last result arrived. */
   readonly atMs: number;
   /** The number of failed checks in a row. */
@@ -324,7 +325,7 @@ export interface RunningPlan {
    * Set for a stop that is held back until the dependent services have stopped. Such a stop has no
    * `id` yet.
    */
-  readonly isHeld?: true;
+  readonly awaitsDependents?: true;
 }
 
 /**
@@ -378,7 +379,7 @@ export interface ResourceFault {
  */
 export interface ReachRuntime {
   /** Whether clients can reach the service here, as this node reports it to the others. */
-  word: Reach;
+  reported: Reach;
   /** Why clients cannot reach this node, as text. Empty if there is no fault. */
   detail: string;
   /**
@@ -445,11 +446,11 @@ export interface RetryRuntime {
    * that the cause is gone: a successful start, an operator's command, or a passed check (see
    * `FailureMark`).
    */
-  mark: FailureMark | null;
+  failureMark: FailureMark | null;
   /** Set in the state STOP_FAILED. */
   stop: FailedStop | null;
   /** A start that has just failed. Reset to null once the failure has been recorded. */
-  lastActionResult: EndedStart | null;
+  lastActionResult: FailedStartResult | null;
   /**
    * True if this node has lost the reservation of the service's disks to another node, and has
    * stopped the service for that reason. The start is then not retried automatically.
@@ -471,13 +472,13 @@ export interface FailureMark {
    * True if this node's regular checks are known to detect the fault. Only then does a check that
    * passes show that the fault is gone, and clear the mark.
    */
-  readonly isSeen: boolean;
+  readonly isDetectedByChecks: boolean;
   /**
    * True for a failure such as a crash or a failed start. False if a program kept running and only
    * failed its health check, which may have a cause outside this node. This is not saved for the
    * next daemon.
    */
-  readonly hasEnded?: boolean;
+  readonly isHardFailure?: boolean;
   /** The node that has run the service since then, and on which the health check has failed too. */
   readonly sharedWith?: NodeName;
 }
@@ -499,7 +500,7 @@ export interface FailedStop {
 }
 
 /** The result of a failed start. */
-export interface EndedStart {
+export interface FailedStartResult {
   readonly beganMs: number;
   /**
    * The resources that refused the start before anything was changed. Empty if something was
@@ -517,11 +518,11 @@ export interface Obstacle {
   /** How many starts in a row were refused. */
   readonly refusals: number;
   /** True if any check since the refused start has found the obstacle. */
-  readonly isSeen: boolean;
+  readonly wasDetected: boolean;
   /** True if the last check found no obstacle. */
   readonly isGone: boolean;
   /** True from when a check of the obstacle is due until its result arrives. */
-  readonly isAsked: boolean;
+  readonly isCheckPending: boolean;
   readonly nextCheckMs: number;
   /**
    * A copy of the service's `probeAtMs`, taken when the last obstacle check began. If the two

@@ -10,7 +10,7 @@
 import type {NodeName, ServiceName} from '../base/common/ids.ts';
 import {createRecord, markOfDigest, type OrderRecord} from './order-record.ts';
 import type {OrderRow} from './saved-state.ts';
-import type {Answer, Asked, Command} from './types.ts';
+import type {Answer, CommandSender, Command} from './types.ts';
 
 /** The directives that this node knows, and the progress of their replication. */
 export interface Standing {
@@ -42,7 +42,11 @@ export interface Standing {
    * The commands that lift directives, and that wait until the other nodes' directives have
    * arrived. `untilMs` is the time limit of that wait.
    */
-  readonly early: {readonly command: Command; readonly asked: Asked; readonly untilMs: number}[];
+  readonly early: {
+    readonly command: Command;
+    readonly asked: CommandSender;
+    readonly untilMs: number;
+  }[];
 }
 
 /** What this node knows about a peer's record. */

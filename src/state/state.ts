@@ -43,7 +43,7 @@ export const announceCopies = 3;
 /**
  * An operator's command in progress, whose client is waiting for the result.
  */
-export interface Order {
+export interface CommandInProgress {
   readonly id: number;
   readonly verb: string;
   /** For the verb `part`, which acts on some resources only, the command that the operator ran. */
@@ -206,7 +206,7 @@ export interface Engine {
   /** The rate limit for these additional heartbeats. */
   readonly news: NewsRuntime;
   /** True if a peer has asked us to send our service states again, because it is missing some. */
-  wanted: boolean;
+  isResendRequested: boolean;
   /**
    * The earliest time at which this node may resend all its service states to a peer that is
    * missing some.
@@ -235,7 +235,7 @@ export interface Engine {
   serviceDueMs: number;
   /** The earliest time at which a timeout changes the state of another node. */
   peerDueMs: number;
-  /** When a peer's heartbeat will be overdue (readiness/expect.ts). */
+  /** When a peer's heartbeat will be overdue (readiness/likely-start.ts). */
   expectDueMs: number;
   /** The actions that a service's state machine has just requested. */
   readonly intents: ServiceIntent[];
@@ -244,7 +244,7 @@ export interface Engine {
   /** The services that must be re-evaluated. */
   readonly dirty: ServiceRuntime[];
   /** The operators' commands in progress, by their id. */
-  readonly orders: Map<number, Order>;
+  readonly commandsInProgress: Map<number, CommandInProgress>;
   /** The unfinished switchovers that move several services together. */
   readonly moves: GroupMove[];
   /** The `ha drain` commands whose clients are still waiting for a response. */
@@ -271,12 +271,12 @@ export interface Engine {
   /** How many ms the other nodes are asked to refrain from a takeover during maintenance. */
   keepMs: number;
   /** The shutdown command that is being carried out, or null. */
-  leaveOrder: PendingShutdown | null;
+  pendingShutdown: PendingShutdown | null;
   /**
    * The final heartbeats, which announce the shutdown: the sequence number and time of the first,
    * and how many remain to be sent.
    */
-  goodbye: {readonly sequence: number; readonly sinceMs: number; left: number} | null;
+  finalHeartbeats: {readonly sequence: number; readonly sinceMs: number; left: number} | null;
   /**
    * The sequence number of our first heartbeat that announced a shutdown with `--keep`, which
    * leaves the services running. 0 if none was sent.
@@ -294,7 +294,7 @@ export interface Engine {
   /**
    * Set once this node has decided to reset itself, with the reason. From then on it sends nothing.
    */
-  fenced: Cause | null;
+  selfFenceCause: Cause | null;
   /** Why this node cannot write to its local storage. Null if it can. */
   storageFault: string | null;
   /** Tracks stalls, in which the daemon did not run for too long, and the recovery from them. */
@@ -410,7 +410,7 @@ export interface Drain {
    * the wait, it could end in the gap in which a service has stopped here but runs nowhere else
    * yet.
    */
-  restMs: number;
+  awaitsArrivalUntilMs: number;
 }
 
 /** A switchover, drain or shutdown that has not stopped anything yet (commands/prepare-move.ts). */

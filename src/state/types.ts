@@ -533,7 +533,7 @@ export type Effect =
     };
 
 /** The id of a command, and who sent it. */
-export interface Asked {
+export interface CommandSender {
   readonly id: number;
   readonly actor: string;
 }

@@ -3,12 +3,12 @@
 import {describe, expect, it} from 'vitest';
 import {keepQuestion, questionVersion} from '../../src/arbitration/kept-question.ts';
 import {parseQuestion} from '../../src/arbitration/question.ts';
-import type {JudgeQuestion} from '../../src/judge/types.ts';
+import type {JudgeInput} from '../../src/judge/types.ts';
 import {naming} from '../naming.ts';
 import {expiredDisk, questionOf, silentLink} from './question.ts';
 
 /** Every field has a value that is not null. */
-const full: JudgeQuestion = questionOf({
+const full: JudgeInput = questionOf({
   peer: {
     links: [{...silentLink, localFault: 'no carrier'}],
     disks: [{...expiredDisk, fault: 'torn'}],

@@ -4,7 +4,7 @@ import {judge} from '../../src/judge/judge.ts';
 import type {
   ArbiterEvidence,
   DiskEvidence,
-  JudgeQuestion,
+  JudgeInput,
   LinkEvidence,
   OwnEvidence,
   PeerEvidence,
@@ -77,11 +77,11 @@ export const own: OwnEvidence = {
 export interface Change {
   readonly peer?: Partial<PeerEvidence>;
   readonly own?: Partial<OwnEvidence>;
-  readonly class?: JudgeQuestion['serviceClass'];
-  readonly takeover?: JudgeQuestion['takeover'];
+  readonly class?: JudgeInput['serviceClass'];
+  readonly takeover?: JudgeInput['takeover'];
 }
 
-export function questionOf(change: Change): JudgeQuestion {
+export function questionOf(change: Change): JudgeInput {
   return {
     service: serviceName('web'),
     serviceClass: change.class ?? 'exclusive',

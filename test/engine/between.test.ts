@@ -87,7 +87,7 @@ describe('an order to start', () => {
     desk.finish('done');
     if (desk.state() === 'STOPPING') desk.finish('done');
     desk.runUntil(7_000);
-    expect(desk.engine.orders.has(id)).toBe(false);
+    expect(desk.engine.commandsInProgress.has(id)).toBe(false);
   });
 
   it('is cut short by a stop, which waits for no script that hangs', () => {

@@ -46,7 +46,7 @@ describe('while the other node is not heard', () => {
     const desk = booted();
     desk.runUntil(6_000);
     desk.command({verb: 'start', service: web});
-    expect([hasStarted(desk), desk.engine.orders.size]).toEqual([false, 1]);
+    expect([hasStarted(desk), desk.engine.commandsInProgress.size]).toEqual([false, 1]);
     desk.command({verb: 'confirm-dead', node: node2});
     expect(hasStarted(desk)).toBe(true);
   });

@@ -98,7 +98,12 @@ describe('a command that is refused as one too many', () => {
     run([desk, other], 6_000);
     for (let id = 1_000; id < 1_000 + ordersMax; id += 1) {
       const waiting = {id, verb: 'stop', actor: 'root', service: db, target: null, along: []};
-      desk.engine.orders.set(id, {...waiting, startedMs: 0, deadlineMs: Infinity, epoch: 0});
+      desk.engine.commandsInProgress.set(id, {
+        ...waiting,
+        startedMs: 0,
+        deadlineMs: Infinity,
+        epoch: 0,
+      });
     }
     desk.take();
     return desk;

@@ -6,7 +6,7 @@ import type {ClusterConfig, ServiceClass} from '../../src/config/types.ts';
 import {watchedWaitMs} from '../../src/config/times/inequalities.ts';
 import {peerEvidence} from '../../src/ownership/evidence.ts';
 import {nextDueMs} from '../../src/engine/index.ts';
-import {attestedMs} from '../../src/engine/proof/watchdog.ts';
+import {announcedWatchdogMs} from '../../src/engine/proof/watchdog.ts';
 import {buildView} from '../../src/engine/status/view-builder.ts';
 import {naming} from '../naming.ts';
 import {clusterConfig, Desk, disk, freeze, node1, node2, run, web} from './rig.ts';
@@ -211,7 +211,7 @@ describe('the watchdog', () => {
     const [owner] = desks;
     for (const desk of desks) desk.give({type: 'reload', config: configured('data', false)});
     beat(desks, 5_000);
-    expect([did(owner), attestedMs(owner.engine)]).toEqual([[], 4_000]);
+    expect([did(owner), announcedWatchdogMs(owner.engine)]).toEqual([[], 4_000]);
     owner.command({verb: 'stop', service: web});
     owner.finish('done');
     beat(desks, 1_000);

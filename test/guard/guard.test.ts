@@ -29,7 +29,7 @@ describe('the guard', () => {
     const {guard, done, order, runTo} = rig();
     order({});
     runTo(5_000);
-    guard.stepDone(web, 'ip#1');
+    guard.resourceStopped(web, 'ip#1');
     guard.setKillTargets(web, {'app#1': {...program, isWhole: false}, 'ip#1': noKillTarget});
     runTo(20_000);
     expect(done).toEqual(['4000 stopping', '8000 kill', '8000 ended']);
@@ -99,7 +99,7 @@ describe('the guard', () => {
     const {guard, done, order, runTo} = rig({'fs#1': noKillTarget, 'app#1': program});
     order({});
     runTo(8_100);
-    guard.stepDone(web, 'fs#1');
+    guard.resourceStopped(web, 'fs#1');
     runTo(20_000);
     expect(done).toEqual(['4000 stopping', '8000 kill', '8110 ended']);
   });
@@ -141,7 +141,7 @@ describe('the guard', () => {
     order({stopMs: 4_000, endMs: 8_000});
     expect(done.filter((one) => one.endsWith('ended'))).toHaveLength(1);
     order({});
-    expect(guard.found()).toEqual([{service: web, endMs: 17_000, isDoomed: false}]);
+    expect(guard.pendingDeadlines()).toEqual([{service: web, endMs: 17_000, isDoomed: false}]);
   });
 });
 
@@ -175,10 +175,10 @@ describe('the guard of a node that is alone', () => {
     order({}, {isAlone});
     for (let ms = 1_000; ms <= 60_000; ms += 1_000) {
       runTo(ms);
-      guard.keep(ms + 8_000);
+      guard.extendByWatcher(ms + 8_000);
       tick();
     }
-    expect(guard.found()).toEqual([{service: web, endMs: 68_000, isDoomed: false}]);
+    expect(guard.pendingDeadlines()).toEqual([{service: web, endMs: 68_000, isDoomed: false}]);
     // A daemon that wakes still has its old times.
     order({stopMs: 4_000, endMs: 8_000});
     runTo(80_000);
@@ -190,7 +190,7 @@ describe('the guard of a node that is alone', () => {
       const {guard, done, order, runTo, tick} = rig();
       order({scope}, {isAlone});
       runTo(5_000);
-      guard.keep(13_000);
+      guard.extendByWatcher(13_000);
       tick();
       runTo(9_000);
       expect(done).toContain('8000 remove');
@@ -208,7 +208,7 @@ describe('the guard of a node that is alone', () => {
     // A renewal after the deadline proves nothing.
     if (wokeMs > 8_000) order({}, {isAlone});
     tick();
-    if (keptMs !== null) guard.keep(keptMs);
+    if (keptMs !== null) guard.extendByWatcher(keptMs);
     tick();
     runTo(40_000);
     expect(done[0]).toBe(first);
@@ -220,7 +220,7 @@ describe('the guard of a node that is alone', () => {
     world.nowMs = 20_000;
     tick();
     if (late === 'order') order({stopMs: 4_100, endMs: 8_100}, {isAlone, atMs: 100});
-    else guard.keep(8_100);
+    else guard.extendByWatcher(8_100);
     tick();
     runTo(40_000);
     expect(done[0]).toBe('21000 kill');

@@ -6,8 +6,8 @@ import {VirtualClock} from '../../src/base/common/virtual-clock.ts';
 import type {GuardHost} from '../../src/guard/host.ts';
 import {GuardProcess} from '../../src/guard/process.ts';
 import {sharedSize, type SharedMemory} from '../../src/guard/renewals.ts';
-import {Supervisor, type Line} from '../../src/guard/supervisor.ts';
-import type {FoundHold, Term} from '../../src/guard/types.ts';
+import {Supervisor, type GuardConnection} from '../../src/guard/supervisor.ts';
+import type {PendingDeadline, ServiceDeadline} from '../../src/guard/types.ts';
 import {memoryOf} from '../../src/tools/sim/guard/guard.ts';
 import {clusterConfig} from '../engine/rig.ts';
 import {program, web} from './rig.ts';
@@ -57,8 +57,8 @@ function site(faultOf: (whole: SharedMemory) => Partial<Record<Side, SharedMemor
   const run = (ms: number): void => clock.runUntil(clock.nowMs() + ms);
 
   function daemon() {
-    let found: readonly FoundHold[] = [];
-    const line: Line = {
+    let found: readonly PendingDeadline[] = [];
+    const line: GuardConnection = {
       pid: 2,
       hello: null,
       memory: memories.daemon,
@@ -94,7 +94,9 @@ function site(faultOf: (whole: SharedMemory) => Partial<Record<Side, SharedMemor
     const order = (inMs = leaseMs): number => {
       const atMs = clock.nowMs();
       const times = {stopMs: atMs + inMs, endMs: atMs + inMs, suspendMs: 60_000};
-      const terms: Term[] = [{services: [web], scope: 'service', isStopping: false, ...times}];
+      const terms: ServiceDeadline[] = [
+        {services: [web], scope: 'service', isStopping: false, ...times},
+      ];
       supervisor.order({atMs, quietMs: 1_000, mayReset: false, terms, released: 'others'});
       return times.endMs;
     };

@@ -1,7 +1,7 @@
 /** A guard with a clock and resources in memory. */
 
 import {Guard} from '../../src/guard/guard.ts';
-import type {KillTargets, GuardNews, GuardOrder, Term} from '../../src/guard/types.ts';
+import type {KillTargets, GuardNews, GuardOrder, ServiceDeadline} from '../../src/guard/types.ts';
 import type {KillTarget} from '../../src/base/common/kill-target.ts';
 import {serviceName} from '../../src/base/common/ids.ts';
 
@@ -43,9 +43,15 @@ export function rig(
   );
   if (killTargets !== null) guard.setKillTargets(web, killTargets);
   const tick = (): void => void (world.dueMs = guard.tick(world.nowMs));
-  const order = (term: Partial<Term> | null, rest: Partial<GuardOrder> = {}): void => {
+  const order = (term: Partial<ServiceDeadline> | null, rest: Partial<GuardOrder> = {}): void => {
     const times = {stopMs: world.nowMs + 4_000, endMs: world.nowMs + 8_000};
-    const whole: Term = {services: [web], scope: 'service', isStopping: false, ...times, ...term};
+    const whole: ServiceDeadline = {
+      services: [web],
+      scope: 'service',
+      isStopping: false,
+      ...times,
+      ...term,
+    };
     const terms = term === null ? [] : [whole];
     const usual = {atMs: world.nowMs, quietMs: 2_000, mayReset: true, released: 'others'} as const;
     guard.order({...usual, terms, ...rest});

@@ -23,7 +23,7 @@ describe('a suspended service', () => {
     order({suspendMs});
     runTo(13_000);
     expect(done).toEqual([]);
-    expect(guard.found()).toEqual([
+    expect(guard.pendingDeadlines()).toEqual([
       {service: web, endMs: 8_000, isDoomed: true, isSuspended: true},
     ]);
   });
@@ -101,7 +101,7 @@ describe('a stand-in that knows no kill targets yet', () => {
     const {guard, done, runTo, tick} = hears(atMs);
     if (isLate) tick();
     done.length = 0;
-    guard.settle(news, atMs);
+    guard.mirrorRealGuard(news, atMs);
     tick();
     runTo(12_000);
     guard.setKillTargets(web, {'app#1': program});

@@ -3,9 +3,9 @@
 import {describe, expect, it} from 'vitest';
 import {AssertionError} from '../../src/base/common/assert.ts';
 import {copyEngine} from '../../src/engine/copy-engine.ts';
-import {Reading} from '../../src/ownership/evidence.ts';
+import {TurnEvidence} from '../../src/ownership/evidence.ts';
 import {StartRequest} from '../../src/ownership/start-request.ts';
-import {keepClaim} from '../../src/state/claims.ts';
+import {storePeerClaim} from '../../src/state/claims.ts';
 import type {ServiceRuntime} from '../../src/state/service.ts';
 import {markDirty, writable, type Engine} from '../../src/state/state.ts';
 import {clusterConfig, Desk, node2} from '../engine/rig.ts';
@@ -47,7 +47,7 @@ const defects: readonly [string, (service: ServiceRuntime, engine: Engine) => un
   ['a service starts, but is reported as down', (service) => (service.plan = plan)],
   [
     'the epoch of a peer is ignored',
-    (service, {peers}) => keepClaim(peers.get(node2)!, service, claim),
+    (service, {peers}) => storePeerClaim(peers.get(node2)!, service, claim),
   ],
   ['a lease in etcd that does not exist was renewed', (_, {arbiter}) => arbiter.lease.renew(9e9)],
   [
@@ -89,7 +89,9 @@ describe('the rule that needs a lease', () => {
     for (const nowMs of [1, 2]) service.lease.noteStopped({nowMs, deadMs: 1});
     service.lease.noteLost(true);
     const steadyMs = service.lease.steadyAtMs(1);
-    expect(new StartRequest(engine, service, new Reading(engine)).passes('entitled')).toBe(false);
+    expect(new StartRequest(engine, service, new TurnEvidence(engine)).passes('entitled')).toBe(
+      false,
+    );
     expect(service.lease.steadyAtMs(1)).toBe(steadyMs);
   });
 });

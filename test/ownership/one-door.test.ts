@@ -3,7 +3,7 @@
 import {describe, expect, it} from 'vitest';
 import {buildPlan} from '../../src/failover/plan.ts';
 import {exitCodes} from '../../src/base/common/exit-codes.ts';
-import {Reading} from '../../src/ownership/evidence.ts';
+import {TurnEvidence} from '../../src/ownership/evidence.ts';
 import {issuePermit} from '../../src/ownership/permit.ts';
 import {StartRequest} from '../../src/ownership/start-request.ts';
 import {clusterConfig, Desk, freeze, node2, run, web} from '../engine/rig.ts';
@@ -35,7 +35,7 @@ describe('the source', () => {
       'engine: src/ownership/epoch.ts',
       'failback: src/engine/service/failback.ts',
       'peer: src/ownership/endings.ts',
-      'reach: src/engine/placement/reach.ts',
+      'reach: src/engine/placement/client-reach.ts',
       'retry: src/engine/service/failed-start.ts',
       'retry: src/engine/service/retry.ts',
       'service: src/ownership/epoch.ts',
@@ -52,7 +52,7 @@ describe('a permit', () => {
   const {engine} = desks[0];
   const service = engine.services[0]!;
   const after = (rules: readonly Rule[]): StartRequest => {
-    const request = new StartRequest(engine, service, new Reading(engine));
+    const request = new StartRequest(engine, service, new TurnEvidence(engine));
     expect(rules.filter((rule) => !request.passes(rule))).toEqual([]);
     return request;
   };

@@ -22,13 +22,13 @@ export const clients: readonly Defect[] = [
   {
     name: 'a service may follow its clients to and fro as often as the cables change',
     file: 'engine/service/follow-clients.ts',
-    find: 'movesKept(nowMs, reach), mostMs',
-    replace: 'Math.min(0, movesKept(nowMs, reach)), mostMs',
+    find: 'recentMoveCount(nowMs, reach), mostMs',
+    replace: 'Math.min(0, recentMoveCount(nowMs, reach)), mostMs',
     by: reach,
   },
   {
     name: 'a cable that comes and goes is one that is in order',
-    file: 'engine/placement/reach.ts',
+    file: 'engine/placement/client-reach.ts',
     find: "const isHeldDown = seen.word === 'reachable' && holdDownLeftMs > 0;",
     replace: "const isHeldDown = seen.word === 'unknown' && holdDownLeftMs > 0;",
     by: reach,

@@ -6,8 +6,8 @@ export const guard: readonly Defect[] = [
   {
     name: 'a presumed right moves the deadline',
     file: 'ownership/deadline.ts',
-    find: 'const provenMs = proven.endsMs(service);',
-    replace: 'const provenMs = presumed.endsMs(service);',
+    find: 'const provenMs = proven.guardDeadlineMs(service);',
+    replace: 'const provenMs = presumed.guardDeadlineMs(service);',
     by: {scenario: 'guard-crash-loop'},
   },
   {
@@ -20,8 +20,8 @@ export const guard: readonly Defect[] = [
   {
     name: 'a node that is out now is taken to have run nothing during a suspension',
     file: 'ownership/claim.ts',
-    find: 'return peer.signMs + unwrittenMs < endMs;',
-    replace: 'return peer.signMs + unwrittenMs < Infinity;',
+    find: 'return peer.lastSignOfLifeMs + unwrittenMs < endMs;',
+    replace: 'return peer.lastSignOfLifeMs + unwrittenMs < Infinity;',
     by: {scenario: 'suspension-taken-over-unheard'},
   },
   {
@@ -33,7 +33,7 @@ export const guard: readonly Defect[] = [
   },
   {
     name: 'the guard is told to resume a renamed service by its new name',
-    file: 'state/host-names.ts',
+    file: 'state/renamed-services.ts',
     find: 'resumed: resumed.map(translate)',
     replace: 'resumed',
     by: {scenario: 'suspension-of-a-renamed-service'},
@@ -48,14 +48,14 @@ export const guard: readonly Defect[] = [
   {
     name: 'the guard lets go before the freeze is known',
     file: 'engine/proof/guard.ts',
-    find: 'return hadDeadline && !isKnown(engine, service, announced);',
+    find: 'return hadDeadline && !isAnnouncementKnown(engine, service, announced);',
     replace: 'return false;',
     by: {scenario: 'guard-unheard-freeze'},
   },
   {
     name: 'the guard holds on although the freeze is known',
     file: 'engine/proof/guard.ts',
-    find: 'return hadDeadline && !isKnown(engine, service, announced);',
+    find: 'return hadDeadline && !isAnnouncementKnown(engine, service, announced);',
     replace: 'return hadDeadline;',
     by: {scenario: 'guard-spares'},
   },
@@ -82,7 +82,7 @@ export const guard: readonly Defect[] = [
   },
   {
     name: 'a deadline that has lapsed is moved again',
-    file: 'guard/hold.ts',
+    file: 'guard/deadline-enforcer.ts',
     find: "if (hasLapsed || this.#phase === 'suspended'",
     replace: "if (this.#phase === 'suspended'",
     by: {test: 'test/guard/guard.test.ts'},
@@ -110,7 +110,7 @@ export const guard: readonly Defect[] = [
   },
   {
     name: 'the guard resets although nothing is left',
-    file: 'guard/hold.ts',
+    file: 'guard/deadline-enforcer.ts',
     find: 'if (remains.length === 0) ports.tell(',
     replace: 'if (remains.length === 0 && !isService) ports.tell(',
     by: {scenario: 'guard-slow-stop'},

@@ -6,8 +6,8 @@ export const memory: readonly Defect[] = [
   {
     name: 'the epoch does not grow with a start',
     file: 'ownership/permit.ts',
-    find: 'over) + (unheard ? 2 : 1);',
-    replace: 'over) + (unheard ? 1 : 0);',
+    find: 'stoppedPeers) + (unheard ? 2 : 1);',
+    replace: 'stoppedPeers) + (unheard ? 1 : 0);',
     by: {scenario: 'clean-leave'},
   },
   {
@@ -40,7 +40,7 @@ export const memory: readonly Defect[] = [
   },
   {
     name: 'a failed stop elsewhere is no obstacle',
-    file: 'ownership/pass-peers.ts',
+    file: 'ownership/peers-stopped.ts',
     find:
       "return no('peer-stop-failed', " +
       '`STOP_FAILED on ${name}: the service may still run there`);',
@@ -49,7 +49,7 @@ export const memory: readonly Defect[] = [
   },
   {
     name: 'a failed stop is forgotten when its node falls silent',
-    file: 'ownership/pass-peers.ts',
+    file: 'ownership/peers-stopped.ts',
     find: "if (last !== 'STOP_FAILED') return null;",
     replace: "if (last !== 'STOP_FAILED' || proof !== 'P0') return null;",
     by: {scenario: 'stop-failed-then-silent'},
@@ -64,8 +64,8 @@ export const memory: readonly Defect[] = [
   {
     name: 'a reload begins each lease anew',
     file: 'engine/reload.ts',
-    find: 'engine.leasesLeft = {...leasesLeft(engine),',
-    replace: 'void {...leasesLeft(engine),',
+    find: 'engine.leasesLeft = {',
+    replace: 'void {',
     by: {scenario: 'reload-without-disk'},
   },
   {

@@ -19,7 +19,7 @@ export const relatives: readonly Defect[] = [
   },
   {
     name: 'the instance of a lost node keeps its place (L17)',
-    file: 'engine/clones/number.ts',
+    file: 'engine/clones/instance-count.ts',
     find: 'isLeftAlone(engine, service, peer) ? peer.name : []',
     replace: 'peer.name',
     by: {scenario: 'number-kept'},

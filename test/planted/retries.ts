@@ -67,7 +67,7 @@ export const retries: readonly Defect[] = [
     file: 'engine/orders/obey-service.ts',
     find: 'service.holders.thaw({mayRunTwice});',
     replace:
-      'if (mayRunTwice) forgetSilentPeers(engine, service);\n' +
+      'if (mayRunTwice) assumeStoppedOnUnreachablePeers(engine, service);\n' +
       '  else service.holders.thaw({mayRunTwice});',
     by: {scenario: 'unfreeze-after-failed-stop'},
   },

@@ -20,8 +20,8 @@ export const rights: readonly Defect[] = [
   {
     name: 'an old image of the disk hides the long lease',
     file: 'engine/commands/leave.ts',
-    find: 'goodbye.left === goodbyeCount) rememberSlots(engine);',
-    replace: 'goodbye.left > goodbyeCount) rememberSlots(engine);',
+    find: 'finalHeartbeats.left === goodbyeCount) rememberSlots(engine);',
+    replace: 'finalHeartbeats.left > goodbyeCount) rememberSlots(engine);',
     by: {scenario: 'last-node-old-image'},
   },
   {

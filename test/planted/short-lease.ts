@@ -47,7 +47,7 @@ export const shortLease: readonly Defect[] = [
   },
   {
     name: 'short lease: a request counts although it has ended late',
-    file: 'guard/hold.ts',
+    file: 'guard/deadline-enforcer.ts',
     find: 'this.#hasNotActed && atMs < this.endMs',
     replace: 'this.#hasNotActed && atMs > 0',
     by: {test: 'test/guard/parts/process.test.ts', title: 'ends late'},

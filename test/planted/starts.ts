@@ -84,8 +84,8 @@ export const starts: readonly Defect[] = [
   {
     name: 'what a daemon had started before it died is taken for started by hand',
     file: 'engine/service/machine.ts',
-    find: 'service.byHand = !wasStartedHere(engine, service);',
-    replace: 'service.byHand = !ranHere(engine, service);',
+    find: 'service.isStartedByHand = !wasStartedHere(engine, service);',
+    replace: 'service.isStartedByHand = !ranHere(engine, service);',
     by: {scenario: 'frozen-and-taken-over'},
   },
   {

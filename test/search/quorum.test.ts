@@ -93,7 +93,7 @@ const before =
 
 const planted: Readonly<Record<string, StepFunction>> = {
   'what the others have heard is not asked': before(({peers}) => {
-    for (const {witness} of peers.values()) {
+    for (const {thirdNodeReports: witness} of peers.values()) {
       for (const known of witness.values()) known.advancedMs = -1e9;
     }
   }),

@@ -50,7 +50,7 @@ const hasty = believing((service) => {
 });
 const deaf = believing(({reach}) => {
   writable(reach).sinceMs = null;
-  writable(reach).word = 'reachable';
+  writable(reach).reported = 'reachable';
 });
 
 describe('the checkers notice', () => {

@@ -2,7 +2,7 @@
 
 import {expect, test} from 'vitest';
 import {nodeName} from '../../src/base/common/ids.ts';
-import {tendRecord} from '../../src/engine/service/copy-record.ts';
+import {maintainReplicationRecord} from '../../src/engine/service/replication-record.ts';
 import type {Engine} from '../../src/state/state.ts';
 import {Stage} from './stage.ts';
 
@@ -80,7 +80,7 @@ run 40s`);
 // The simulator always gives a woken daemon the news of its guard first. A real one may not.
 test.each<[string, (engine: Engine) => unknown, string]>([
   ['is undisturbed', () => null, 'node1'],
-  ['has just woken', ({guard, nowMs}) => (guard.trustedMs = nowMs), 'node2'],
+  ['has just woken', ({guard, nowMs}) => (guard.stallGraceUntilMs = nowMs), 'node2'],
   ['is being ended', ({guard, services}) => guard.doomed.add(services[0]!.config.name), 'node2'],
 ])('a writer that %s finds the later record of a stopped node', (_, disturb, writer) => {
   const stage = new Stage(`cluster links=1 disks=1
@@ -94,6 +94,6 @@ run 25s`);
   const record = {...own, epoch: own.epoch + 1, writer: nodeName('node2'), copies: [], acks: 0};
   service.replica.believe({record, isUnsure: false});
   disturb(engine);
-  tendRecord(engine, service);
+  maintainReplicationRecord(engine, service);
   expect(service.replica.record!.writer).toBe(writer);
 });

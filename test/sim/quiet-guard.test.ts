@@ -7,8 +7,8 @@ import type {StepFunction} from '../../src/tools/sim/daemon-ports.ts';
 import {runSchedule} from '../../src/tools/sim/explore.ts';
 import type {Schedule} from '../../src/tools/sim/schedule.ts';
 import {drawSchedule} from '../../src/tools/sim/swarm.ts';
-import {tendGuard} from '../../src/engine/proof/guard.ts';
-import {Reading} from '../../src/ownership/evidence.ts';
+import {sendGuardDeadlines} from '../../src/engine/proof/guard.ts';
+import {TurnEvidence} from '../../src/ownership/evidence.ts';
 
 const seedCount = 4;
 
@@ -23,13 +23,13 @@ it('an order that is left out would give the same deadlines', {timeout: 300_000}
   let heldCount = 0;
   const bothWays: StepFunction = (engine, input, nowMs) => {
     const effects = step(engine, input, nowMs);
-    const {guard, stall, fenced} = engine;
+    const {guard, stall, selfFenceCause: fenced} = engine;
     if (input.type !== 'packet' || guard.followsLeases || stall.isDraining || fenced !== null) {
       return effects;
     }
     const deadlines = new Map(guard.deadlines);
-    const long = {...engine, out: [], guard: {...guard, deadlines, isStale: true}};
-    tendGuard(long, new Reading(long), false);
+    const long = {...engine, out: [], guard: {...guard, deadlines, needsFullUpdate: true}};
+    sendGuardDeadlines(long, new TurnEvidence(long), false);
     heldCount += deadlines.size;
     if (!isDeepStrictEqual(deadlines, guard.deadlines))
       differences.push(`${engine.node} at ${nowMs}`);

@@ -10,7 +10,7 @@
 import type {
   ArbiterEvidence,
   DiskEvidence,
-  JudgeQuestion,
+  JudgeInput,
   LinkEvidence,
   QuorumEvidence,
 } from '../../judge/types.ts';
@@ -179,9 +179,9 @@ export function questionAt(
   at: {
     readonly phase: Phase;
     readonly ms: number;
-    readonly fence: JudgeQuestion['peer']['fence'];
+    readonly fence: JudgeInput['peer']['fence'];
   },
-): JudgeQuestion {
+): JudgeInput {
   const {config, service, owner, contender, watchdogMs} = silence;
   const leaseMs = Math.max(0, ...config.disks.map((disk) => disk.leaseMs));
   const numbers = {leaseMs, watchdogMs, clockErrorRatio: config.timing.clockErrorRatio};

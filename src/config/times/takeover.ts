@@ -14,7 +14,7 @@ import {expiryMs, healthyMs, markedMs, questionAt, rereadMs} from './silence.ts'
 import {usualCallMs, usualFencingMs, usualLeaseMs, usualReadingMs} from './usual-time.ts';
 import {usualSilenceMs, type UsualFencing} from './usual-time.ts';
 import {judge} from '../../judge/judge.ts';
-import type {JudgeQuestion, PeerEvidence} from '../../judge/types.ts';
+import type {JudgeInput, PeerEvidence} from '../../judge/types.ts';
 
 /**
  * How well a configuration protects data, judged by what it can prove about a silent node:
@@ -108,7 +108,7 @@ interface ProofSource {
   readonly name: string;
   readonly proof: ProofClass;
   /** What the judge then knows. */
-  readonly evidence: JudgeQuestion;
+  readonly evidence: JudgeInput;
   /**
    * Returns the waits that are needed to obtain this proof. The steps in an inner list run one
    * after the other. The inner lists run in parallel, so the longest one gives the total time.
@@ -194,11 +194,11 @@ function sourcesOf(question: Question): readonly ProofSource[] {
   const {config, nodes, weak, means} = question;
   const isWatched = nodes.every((node) => config.watchdogs.has(node) && !weak.has(node));
   const unwatched = longSilence(question, 0);
-  const withPeer = (change: Partial<PeerEvidence>): JudgeQuestion => ({
+  const withPeer = (change: Partial<PeerEvidence>): JudgeInput => ({
     ...unwatched,
     peer: {...unwatched.peer, ...change},
   });
-  const judged = (evidence: JudgeQuestion) => ({evidence, proof: judge(evidence).proof});
+  const judged = (evidence: JudgeInput) => ({evidence, proof: judge(evidence).proof});
   const silence = judged(withPeer({disks: [], arbiter: null, quorum: null}));
   const name = silence.proof === 'P1' ? 'carrier on our links' : 'silence';
   const sources: ProofSource[] = [{...silence, name, waits: () => []}];
@@ -218,10 +218,7 @@ const noSigns = {links: false, disk: false, arbiter: false, others: true} as con
 const mostDemanding = {name: serviceName('any'), serviceClass: 'data'} as const;
 
 /** The evidence when a node has been silent for longer than any wait. */
-function longSilence(
-  {config, nodes, unguarded, means}: Question,
-  watchdogMs: number,
-): JudgeQuestion {
+function longSilence({config, nodes, unguarded, means}: Question, watchdogMs: number): JudgeInput {
   const names = {service: mostDemanding, owner: nodes[0]!, contender: nodes.at(-1)!};
   const silence = {...names, config, watchdogMs, isUnguarded: unguarded};
   const asked = questionAt(silence, noSigns, {phase: 'early', ms: healthyMs, fence: null});

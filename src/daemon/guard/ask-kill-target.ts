@@ -4,7 +4,7 @@ import type {ResourceConfig} from '../../config/types.ts';
 import {askDriver} from '../../failover/io/runner.ts';
 import type {Driver} from '../../failover/types.ts';
 import {noKillTarget, type KillTarget} from '../../base/common/kill-target.ts';
-import type {StopOrder} from '../../guard/stop-helper.ts';
+import type {StopInstructions} from '../../guard/stop-helper.ts';
 
 const askMsMax = 5_000;
 
@@ -12,7 +12,7 @@ const askMsMax = 5_000;
 export function askKillTarget(
   driverFor: (resource: ResourceConfig) => Driver,
   resource: ResourceConfig,
-  {config: service, epoch}: StopOrder,
+  {config: service, epoch}: StopInstructions,
 ): Promise<KillTarget | null> {
   const context = {service, epoch, deadlineMs: askMsMax, log: () => undefined};
   const ask = async (signal: AbortSignal): Promise<KillTarget | null> =>

@@ -11,12 +11,12 @@ import {saveAddressesIn} from '../../base/host/remote-host.ts';
 import {hostRuntime} from '../../base/host/runtime.ts';
 import type {DiskConfig} from '../../config/types.ts';
 import {lineOf, machineMs as nowMs} from '../../guard/io/wire.ts';
-import {storeRequest, type RequestOrder} from '../../guard/lease-request.ts';
+import {storeRequest, type LeaseRequestInstructions} from '../../guard/lease-request.ts';
 import {watchLeases, type WatchOrder, type WatcherPorts} from '../../guard/lease-watcher.ts';
 import {DiskClient} from '../../heartbeat/io/disk-client.ts';
 import {unpack, type WithKeys} from './parcel.ts';
 
-type Order = WithKeys<WatchOrder> | WithKeys<RequestOrder>;
+type Order = WithKeys<WatchOrder> | WithKeys<LeaseRequestInstructions>;
 
 /** The code for etcd loads only if it is needed, because a request has little time. */
 async function askOf(order: Order): Promise<WatcherPorts['ask']> {

@@ -7,7 +7,7 @@ import {programUrl, startHelper} from '../../base/host/start-helper.ts';
 import {openShared, type OpenMemory} from '../../guard/io/shared-memory.ts';
 import {lineOf, readLines, socketPrefix, type GuardSetup} from '../../guard/io/wire.ts';
 import type {FromGuard, Hello, ToGuard} from '../../guard/messages.ts';
-import type {Line, LineListener} from '../../guard/supervisor.ts';
+import type {GuardConnection, GuardConnectionListener} from '../../guard/supervisor.ts';
 import {err, ok, type Result} from '../../base/common/result.ts';
 
 /** How long a guard that runs may take to greet, and a new one to begin, ms. */
@@ -25,7 +25,7 @@ const flags = [
   '--expose-gc',
 ];
 
-export class GuardLine implements Line {
+export class GuardLine implements GuardConnection {
   readonly pid: number;
   hello: Hello | null = null;
   memory: OpenMemory | null = null;
@@ -33,7 +33,7 @@ export class GuardLine implements Line {
   readonly #socket: Socket;
   readonly #greeted = Promise.withResolvers<void>();
 
-  private constructor(run: string, pid: number, listener: LineListener) {
+  private constructor(run: string, pid: number, listener: GuardConnectionListener) {
     this.pid = pid;
     this.#path = join(run, `${socketPrefix}${pid}`);
     this.#socket = connect(this.#path).setEncoding('utf8');
@@ -50,7 +50,10 @@ export class GuardLine implements Line {
   }
 
   /** Connects to the guards that earlier daemons have left. */
-  static async adopt(run: string, listener: LineListener): Promise<readonly GuardLine[]> {
+  static async adopt(
+    run: string,
+    listener: GuardConnectionListener,
+  ): Promise<readonly GuardLine[]> {
     const pids = (await readdir(run))
       .filter((name) => name.startsWith(socketPrefix))
       .map((name) => Number(name.slice(socketPrefix.length)))
@@ -63,7 +66,7 @@ export class GuardLine implements Line {
 
   static async start(
     setup: GuardSetup,
-    listener: LineListener,
+    listener: GuardConnectionListener,
   ): Promise<Result<GuardLine, string>> {
     const begun = Promise.withResolvers<string | null>();
     const helper = startHelper({
@@ -121,7 +124,7 @@ export class GuardLine implements Line {
     clearTimeout(timer);
   }
 
-  #hear(message: FromGuard, listener: LineListener): void {
+  #hear(message: FromGuard, listener: GuardConnectionListener): void {
     if (!('hello' in message)) return listener.hear(this, message);
     const {shared} = (this.hello = message.hello);
     if (shared !== undefined) this.memory = openShared(this.pid, shared);

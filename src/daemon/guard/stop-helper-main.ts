@@ -15,7 +15,7 @@ import {createRegistry} from '../../drivers/registry.ts';
 import {createRunner} from '../../failover/io/runner.ts';
 import {lineOf, readLines} from '../../guard/io/wire.ts';
 import type {ToStopHelper} from '../../guard/messages.ts';
-import {serveStops, type StopOrder} from '../../guard/stop-helper.ts';
+import {serveStops, type StopInstructions} from '../../guard/stop-helper.ts';
 import {withHolds} from '../process/held-clients.ts';
 import {unpack, type StopHelperSetup} from './parcel.ts';
 import {Deadline} from '../../base/os/deadline.ts';
@@ -65,7 +65,7 @@ process.umask(0o022);
 process.stdout.on('error', () => undefined);
 const hear = serveStops({
   createRunner: (listeners) => createRunner(withHolds({...listeners, driverFor, runTriggers})),
-  unpack: (parcel) => unpack(parcel as string) as StopOrder,
+  unpack: (parcel) => unpack(parcel as string) as StopInstructions,
   endStarts: (service, done) => void prepare(service).then(done),
   say: (message) => void process.stdout.write(lineOf(message)),
 });

@@ -12,7 +12,7 @@ import {guardHost} from '../../guard/io/last-steps.ts';
 import {dropNotes, readNotes} from '../../guard/io/notes.ts';
 import {DeadlinesFile} from '../../guard/io/saved-deadlines.ts';
 import {machineMs, type GuardSetup} from '../../guard/io/wire.ts';
-import {requestOf, type RequestOrder} from '../../guard/lease-request.ts';
+import {requestOf, type LeaseRequestInstructions} from '../../guard/lease-request.ts';
 import {watchOf, type WatchOrder} from '../../guard/lease-watcher.ts';
 import type {SealKey} from '../../arbitration/io/seal.ts';
 import type {Engine} from '../../state/state.ts';
@@ -45,7 +45,7 @@ export class GuardSupervisor {
   constructor(options: SupervisorOptions) {
     const {run, state, version} = options.setup;
     const start = () => GuardLine.start(setupOf(options), this.#supervisor);
-    const packed = (order: WatchOrder | RequestOrder): string => {
+    const packed = (order: WatchOrder | LeaseRequestInstructions): string => {
       const {name, nodes, timing, disks, arbiter} = order.config;
       const {keys} = options.lease();
       return pack({...order, keys, state, config: {name, nodes, timing, disks, arbiter}});

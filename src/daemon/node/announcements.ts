@@ -7,7 +7,7 @@ import {performance} from 'node:perf_hooks';
 import type {ClusterConfig} from '../../config/types.ts';
 import {apart} from '../../base/host/faults.ts';
 import {Announcer} from '../../drivers/kit/network/announce.ts';
-import {engineName, type Engine} from '../../engine/index.ts';
+import {currentNameOf, type Engine} from '../../engine/index.ts';
 import {isAlive, type PeerRuntime} from '../../state/peer.ts';
 import type {ServiceName} from '../../base/common/ids.ts';
 import type {ServiceState} from '../../base/common/words.ts';
@@ -56,7 +56,7 @@ const mayHaveAddress: readonly ServiceState[] = [...running, 'STOPPING', 'STOP_F
 
 /** True if the service runs here, and the engine knows of nothing that ends that. */
 export function mayHold(engine: Engine | null, name: ServiceName, nowMs: number): boolean {
-  const service = engine?.byName.get(engineName(engine, name));
+  const service = engine?.byName.get(currentNameOf(engine, name));
   if (engine === null || service === undefined || !isCurrent(engine, nowMs)) return false;
   if (!running.includes(service.state) || service.lease.isLost) return false;
   if (service.plan?.aborted === true) return false;
@@ -104,7 +104,7 @@ export class PeerChanges {
     if (isAll) return () => true;
     if (given.length === 0) return null;
     const names = new Set(given);
-    return (service) => names.has(engineName(engine, service));
+    return (service) => names.has(currentNameOf(engine, service));
   }
 }
 

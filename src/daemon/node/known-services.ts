@@ -4,16 +4,16 @@
  */
 
 import type {ClusterConfig, ServiceConfig} from '../../config/types.ts';
-import {asStarted, engineName, forGuard, onHost, type Engine} from '../../engine/index.ts';
+import {asStarted, currentNameOf, forGuard, onHost, type Engine} from '../../engine/index.ts';
 import type {ServiceName} from '../../base/common/ids.ts';
-import type {StopOrder} from '../../guard/stop-helper.ts';
+import type {StopInstructions} from '../../guard/stop-helper.ts';
 
 export interface KnownServices {
   /** `name` is the name that the runner knows. */
   readonly get: (name: ServiceName) => ServiceConfig | undefined;
   readonly values: () => Iterable<ServiceConfig>;
   /** The service as the guard must end it. */
-  readonly held: (name: ServiceName) => StopOrder | undefined;
+  readonly held: (name: ServiceName) => StopInstructions | undefined;
   /** A configured service as its drivers must see it. */
   readonly asStarted: (service: ServiceConfig) => ServiceConfig;
   /** A report of the runner, with the name that the operator knows. */
@@ -23,7 +23,7 @@ export interface KnownServices {
 
 export function knownServices(first: ClusterConfig, engine: () => Engine | null): KnownServices {
   const known = new Map(first.services.map((service) => [service.name, service]));
-  const find = (name: ServiceName, view: typeof onHost): StopOrder | undefined => {
+  const find = (name: ServiceName, view: typeof onHost): StopInstructions | undefined => {
     const live = engine();
     return live === null ? undefined : view(live, name);
   };
@@ -40,7 +40,7 @@ export function knownServices(first: ClusterConfig, engine: () => Engine | null)
     },
     renamed(report) {
       const live = engine();
-      return live === null ? report : {...report, service: engineName(live, report.service)};
+      return live === null ? report : {...report, service: currentNameOf(live, report.service)};
     },
     apply({services}) {
       for (const service of services) known.set(service.name, service);

@@ -10,7 +10,7 @@ import {apart} from '../../base/host/faults.ts';
 import {HeldProcesses} from '../../drivers/kit/held-processes.ts';
 import {createRegistry, type DriverRegistry} from '../../drivers/registry.ts';
 import type {Effect, Engine, Input} from '../../engine/index.ts';
-import {expectationLifetimeMs} from '../../engine/readiness/expect.ts';
+import {expectationLifetimeMs} from '../../engine/readiness/likely-start.ts';
 import {createRunner, type Runner} from '../../failover/io/runner.ts';
 import type {ActionPlan, Expectation} from '../../failover/types.ts';
 import type {NodeName, ResourceId, ServiceName} from '../../base/common/ids.ts';

@@ -6,8 +6,8 @@
 
 import type {PatchEcho, PatchRequest} from '../../operator/control/parse-patch.ts';
 import {patchOrder, patchRefusal, servicesOn} from '../../engine/orders/patch-obstacles.ts';
-import type {PatchScene} from '../../engine/orders/patch-obstacles.ts';
-import {nextMove, resume, type Job} from '../../engine/orders/patch-steps.ts';
+import type {PatchClusterStatus} from '../../engine/orders/patch-obstacles.ts';
+import {nextPatchDecision, resume, type Job} from '../../engine/orders/patch-steps.ts';
 import {exitCodes} from '../../base/common/exit-codes.ts';
 import type {NodeName, ServiceName} from '../../base/common/ids.ts';
 import {holderOf, isOpen, mergePatches, patchText, recordLine} from '../../base/common/patch.ts';
@@ -24,7 +24,7 @@ export interface PatcherPorts {
   readonly bootId: string;
   readonly isRoot: boolean;
   clocks(): {readonly nowMs: number; readonly wallMs: number};
-  scene(): PatchScene;
+  scene(): PatchClusterStatus;
   /** The other nodes. `life` is null for one that can not be asked. */
   peers(): readonly {readonly name: NodeName; readonly life: number | null}[];
   /** When the last complete check of the readiness for the service began. */
@@ -170,7 +170,7 @@ export class Patcher {
   async #decide(patch: Patch, discord: string | null): Promise<boolean> {
     const {node, life, bootId} = this.#ports;
     const {job, isBusy} = await this.#jobOf(patch);
-    const move = nextMove(patch, {
+    const move = nextPatchDecision(patch, {
       scene: this.#ports.scene(),
       life,
       bootId,

@@ -3,7 +3,7 @@
 import type {NodeName} from '../../base/common/ids.ts';
 import type {AgentPeers, DriverHost} from '../../drivers/kit/call.ts';
 import type {Engine} from '../../engine/index.ts';
-import {serviceOnHost} from '../../state/host-names.ts';
+import {serviceOnHost} from '../../state/renamed-services.ts';
 import {rolesOf} from '../../state/roles.ts';
 import type {Operation} from '../../operator/control/types.ts';
 import type {ServiceLine} from '../../failover/io/runner.ts';

@@ -13,7 +13,7 @@ import type {ServiceRuntime} from '../../state/service.ts';
 import type {Engine} from '../../state/state.ts';
 import type {Command} from '../../state/types.ts';
 import {mergeAnswers, type NodeAnswer} from './fan-out.ts';
-import {dependentsOn} from '../../engine/clones/number.ts';
+import {dependentsOn} from '../../engine/clones/instance-count.ts';
 
 export interface Round {
   readonly engine: Engine;

@@ -10,7 +10,7 @@ import type {NodeName, ResourceId} from '../../base/common/ids.ts';
 import {Deadline} from '../../base/os/deadline.ts';
 import {hasRoles} from '../../base/common/roles.ts';
 import {readyOn} from '../../engine/placement/ready-nodes.ts';
-import {orderBudgetMs} from '../../engine/service/orders.ts';
+import {moveBudgetMs} from '../../engine/service/commands-in-progress.ts';
 import {rolesOf} from '../../state/roles.ts';
 import type {ServiceRuntime} from '../../state/service.ts';
 import {claimOf, type Engine} from '../../state/state.ts';
@@ -99,7 +99,7 @@ async function restartStandby({engine, service, ask}: Round, node: NodeName): Pr
     return now.primary !== primary || !now.living.includes(node);
   };
   const isReady = (): boolean => readyOn(engine, service, node)?.word === 'ready';
-  await until(engine, () => isUpset() || isReady(), orderBudgetMs(service));
+  await until(engine, () => isUpset() || isReady(), moveBudgetMs(service));
   if (!isUpset() && isReady())
     return {...answer, text: `the standby on ${node} was restarted, and is ready`};
   const what = isUpset() ? 'it is gone, or the primary has changed' : 'it has not become ready';

@@ -12,7 +12,7 @@ import {
   view,
   type Engine,
 } from '../../engine/index.ts';
-import {standingViews} from '../../engine/status/alarms.ts';
+import {alarmViews} from '../../engine/status/alarms.ts';
 import type {DriverRegistry} from '../../drivers/registry.ts';
 import type {ClusterKey} from '../../heartbeat/io/key-file.ts';
 import type {InstanceView} from '../../state/view.ts';
@@ -104,7 +104,7 @@ export function createCopies(setup: CopiesSetup): Copies {
     hide: (value: string) => hider(keys())(value),
     lifeOf: (node: NodeName) => engine().peers.get(node)?.incarnation ?? 0,
     skewed: () => skewedPeers(engine()),
-    alarms: () => [...standingViews(engine()), ...setup.taskAlarms()],
+    alarms: () => [...alarmViews(engine()), ...setup.taskAlarms()],
     work: () => [...setup.orders.rounds(), ...workOf(engine())],
   };
   const made = new Copies(copies, arrays);

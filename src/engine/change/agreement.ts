@@ -31,9 +31,9 @@ import {claimOf, type Engine} from '../../state/state.ts';
 import type {Awaited} from '../../state/view.ts';
 import {isUnmet} from '../../ownership/skew.ts';
 
-/** Returns the step that this node has reached. `isTried` means that the new links work. */
-export function stepOf({isTried, decidedMs, isReady}: Proposal): ProposalReport['step'] {
-  if (decidedMs === null) return isTried ? 'proposed' : 'loaded';
+/** Returns the step that this node has reached. `hasPassedTrial` means that the new links work. */
+export function stepOf({hasPassedTrial, decidedMs, isReady}: Proposal): ProposalReport['step'] {
+  if (decidedMs === null) return hasPassedTrial ? 'proposed' : 'loaded';
   return isReady ? 'ready' : 'decided';
 }
 
@@ -71,11 +71,11 @@ function whyPeerIsBehind(
   {proposal, step}: {readonly proposal: Proposal; readonly step: ProposalReport['step']},
 ): Awaited['why'] | null {
   const {configReport: report} = peer;
-  const {config, sinceMs, newsMs} = proposal;
-  // `besideMs` is when the peer was last heard on a link outside the active configuration, such as
-  // one of the proposed links.
+  const {config, sinceMs, reportsValidFromMs} = proposal;
+  // `extraLinkHeardMs` is when the peer was last heard on a link outside the active configuration,
+  // such as one of the proposed links.
   const isHeardOnExtraLink =
-    report !== null && engine.nowMs - report.besideMs < engine.config.timing.deadMs;
+    report !== null && engine.nowMs - report.extraLinkHeardMs < engine.config.timing.deadMs;
   // A peer that has never been seen may not be installed yet, so wait only for its first chance to
   // join.
   if (isUnmet(engine, peer)) return peer.state === 'joining' ? 'answer' : null;
@@ -84,17 +84,17 @@ function whyPeerIsBehind(
   if (!hasActivated && report.proposal?.digest !== config.digest) return 'files';
   // Require a report that is newer than the proposal. Otherwise the change could be decided with a
   // node that has just died, and would then block the takeover of its services.
-  if (report.atMs < newsMs) return 'answer';
+  if (report.atMs < reportsValidFromMs) return 'answer';
   // The peer has already activated the new configuration.
   if (report.proposal === null) return null;
   const areLinksTested =
-    report.besideMs >= sinceMs || needsNoLinkTest(engine.config, config, engine.node, peer);
+    report.extraLinkHeardMs >= sinceMs || needsNoLinkTest(engine.config, config, engine.node, peer);
   if (!areLinksTested && proposal.decidedMs === null) return 'links';
   // The peer has not left the first step. Either it cannot write its state (`unfit`), or, if this
   // lasts longer than a heartbeat interval, the new links do not work for it.
   if (report.proposal.step === 'loaded' && step !== 'loaded') {
     if (peer.unfit) return 'storage';
-    return engine.nowMs - newsMs > engine.config.timing.beatMs ? 'links' : 'answer';
+    return engine.nowMs - reportsValidFromMs > engine.config.timing.beatMs ? 'links' : 'answer';
   }
   return proposalSteps.indexOf(report.proposal.step) < proposalSteps.indexOf(step)
     ? 'answer'
@@ -147,10 +147,10 @@ function runsNothing(engine: Engine, peer: PeerRuntime): boolean {
  */
 export function mayRemoveNode(engine: Engine, peer: PeerRuntime, files: ClusterConfig): boolean {
   if (runsNothing(engine, peer)) return true;
-  if (peer.heardThisLife || isAlive(peer)) return false;
-  // `inStep` lists the nodes that had our configuration when our previous daemon exited. If one of
-  // them now uses `files`, then `files` is newer than our configuration.
-  return engine.change.inStep.some((name) => {
+  if (peer.wasEverConnected || isAlive(peer)) return false;
+  // `peersSameAtLastExit` lists the nodes that had our configuration when our previous daemon
+  // exited. If one of them now uses `files`, then `files` is newer than our configuration.
+  return engine.change.peersSameAtLastExit.some((name) => {
     const other = engine.peers.get(name);
     return other !== undefined && isAlive(other) && other.configReport?.digest === files.digest;
   });

@@ -37,7 +37,7 @@ const activationRetryMs = 2_000;
  * Handles an input about configurations: new files to propose, a heartbeat on one of the extra
  * links, or a peer's refusal of our connection.
  */
-export function onChangeNews(
+export function onConfigChangeInput(
   engine: Engine,
   input: Input & {readonly type: 'propose' | 'packet-beside' | 'turned-away'},
 ): void {
@@ -56,8 +56,8 @@ function onPropose(engine: Engine, config: ClusterConfig, {isFromStart = false} 
     change.proposal.config = config;
     return;
   }
-  const steps = {isTried: false, decidedMs: null, isReady: false};
-  change.proposal = {config, sinceMs: nowMs, newsMs: nowMs, isFromStart, ...steps};
+  const steps = {hasPassedTrial: false, decidedMs: null, isReady: false};
+  change.proposal = {config, sinceMs: nowMs, reportsValidFromMs: nowMs, isFromStart, ...steps};
   change.askedMs = -Infinity;
   engine.announce = true;
   resetSavedDigest(engine);
@@ -72,14 +72,14 @@ function onPropose(engine: Engine, config: ClusterConfig, {isFromStart = false} 
  * Ends any proposal, and updates the state that depends on the configuration. Call this after
  * `engine.config` has replaced `before`.
  */
-export function noteInForce(engine: Engine, before: ClusterConfig): void {
+export function onConfigActivated(engine: Engine, before: ClusterConfig): void {
   const {change, config, node, facts} = engine;
   const hasDigestChanged = before.digest !== config.digest;
   change.proposal = null;
-  change.doubtsUnheard = false;
+  change.assumesSkewUntilReport = false;
   change.askedMs = -Infinity;
   if (hasDigestChanged) change.former = null;
-  if (hasDigestChanged) change.inStep = [];
+  if (hasDigestChanged) change.peersSameAtLastExit = [];
   if (hasDigestChanged) forgetSuperseded(engine);
   resetSavedDigest(engine);
   refreshSkew(engine, hasDigestChanged ? before.nodes : []);
@@ -100,7 +100,7 @@ export function noteInForce(engine: Engine, before: ClusterConfig): void {
 export function beginChange(engine: Engine, {former, proposed}: EngineOptions): void {
   if (proposed !== undefined) return onPropose(engine, proposed, {isFromStart: true});
   if (former === undefined) return refreshExtraLinks(engine);
-  noteInForce(engine, former);
+  onConfigActivated(engine, former);
   engine.change.former = former;
 }
 
@@ -108,17 +108,17 @@ export function beginChange(engine: Engine, {former, proposed}: EngineOptions): 
  * Advances the proposal as far as the peers' reports allow. Called once per turn, before the
  * heartbeats are sent.
  */
-export function tendChange(engine: Engine): void {
+export function advanceConfigChange(engine: Engine): void {
   const {proposal, former} = engine.change;
   saveLeftOut(engine);
   if (former !== null) revertIfPeersUseFormer(engine, former);
   if (proposal === null || engine.leaving !== 'no') return;
   const before = stepOf(proposal);
   const haveAll = (step: typeof before): boolean => awaited(engine, proposal, step).length === 0;
-  // This node takes each step once all peers have reached the previous one. `isTried` stands for
-  // the step `proposed`. Only the decision is never taken back.
-  proposal.isTried = haveAll('loaded') && refusalOf(engine, proposal) === null;
-  if (proposal.isTried && haveAll('proposed')) proposal.decidedMs ??= engine.nowMs;
+  // This node takes each step once all peers have reached the previous one. `hasPassedTrial` stands
+  // for the step `proposed`. Only the decision is never taken back.
+  proposal.hasPassedTrial = haveAll('loaded') && refusalOf(engine, proposal) === null;
+  if (proposal.hasPassedTrial && haveAll('proposed')) proposal.decidedMs ??= engine.nowMs;
   proposal.isReady = proposal.decidedMs !== null && haveAll('decided');
   if (stepOf(proposal) !== before) engine.announce = true;
   if (proposal.isReady && haveAll('ready')) activate(engine, proposal.config);
@@ -151,10 +151,10 @@ function revertIfPeersUseFormer(engine: Engine, former: ClusterConfig): void {
   }
   // Only a live report counts. A disk slot may be of any age, and the disks of the former
   // configuration may hold other data by now.
-  const usesFormer = ({configReport: report, heardThisLife}: PeerRuntime): boolean =>
+  const usesFormer = ({configReport: report, wasEverConnected}: PeerRuntime): boolean =>
     report?.digest === former.digest &&
     report.proposal?.digest !== config.digest &&
-    (heardThisLife || report.besideMs > -Infinity);
+    (wasEverConnected || report.extraLinkHeardMs > -Infinity);
   if ([...engine.peers.values()].some(usesFormer)) activate(engine, former);
 }
 
@@ -214,13 +214,13 @@ export function hearConfig(engine: Engine, peer: PeerRuntime, frame: Frame): voi
   // and reports an earlier step.
   const hasDecided = isDecided || (proposal !== null && isSameProposal && old!.hasDecided);
   const sinceMs = isSameProposal ? (old?.sinceMs ?? atMs) : atMs;
-  const times = {atMs, sinceMs, besideMs: old?.besideMs ?? -Infinity};
+  const times = {atMs, sinceMs, extraLinkHeardMs: old?.extraLinkHeardMs ?? -Infinity};
   peer.configReport = {incarnation, sequence, ...times, digest, proposal, hasDecided};
   if (!isNews) return;
   if (!isSameProposal && proposal !== null) {
     // The peer has loaded other files, so our undecided proposal needs fresh reports from all
     // peers.
-    if (change.proposal?.decidedMs === null) change.proposal.newsMs = atMs;
+    if (change.proposal?.decidedMs === null) change.proposal.reportsValidFromMs = atMs;
     engine.announce = true;
   }
   refreshSkew(engine);
@@ -234,8 +234,8 @@ export function hearConfig(engine: Engine, peer: PeerRuntime, frame: Frame): voi
  * The value `turned-away` (see `onConnectionRefused`) stays while the peer may have removed this
  * node.
  */
-export function noteGreeting(engine: Engine, peer: PeerRuntime): void {
-  const greeting = peer.isSkewed ? 'other' : peer.heardThisLife ? 'same' : null;
+export function notePeerConfigMatch(engine: Engine, peer: PeerRuntime): void {
+  const greeting = peer.isSkewed ? 'other' : peer.wasEverConnected ? 'same' : null;
   if (peer.greeting === 'same' || peer.greeting === greeting) return;
   if (peer.greeting === 'turned-away' && mayHaveRemovedUs(peer)) return;
   peer.greeting = greeting;
@@ -280,7 +280,7 @@ function onExtraLinkPacket(engine: Engine, bytes: Uint8Array): void {
   if (peer.configReport === null && isRecent && frame.sequence < sequence) return;
   noteIncarnation(engine, peer, frame.incarnation);
   hearConfig(engine, peer, frame);
-  peer.configReport = {...peer.configReport!, besideMs: engine.nowMs};
+  peer.configReport = {...peer.configReport!, extraLinkHeardMs: engine.nowMs};
 }
 
 /** Saves the links of earlier configurations, or forgets them if no peer is skewed any more. */
@@ -297,8 +297,8 @@ function refreshExtraLinks(engine: Engine): void {
     [...proposed, ...(facts.formerLinks ?? [])],
     ownLinks(config, node),
   );
-  if (areSameLinks(links, change.beside)) return;
-  change.beside = links;
+  if (areSameLinks(links, change.extraLinks)) return;
+  change.extraLinks = links;
   engine.out.push({type: 'open-beside', links});
 }
 

@@ -11,13 +11,13 @@
 
 import type {NodeName} from '../../base/common/ids.ts';
 import type {Cause} from '../../base/common/words.ts';
-import type {Reading} from '../../ownership/evidence.ts';
+import type {TurnEvidence} from '../../ownership/evidence.ts';
 import {censusOf, peersOf} from '../../ownership/instance.ts';
 import {peersLackingOrders} from '../orders/exchange.ts';
 import {isAble} from '../placement/candidates.ts';
 import {isUpState} from '../placement/relations.ts';
 import {moveAway} from '../service/companions.ts';
-import {chooseTarget, endHandOver, firstObstacle, handOver} from '../service/hand-over.ts';
+import {chooseTarget, endHandOver, firstObstacle, beginHandOver} from '../service/hand-over.ts';
 import {sendEvent} from '../service/machine.ts';
 import {isUnderFreeze} from '../service/moved-by-hand.ts';
 import {announceService} from '../../state/claims.ts';
@@ -26,13 +26,17 @@ import {instanceOn} from '../../state/instances.ts';
 import {isAlive} from '../../state/peer.ts';
 import type {ServiceRuntime} from '../../state/service.ts';
 import {claimOf, markDirty, type Engine} from '../../state/state.ts';
-import {dependentsOn, isSurplus, stayingOthers} from './number.ts';
+import {dependentsOn, isSurplus, stayingOthers} from './instance-count.ts';
 
 /**
  * Advances the removal of the instance, if one is due. Called for each service that is STARTED on
  * this node.
  */
-export function tendInstance(engine: Engine, service: ServiceRuntime, reading: Reading): void {
+export function advanceInstanceRemoval(
+  engine: Engine,
+  service: ServiceRuntime,
+  reading: TurnEvidence,
+): void {
   if (service.config.flex === undefined || service.state !== 'STARTED') return;
   const ownReasons = ['hand-over-pending', 'too-few-instances', 'node-drained'];
   if (ownReasons.includes(service.waiting?.reason ?? '')) service.waiting = null;
@@ -45,7 +49,11 @@ export function tendInstance(engine: Engine, service: ServiceRuntime, reading: R
 }
 
 /** Takes the next step of the removal. Returns what the instance is waiting for, or null. */
-function advanceRemoval(engine: Engine, service: ServiceRuntime, reading: Reading): Cause | null {
+function advanceRemoval(
+  engine: Engine,
+  service: ServiceRuntime,
+  reading: TurnEvidence,
+): Cause | null {
   if (engine.nowMs >= (service.handUntilMs ?? Infinity)) endHandOver(engine, service);
   if (engine.leaving !== 'no') return null;
   // After a stall of this daemon, its knowledge of the other nodes may be out of date.
@@ -64,7 +72,7 @@ function advanceRemoval(engine: Engine, service: ServiceRuntime, reading: Readin
 
 /** Begins to move the instance to the node with this index in `nodes`. */
 export function moveInstance(engine: Engine, service: ServiceRuntime, successor: number): void {
-  handOver(engine, service, successor);
+  beginHandOver(engine, service, successor);
   announceService(engine, service);
   markDirty(engine, service);
 }
@@ -73,7 +81,11 @@ export function moveInstance(engine: Engine, service: ServiceRuntime, successor:
  * Continues a move that has begun. The local instance stops once the successor runs, or earlier if
  * `flex_max` has no room for both. Returns what the instance is waiting for, or null.
  */
-function continueMove(engine: Engine, service: ServiceRuntime, reading: Reading): Cause | null {
+function continueMove(
+  engine: Engine,
+  service: ServiceRuntime,
+  reading: TurnEvidence,
+): Cause | null {
   const successor = service.config.nodes[service.handTo - 1] ?? engine.node;
   const peer = engine.peers.get(successor);
   const state = peer === undefined ? 'UNKNOWN' : instanceOn(engine, service, successor);
@@ -109,7 +121,7 @@ function leaveDrained(engine: Engine, service: ServiceRuntime): Cause | null {
 }
 
 /** Returns why the running instance stays on this drained node, or null if it is leaving. */
-export function whyStays(engine: Engine, service: ServiceRuntime): string | null {
+export function whyInstanceStays(engine: Engine, service: ServiceRuntime): string | null {
   if (service.handTo !== 0) return null;
   if (engine.facts.drained === null) return `${engine.node} was undrained`;
   if (isUnderFreeze(engine, service)) return 'a freeze holds it';
@@ -171,7 +183,7 @@ export function whyDependentNeedsInstance(
     if (state !== 'STARTED') return mustStay;
     if (config.flex !== undefined) {
       if (successor !== null) continue;
-      return whyStays(engine, one) === null
+      return whyInstanceStays(engine, one) === null
         ? leavingCause(`${config.name} leaves first`)
         : mustStay;
     }

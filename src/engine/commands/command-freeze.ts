@@ -12,25 +12,25 @@ import {exitCodes} from '../../base/common/exit-codes.ts';
 import type {NodeName} from '../../base/common/ids.ts';
 import {standingOrdersMax} from '../../base/common/limits.ts';
 import {setFreeze} from '../../ownership/epoch.ts';
-import {refuseIfDirectivesMissing} from '../../ownership/orders-rule.ts';
+import {refuseIfDirectivesMissing} from '../../ownership/directives-rule.ts';
 import {awaitNodes, patienceMs} from '../orders/awaited.ts';
 import {obeyNodeOrders} from '../orders/obey-node.ts';
 import {
-  enterFreeze,
+  addOrderForLocalFreeze,
   obeyOrders,
   stopHere,
-  thawSilentPeers,
+  updateUnreachablePeersAfterUnfreeze,
   unfreezeHere,
 } from '../orders/obey-service.ts';
 import {giveOrder, liftOrders, makeRoom, type Subject} from '../orders/write.ts';
 import {sendEvent} from '../service/machine.ts';
-import {openOrder} from '../service/orders.ts';
+import {trackCommand} from '../service/commands-in-progress.ts';
 import {stopRefusal} from '../service/stop-conditions.ts';
 import {answer, cause, persistChanged, reply} from '../../state/emit.ts';
 import type {FreezeInfo} from '../../state/saved-state.ts';
 import type {ServiceRuntime} from '../../state/service.ts';
 import {markAllDirty, markDirty, type Engine} from '../../state/state.ts';
-import type {Answer, Asked, Command, On} from '../../state/types.ts';
+import type {Answer, CommandSender, Command, On} from '../../state/types.ts';
 import {drainRefusal, beginDrain} from './drain.ts';
 import {isAlive, isTooOld} from '../../state/peer.ts';
 import {tooOldText} from '../../base/common/too-old.ts';
@@ -41,7 +41,7 @@ type CommandWithVerb<Verb> = Command & {readonly verb: Verb};
  * Carries out a freeze, stop or drain command or its reversal. A reversal that must first wait for
  * the peers' orders is queued for `runPostponedLifts`.
  */
-export function onFreezeCommand(engine: Engine, command: Command, asked: Asked): void {
+export function onFreezeCommand(engine: Engine, command: Command, asked: CommandSender): void {
   if (mustWaitForPeerOrders(engine, command)) {
     engine.standing.early.push({command, asked, untilMs: engine.nowMs + patienceMs(engine)});
   } else dispatchCommand(engine, command, asked);
@@ -73,7 +73,7 @@ function mustWaitForPeerOrders(engine: Engine, command: Command): boolean {
 }
 
 /** Validates the command, and passes it to its handler. */
-function dispatchCommand(engine: Engine, command: Command, asked: Asked): void {
+function dispatchCommand(engine: Engine, command: Command, asked: CommandSender): void {
   const refused = refusalOf(engine, command);
   if (refused !== null) return reply(engine, asked.id, refused);
   switch (command.verb) {
@@ -127,7 +127,7 @@ function nodeOf({node}: Engine, on: On | undefined): NodeName | undefined {
 function replyWhenStored(
   engine: Engine,
   {on}: {readonly on?: On},
-  asked: Asked,
+  asked: CommandSender,
   text: string,
 ): void {
   if (on === undefined) reply(engine, asked.id, answer(exitCodes.done, text));
@@ -147,7 +147,7 @@ function issueOrCancelOrder(engine: Engine, subject: Subject, command: Command):
 function onDrain(
   engine: Engine,
   command: CommandWithVerb<'drain' | 'undrain'>,
-  asked: Asked,
+  asked: CommandSender,
 ): void {
   const node = nodeOf(engine, command.on)!;
   issueOrCancelOrder(engine, {kind: 'drain', node}, command);
@@ -173,7 +173,7 @@ function replyForOtherNode({peers}: Engine, node: NodeName, text: string): Answe
 function onFreeze(
   engine: Engine,
   command: CommandWithVerb<'freeze' | 'unfreeze'>,
-  asked: Asked,
+  asked: CommandSender,
 ): void {
   const {scope, verb} = command;
   const word = verb === 'freeze' ? 'frozen' : 'unfrozen';
@@ -193,7 +193,7 @@ function onFreeze(
   else if ((node ?? engine.node) === engine.node) {
     unfreezeHere(engine, service, cause('unfrozen', `unfrozen by ${asked.actor}`));
   } else {
-    thawSilentPeers(engine, service);
+    updateUnreachablePeersAfterUnfreeze(engine, service);
     persistChanged(engine, service);
     markDirty(engine, service);
   }
@@ -204,7 +204,7 @@ function onFreeze(
 function freezeStop(
   engine: Engine,
   command: CommandWithVerb<'freeze-stop' | 'freeze-start'>,
-  asked: Asked,
+  asked: CommandSender,
 ): void {
   const {service: name, freeze: info, force, on} = command;
   const service = engine.byName.get(name)!;
@@ -212,12 +212,12 @@ function freezeStop(
   const isHere = (node ?? engine.node) === engine.node;
   const refusal = isHere && service.state === 'STARTED' ? stopRefusal(service, force) : null;
   if (refusal !== null) return reply(engine, asked.id, refusal);
-  // A stop on this node alone begins at once, and `openOrder` replies when it has finished.
+  // A stop on this node alone begins at once, and `trackCommand` replies when it has finished.
   if (node === engine.node) {
-    enterFreeze(engine, service, info, 'stop');
+    addOrderForLocalFreeze(engine, service, info, 'stop');
     setFreeze(service, info);
     stopHere(engine, service, {by: asked.actor, force});
-    return openOrder(engine, service, {...asked, verb: 'freeze-stop', target: null});
+    return trackCommand(engine, service, {...asked, verb: 'freeze-stop', target: null});
   }
   // Otherwise issue an order that each affected node has yet to carry out (`isOwed`).
   const more = {...(node !== undefined && {node}), ...(force === true && {force})};
@@ -236,7 +236,7 @@ function freezeStart(
   engine: Engine,
   service: ServiceRuntime,
   freeze: FreezeInfo,
-  asked: Asked,
+  asked: CommandSender,
 ): void {
   const {state} = service;
   if (state === 'STARTED' || state === 'STARTING' || state === 'FROZEN_START') {
@@ -261,5 +261,5 @@ function freezeStart(
   }
   service.pendingStart.give('start');
   service.freezeAfterStart = freeze;
-  openOrder(engine, service, {...asked, verb: 'freeze-start', target: engine.node});
+  trackCommand(engine, service, {...asked, verb: 'freeze-start', target: engine.node});
 }

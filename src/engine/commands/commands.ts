@@ -4,7 +4,7 @@
  * state machine.
  *
  * Every handler receives `asked`, which identifies the request to reply to and its sender. A
- * command that takes time ends with `openOrder`, which delays the reply until the action has
+ * command that takes time ends with `trackCommand`, which delays the reply until the action has
  * finished.
  */
 
@@ -14,11 +14,11 @@ import {exitCodes} from '../../base/common/exit-codes.ts';
 import type {ResourceId, ServiceName} from '../../base/common/ids.ts';
 import {announceService} from '../../state/claims.ts';
 import {onFreezeCommand} from './command-freeze.ts';
-import {enterFreeze, forgetSilentPeers} from '../orders/obey-service.ts';
+import {addOrderForLocalFreeze, assumeStoppedOnUnreachablePeers} from '../orders/obey-service.ts';
 import {answer, cause, persistChanged, record, reply} from '../../state/emit.ts';
-import {Reading} from '../../ownership/evidence.ts';
-import {orderFence} from '../proof/fencing.ts';
-import {chooseTarget, handOver} from '../service/hand-over.ts';
+import {TurnEvidence} from '../../ownership/evidence.ts';
+import {onFenceCommand} from '../proof/fencing.ts';
+import {chooseTarget, beginHandOver} from '../service/hand-over.ts';
 import {onShutdown, onSwitch} from './planned-moves.ts';
 import {busy, refuseIfNeeded, redirect} from './refusals.ts';
 import {forgetFailbacks} from '../service/failback.ts';
@@ -26,14 +26,14 @@ import {moveAway} from '../service/companions.ts';
 import {confirmProbes, noteFreezeEnded} from '../service/probe-freshness.ts';
 import {sendEvent} from '../service/machine.ts';
 import {
-  isOneTooMany,
-  openOrder,
-  runnerOf,
-  tooManyOrders,
+  exceedsCommandLimit,
+  trackCommand,
+  peerRunningService,
+  tooManyCommandsAnswer,
   withdrawStart,
-} from '../service/orders.ts';
+} from '../service/commands-in-progress.ts';
 import {isOfStandby, orderPart, type PartCommand} from '../resources/parts.ts';
-import {abortPlan, probeAgain, requestProbe} from '../service/plans.ts';
+import {abortPlan, probeAfterRunning, requestProbe} from '../service/plans.ts';
 import {forceStandby} from '../resources/standby.ts';
 import {companionsOf, whyConstraintsBlockStart} from '../placement/relations.ts';
 import {passOthers} from '../../ownership/instance.ts';
@@ -41,7 +41,7 @@ import {dateOf, markDirty, type Engine} from '../../state/state.ts';
 import {stopRefusal} from '../service/stop-conditions.ts';
 import type {ServiceRuntime} from '../../state/service.ts';
 import type {FreezeInfo} from '../../state/saved-state.ts';
-import type {Answer, Command, Asked} from '../../state/types.ts';
+import type {Answer, Command, CommandSender} from '../../state/types.ts';
 import {vouch} from './drbd-fence-peer.ts';
 import {setFreeze, takeOwnership} from '../../ownership/epoch.ts';
 import {resetMedium} from './reset-medium.ts';
@@ -49,11 +49,11 @@ import {confirmDead} from './confirm-dead.ts';
 import {forbidden} from '../../ownership/own-conditions.ts';
 import {setFailureMark} from '../service/failed-start.ts';
 import {activeStates} from '../../base/common/words.ts';
-import {refuseIfResourceHeld} from '../../ownership/things-free.ts';
+import {refuseIfResourceHeld} from '../../ownership/held-resources.ts';
 import {forgetRetired} from '../inventory/items.ts';
 
 /** Records a command in the journal, and passes it to its handler. */
-export function onCommand(engine: Engine, command: Command, asked: Asked): void {
+export function onCommand(engine: Engine, command: Command, asked: CommandSender): void {
   const service = 'service' in command ? engine.byName.get(command.service) : undefined;
   if ('service' in command && service === undefined) {
     reply(engine, asked.id, noSuchService(engine, command.service));
@@ -71,7 +71,7 @@ export function onCommand(engine: Engine, command: Command, asked: Asked): void 
     cause: cause('operator-order', `${commandText(command)} ordered by ${asked.actor}${loss}`),
     data: {command, actor: asked.actor},
   });
-  if (isOneTooMany(engine, command)) reply(engine, asked.id, tooManyOrders());
+  if (exceedsCommandLimit(engine, command)) reply(engine, asked.id, tooManyCommandsAnswer());
   else if (service !== undefined) onServiceCommand(engine, service, command, asked);
   else onNodeCommand(engine, command, asked);
 }
@@ -92,13 +92,13 @@ function commandText(command: Command): string {
 }
 
 /** Dispatches a command that has no field `service`, such as one about a node or the cluster. */
-function onNodeCommand(engine: Engine, command: Command, asked: Asked): void {
+function onNodeCommand(engine: Engine, command: Command, asked: CommandSender): void {
   switch (command.verb) {
     case 'confirm-dead':
       confirmDead(engine, command, asked);
       return;
     case 'fence':
-      orderFence(engine, command.node, asked);
+      onFenceCommand(engine, command.node, asked);
       return;
     case 'reset-medium':
       resetMedium(engine, command.medium, asked);
@@ -116,7 +116,7 @@ function onServiceCommand(
   engine: Engine,
   service: ServiceRuntime,
   command: Command,
-  asked: Asked,
+  asked: CommandSender,
 ): void {
   if (handleDeclareIfSuspended(engine, service, command, asked)) return;
   switch (command.verb) {
@@ -150,16 +150,19 @@ function onServiceCommand(
       return;
     case 'probe':
       service.ready.dueMs = 0;
-      probeAgain(engine, service);
+      probeAfterRunning(engine, service);
       reply(engine, asked.id, answer(exitCodes.done, `checking ${service.config.name}`), {
         unrecorded: 'same',
       });
       return;
     case 'freeze-stop':
       // Refuse the stop if other services depend on this one. The exception is a service that runs
-      // on two nodes at once (`dual`): it can be stopped here, because it keeps running on the
-      // other node.
-      if (!service.dual && refuseIfNeeded(engine, service, {asked, instance: command.on !== '*'}))
+      // on two nodes at once (`isSplitBrain`): it can be stopped here, because it keeps running on
+      // the other node.
+      if (
+        !service.isSplitBrain &&
+        refuseIfNeeded(engine, service, {asked, instance: command.on !== '*'})
+      )
         return;
       onFreezeCommand(engine, command, asked);
       return;
@@ -178,7 +181,7 @@ function handleDeclareIfSuspended(
   engine: Engine,
   service: ServiceRuntime,
   command: Command,
-  {id, actor}: Asked,
+  {id, actor}: CommandSender,
 ): boolean {
   const declares =
     command.verb === 'declare' || (command.verb === 'clear' && command.confirmStopped);
@@ -201,9 +204,12 @@ function handleDeclareIfSuspended(
  * the case if the command selects resources, or if the service already runs here and an operator
  * has stopped some of its resources.
  */
-function startsOnlySomeResources({state, held}: ServiceRuntime, {select}: PartCommand): boolean {
+function startsOnlySomeResources(
+  {state, stoppedByOperator}: ServiceRuntime,
+  {select}: PartCommand,
+): boolean {
   const runs = state === 'STARTED' || state === 'FROZEN_START';
-  return select !== undefined || (runs && held.size > 0);
+  return select !== undefined || (runs && stoppedByOperator.size > 0);
 }
 
 /**
@@ -214,7 +220,7 @@ function onSelectedResources(
   engine: Engine,
   service: ServiceRuntime,
   command: PartCommand,
-  asked: Asked,
+  asked: CommandSender,
 ): void {
   const elsewhere = command.verb !== 'stop' && service.state === 'STOPPED';
   if (elsewhere && !isOfStandby(service, command) && redirect(engine, service, asked)) return;
@@ -241,7 +247,7 @@ function onStart(
   engine: Engine,
   service: ServiceRuntime,
   {verb, isForced, part}: StartOptions,
-  asked: Asked,
+  asked: CommandSender,
 ): void {
   const refused = startRefusal(engine, service);
   if (refused !== null) {
@@ -260,7 +266,7 @@ function onStart(
   // if the service is already running, or the stored command would cause an unexpected start later.
   if (service.state !== 'STARTED') service.pendingStart.give(verb, {isForced, part});
   if (service.state === 'UNKNOWN') requestProbe(engine, service);
-  openOrder(engine, service, {...asked, verb, target: engine.node});
+  trackCommand(engine, service, {...asked, verb, target: engine.node});
 }
 
 /** Returns a refusal if a local condition such as a freeze or drain forbids a start, or null. */
@@ -282,7 +288,7 @@ function restartRefusal(engine: Engine, service: ServiceRuntime): Answer | null 
   if (refused !== null) return refused;
   // Apply the rules of a start in advance: no other service may occupy this one's resources, the
   // other nodes' states must allow it, and the services that it depends on must run.
-  const question = {engine, service, reading: new Reading(engine)};
+  const question = {engine, service, reading: new TurnEvidence(engine)};
   const passed = refuseIfResourceHeld(question) ?? passOthers(question);
   const obstacle = whyConstraintsBlockStart(engine, service);
   // Waiting for a probe result blocks a start only briefly. The result will have arrived by the
@@ -310,7 +316,7 @@ function onRestart(
   engine: Engine,
   service: ServiceRuntime,
   {force}: PartCommand,
-  asked: Asked,
+  asked: CommandSender,
 ): void {
   if (service.state !== 'STARTED') {
     if (redirect(engine, service, asked)) return;
@@ -324,7 +330,7 @@ function onRestart(
   const why = cause('operator-order', `restart by ${asked.actor}`);
   service.pendingStart.give('restart');
   sendEvent(engine, service, {type: 'stop', failed: false, cause: why});
-  openOrder(engine, service, {...asked, verb: 'restart', target: engine.node});
+  trackCommand(engine, service, {...asked, verb: 'restart', target: engine.node});
 }
 
 /**
@@ -335,7 +341,12 @@ function onRestart(
  * - If the service was already frozen, it stays frozen.
  * - If the service never moves automatically, it stays stopped without a freeze.
  */
-function onStop(engine: Engine, service: ServiceRuntime, command: PartCommand, asked: Asked): void {
+function onStop(
+  engine: Engine,
+  service: ServiceRuntime,
+  command: PartCommand,
+  asked: CommandSender,
+): void {
   const obstacle = stopRefusal(service, command.force);
   if (obstacle !== null) {
     reply(engine, asked.id, obstacle);
@@ -355,14 +366,14 @@ function onStop(engine: Engine, service: ServiceRuntime, command: PartCommand, a
   // must move together with this one.
   if (typeof target === 'number' && companionsOf(engine, service).length > 0) {
     moveAway(engine, service, {to: service.config.nodes[target]!, why, order: asked.id});
-    openOrder(engine, service, {...asked, verb: 'stop', target: null});
+    trackCommand(engine, service, {...asked, verb: 'stop', target: null});
     return;
   }
-  if (typeof target === 'number') handOver(engine, service, target);
+  if (typeof target === 'number') beginHandOver(engine, service, target);
   else if (movesByItself) {
     // No node takes over, so freeze the service. Otherwise the cluster would start it again.
     const info = service.freeze ?? freezeForStop(engine, asked);
-    enterFreeze(engine, service, info, 'stop');
+    addOrderForLocalFreeze(engine, service, info, 'stop');
     setFreeze(service, info);
   }
   const type = service.freeze === null ? 'stop' : 'freeze.stop';
@@ -370,11 +381,11 @@ function onStop(engine: Engine, service: ServiceRuntime, command: PartCommand, a
   if (service.plan?.kind === 'start') abortPlan(engine, service);
   sendEvent(engine, service, {type, failed: false, cause: why});
   persistChanged(engine, service);
-  openOrder(engine, service, {...asked, verb: 'stop', target: null});
+  trackCommand(engine, service, {...asked, verb: 'stop', target: null});
 }
 
 /** Returns the freeze that `ha stop` imposes if no other node can take over. */
-function freezeForStop(engine: Engine, asked: Asked): FreezeInfo {
+function freezeForStop(engine: Engine, asked: CommandSender): FreezeInfo {
   const since = dateOf(engine, engine.nowMs);
   const why = 'an operator stopped the service, and no other node could take over';
   return {by: asked.actor, why, since, untilMs: null, until: null};
@@ -388,7 +399,7 @@ function onClear(
   engine: Engine,
   service: ServiceRuntime,
   confirmStopped: boolean,
-  asked: Asked,
+  asked: CommandSender,
 ): void {
   const {name} = service.config;
   if (confirmStopped && service.state === 'STOP_FAILED' && service.probe?.state === 'up') {
@@ -419,14 +430,14 @@ function onClear(
   // removed from the configuration. Without it, `noteFreezeEnded` requires fresh probes before a
   // start.
   if (confirmStopped) {
-    forgetSilentPeers(engine, service);
+    assumeStoppedOnUnreachablePeers(engine, service);
     confirmProbes(engine, service);
     forgetRetired(engine, service);
   } else noteFreezeEnded(engine, service);
   sendEvent(engine, service, {type: 'clear', confirmStopped, cause: why});
   markDirty(engine, service);
   persistChanged(engine, service);
-  const runner = runnerOf(engine, service) ?? engine.node;
+  const runner = peerRunningService(engine, service) ?? engine.node;
   const here = service.config.flex === undefined ? '' : ` on ${engine.node}`;
   const where = runner === engine.node ? here : ` on ${engine.node}, and runs on ${runner}`;
   reply(engine, asked.id, answer(exitCodes.done, `${name} is ${service.state}${where}`));
@@ -436,10 +447,15 @@ function onClear(
  * Handles OpenHA's `force-start` and `force-stop`, with which the operator tells the daemon the
  * state of the service. No script is called.
  */
-function onDeclare(engine: Engine, service: ServiceRuntime, running: boolean, asked: Asked): void {
+function onDeclare(
+  engine: Engine,
+  service: ServiceRuntime,
+  running: boolean,
+  asked: CommandSender,
+): void {
   const word = running ? 'STARTED' : 'STOPPED';
   const why = cause('declared', `declared ${word} by ${asked.actor}`);
-  if (running && runnerOf(engine, service, ['STARTING', 'STARTED']) !== null) {
+  if (running && peerRunningService(engine, service, ['STARTING', 'STARTED']) !== null) {
     reply(
       engine,
       asked.id,

@@ -9,26 +9,31 @@
  * node reboots. To "lift" a confirmation is to cancel it for all nodes.
  */
 
-import type {Asked, Command} from '../../state/types.ts';
+import type {CommandSender, Command} from '../../state/types.ts';
 import {dateOf, heardAgeMs, type Engine} from '../../state/state.ts';
 import type {Confirmation, StandingOrder} from '../../state/saved-state.ts';
 import {isAlive, type PeerRuntime} from '../../state/peer.ts';
 import {NodeLease} from '../../ownership/node-lease.ts';
 import {answer, reply} from '../../state/emit.ts';
-import {confirm, lastIncarnation, noteIncarnation, unconfirm} from '../../ownership/endings.ts';
+import {
+  recordDeathConfirmation,
+  lastIncarnation,
+  noteIncarnation,
+  cancelDeathConfirmation,
+} from '../../ownership/endings.ts';
 import {exitCodes} from '../../base/common/exit-codes.ts';
 import {peerEvidence} from '../../ownership/evidence.ts';
 import {signOfLife} from '../../judge/signs-of-life.ts';
 import {isExcludedAsDead} from '../../ownership/quorum.ts';
 import {awaitNodes, patienceMs} from '../orders/awaited.ts';
-import {giveOrder, liftOf, saveObeyed, writeRows} from '../orders/write.ts';
+import {giveOrder, liftOf, markOrderCarriedOut, writeRows} from '../orders/write.ts';
 import {nodeOrders, ordersAbout} from '../../state/order-record.ts';
 
 /** Confirms a peer as dead and issues the order, or refuses if the peer may be alive. */
 export function confirmDead(
   engine: Engine,
   {node, on}: Command & {readonly verb: 'confirm-dead'},
-  asked: Asked,
+  asked: CommandSender,
 ): void {
   const peer = engine.peers.get(node);
   if (peer === undefined) {
@@ -57,7 +62,7 @@ export function confirmDead(
 
 /** Records that the peer counts as dead from now on. */
 function markAsDead(engine: Engine, confirmation: Confirmation): void {
-  confirm(engine, engine.peers.get(confirmation.node)!, confirmation);
+  recordDeathConfirmation(engine, engine.peers.get(confirmation.node)!, confirmation);
   // The operator has explained the loss of contact, so starts need not wait for a stable lease.
   for (const service of engine.services) service.lease.trust();
 }
@@ -107,7 +112,7 @@ function applyForeignConfirmation(
   // stored with an empty boot id, which never matches.
   const replacesLease = learned.isVouched || isExcludedAsDead(engine, peer);
   standing.learned.delete(id);
-  saveObeyed(engine, order);
+  markOrderCarriedOut(engine, order);
   noteIncarnation(engine, peer, incarnation);
   markAsDead(engine, {
     node: peer.name,
@@ -127,7 +132,7 @@ export function onConfirmationLifted(engine: Engine, {id, node}: StandingOrder):
   engine.standing.learned.delete(id);
   if (peer === undefined || nodeOrders(engine.standing.record, 'confirm-dead', node).length > 0)
     return;
-  unconfirm(engine, peer);
+  cancelDeathConfirmation(engine, peer);
   engine.peerDueMs = engine.nowMs;
 }
 

@@ -11,18 +11,23 @@
 import {exitCodes} from '../../base/common/exit-codes.ts';
 import {ordersMax} from '../../base/common/limits.ts';
 import type {Accepting} from '../../base/common/readiness.ts';
-import type {Answer, Asked} from '../../state/types.ts';
+import type {Answer, CommandSender} from '../../state/types.ts';
 import {answer, cause, reply} from '../../state/emit.ts';
 import {orderingDelayMs} from '../service/children-first.ts';
 import {moveAway} from '../service/companions.ts';
 import {chooseTarget} from '../service/hand-over.ts';
 import {ranHere} from '../service/machine.ts';
-import {isOnItsWay, orderBudgetMs, runnerOf, tooManyOrders} from '../service/orders.ts';
+import {
+  isServiceInTransit,
+  moveBudgetMs,
+  peerRunningService,
+  tooManyCommandsAnswer,
+} from '../service/commands-in-progress.ts';
 import {isUpState, stateOn} from '../placement/relations.ts';
 import type {ServiceRuntime} from '../../state/service.ts';
 import type {Engine, Drain} from '../../state/state.ts';
-import {lossesOf, lossRefusal, prepare} from './prepare-move.ts';
-import {isDryRun, whyStays} from '../clones/retire.ts';
+import {lossesOf, lossRefusal, beginMovePreparation} from './prepare-move.ts';
+import {isDryRun, whyInstanceStays} from '../clones/retire.ts';
 import {countInstances} from '../../state/instances.ts';
 import {isDown} from '../../state/claims.ts';
 
@@ -36,11 +41,11 @@ const arrivalDeadTimes = 2;
 export function drainRefusal(engine: Engine): Answer | null {
   return engine.drains.length + (engine.preparing?.length ?? 0) < ordersMax
     ? null
-    : tooManyOrders();
+    : tooManyCommandsAnswer();
 }
 
 /** Who requested the drain. `id` is null if no command on this node is waiting for a reply. */
-type DrainRequest = Pick<Drain, 'id'> & Pick<Asked, 'actor'>;
+type DrainRequest = Pick<Drain, 'id'> & Pick<CommandSender, 'actor'>;
 
 /**
  * Begins to drain this node. The services move once the peers have checked their readiness, or at
@@ -52,7 +57,7 @@ export function beginDrain(
   {acceptsLoss}: Accepting = {},
 ): void {
   const command = {verb: 'drain', ...(acceptsLoss && {acceptsLoss})} as const;
-  if (!prepare(engine, {...asked, command})) drainServices(engine, asked, command);
+  if (!beginMovePreparation(engine, {...asked, command})) drainServices(engine, asked, command);
 }
 
 /** Moves the services that another node can take over. The others continue to run here. */
@@ -78,7 +83,7 @@ export function drainServices(engine: Engine, asked: DrainRequest, {acceptsLoss}
     if (state !== 'STARTED') continue;
     if (config.flex !== undefined) {
       // A clone's instance leaves a drained node by itself (clones/retire.ts).
-      const reasonToStay = isDryRun(engine) ? whyStays(engine, service) : null;
+      const reasonToStay = isDryRun(engine) ? whyInstanceStays(engine, service) : null;
       if (reasonToStay === null) moving.push(service);
       else staying.push(`${config.name} stays: ${reasonToStay}`);
       continue;
@@ -101,8 +106,8 @@ export function drainServices(engine: Engine, asked: DrainRequest, {acceptsLoss}
       staying.push(`${stays}. To stop it instead: ha stop ${config.name}`);
     }
   }
-  // The reply is sent by `deadlineMs` at the latest. `restMs` limits the wait for services that
-  // have stopped here but have not started elsewhere.
+  // The reply is sent by `deadlineMs` at the latest. `awaitsArrivalUntilMs` limits the wait for
+  // services that have stopped here but have not started elsewhere.
   const drain: Drain = {
     id: asked.id,
     moving: moving.map(({config}) => config.name),
@@ -110,11 +115,11 @@ export function drainServices(engine: Engine, asked: DrainRequest, {acceptsLoss}
     losses,
     deadlineMs:
       engine.nowMs +
-      2 * Math.max(0, ...moving.map((one) => orderBudgetMs(one) + orderingDelayMs(engine, one))),
-    restMs: engine.nowMs + arrivalDeadTimes * engine.config.timing.deadMs,
+      2 * Math.max(0, ...moving.map((one) => moveBudgetMs(one) + orderingDelayMs(engine, one))),
+    awaitsArrivalUntilMs: engine.nowMs + arrivalDeadTimes * engine.config.timing.deadMs,
   };
   engine.drains = [...engine.drains, drain];
-  settleDrains(engine);
+  replyToFinishedDrains(engine);
 }
 
 /**
@@ -130,9 +135,11 @@ function followsLeavingClone(engine: Engine, {config}: ServiceRuntime): boolean 
 /** Returns true if the service, or the clone's local instance, is still moving off this node. */
 function isLeaving(engine: Engine, service: ServiceRuntime): boolean {
   const {state, config} = service;
-  if (isOnItsWay(engine, service)) return true;
+  if (isServiceInTransit(engine, service)) return true;
   if (config.flex === undefined) return false;
-  return state === 'STOPPING' || (state === 'STARTED' && whyStays(engine, service) === null);
+  return (
+    state === 'STOPPING' || (state === 'STARTED' && whyInstanceStays(engine, service) === null)
+  );
 }
 
 /**
@@ -141,7 +148,7 @@ function isLeaving(engine: Engine, service: ServiceRuntime): boolean {
  */
 function whereItRunsNow(engine: Engine, service: ServiceRuntime): string | null {
   const {flex} = service.config;
-  if (flex === undefined) return runnerOf(engine, service);
+  if (flex === undefined) return peerRunningService(engine, service);
   const {up} = countInstances(engine, service);
   return isDown(service.state) && up.length >= flex.min ? up.join(', ') || 'no node' : null;
 }
@@ -150,7 +157,8 @@ function whereItRunsNow(engine: Engine, service: ServiceRuntime): string | null 
 function whyNotMoved(engine: Engine, service: ServiceRuntime): string {
   const {state, config} = service;
   const isClone = config.flex !== undefined;
-  if (isClone && state === 'STARTED') return `${config.name} stays: ${whyStays(engine, service)}`;
+  if (isClone && state === 'STARTED')
+    return `${config.name} stays: ${whyInstanceStays(engine, service)}`;
   const lack = isClone ? 'has too few instances' : 'runs nowhere';
   const what = state === 'STOPPED' ? lack : `is ${state} here`;
   return `${config.name} ${what}. To see why: ha explain ${config.name}`;
@@ -169,7 +177,7 @@ function servicesInMoveOrder(engine: Engine): readonly ServiceRuntime[] {
 }
 
 /** Replies to the drain commands that have finished. Called at each heartbeat. */
-export function settleDrains(engine: Engine): void {
+export function replyToFinishedDrains(engine: Engine): void {
   if (engine.drains.length === 0) return;
   engine.drains = engine.drains.filter((drain) => !replyIfFinished(engine, drain));
 }
@@ -184,9 +192,10 @@ function replyIfFinished(engine: Engine, drain: Drain): boolean {
   const services = drain.moving.flatMap((name) => engine.byName.get(name) ?? []);
   const head = `${node} is drained`;
   const isMoving = services.some((service) => isLeaving(engine, service));
-  if (isMoving) drain.restMs = nowMs + arrivalDeadTimes * config.timing.deadMs;
+  if (isMoving) drain.awaitsArrivalUntilMs = nowMs + arrivalDeadTimes * config.timing.deadMs;
   const places = services.map((service) => ({service, runner: whereItRunsNow(engine, service)}));
-  const awaitsArrival = places.some(({runner}) => runner === null) && nowMs < drain.restMs;
+  const awaitsArrival =
+    places.some(({runner}) => runner === null) && nowMs < drain.awaitsArrivalUntilMs;
   if (isMoving || awaitsArrival) {
     if (nowMs < drain.deadlineMs) return false;
     const text = `${head}, but some services are still moving. To see the progress: ha status`;

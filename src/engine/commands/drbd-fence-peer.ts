@@ -7,18 +7,23 @@
 import {exitCodes} from '../../base/common/exit-codes.ts';
 import {refuseUnsafePromotion} from '../../ownership/copies.ts';
 import {answer, record, reply} from '../../state/emit.ts';
-import {Reading, noteJudged} from '../../ownership/evidence.ts';
-import {withdrawHandOver} from '../service/hand-over.ts';
-import {probeAgain} from '../service/plans.ts';
+import {TurnEvidence, noteJudged} from '../../ownership/evidence.ts';
+import {cancelHandOverAndRestart} from '../service/hand-over.ts';
+import {probeAfterRunning} from '../service/plans.ts';
 import type {ServiceRuntime} from '../../state/service.ts';
 import type {Engine} from '../../state/state.ts';
-import type {Command, Asked} from '../../state/types.ts';
+import type {Command, CommandSender} from '../../state/types.ts';
 
 /** The handler's request. `node` is the lost peer, and `writes` is true if this node is primary. */
 export type Vouch = Command & {readonly verb: 'vouch'};
 
 /** Replies with success if DRBD may write on this node without the peer, and otherwise refuses. */
-export function vouch(engine: Engine, service: ServiceRuntime, command: Vouch, asked: Asked): void {
+export function vouch(
+  engine: Engine,
+  service: ServiceRuntime,
+  command: Vouch,
+  asked: CommandSender,
+): void {
   const {name} = service.config;
   if (command.writes) noteReplicationCut(engine, service);
   const peer = engine.peers.get(command.node);
@@ -28,7 +33,7 @@ export function vouch(engine: Engine, service: ServiceRuntime, command: Vouch, a
     return;
   }
   // Ask for the same verdict as before a takeover from this peer.
-  const judged = new Reading(engine).judged(peer, name, 'data');
+  const judged = new TurnEvidence(engine).judgePeer(peer, name, 'data');
   noteJudged(engine, peer, judged);
   const {cause, decision, proof, clauses, evidence} = judged.verdict;
   // DRBD is allowed to go on writing without the peer only if there is enough proof for a takeover.
@@ -56,9 +61,9 @@ export function vouch(engine: Engine, service: ServiceRuntime, command: Vouch, a
  * cancelled.
  */
 function noteReplicationCut(engine: Engine, service: ServiceRuntime): void {
-  if (service.state === 'STOPPING') withdrawHandOver(engine, service);
+  if (service.state === 'STOPPING') cancelHandOverAndRestart(engine, service);
   if (service.copies.isInterrupted) return;
   service.copies.isInterrupted = true;
   // Probe now, unless an action is running. Every action ends with a probe anyway.
-  if (service.plan === null) probeAgain(engine, service);
+  if (service.plan === null) probeAfterRunning(engine, service);
 }

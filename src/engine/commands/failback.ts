@@ -2,27 +2,29 @@
  * Moves a service back to its preferred node when an automatic failback is due. As with `ha
  * switch`, the target node first checks its readiness again, and only then is the service stopped.
  *
- * service/failback.ts decides when a failback is due, and `tendFailback` updates that decision. It
- * is stored in `failback.word`, as the target node (`to`) and the time (`dueMs`).
+ * service/failback.ts decides when a failback is due, and `decideFailback` updates that decision.
+ * It is stored in `failback.status`, as the target node (`to`) and the time (`dueMs`).
  */
 
 import type {NodeName} from '../../base/common/ids.ts';
 import {moveAway} from '../service/companions.ts';
-import {failbackTriesMax, tendFailback, noteFailback} from '../service/failback.ts';
+import {failbackTriesMax, decideFailback, noteFailback} from '../service/failback.ts';
 import {chooseTarget} from '../service/hand-over.ts';
 import {cause, notice, persistChanged, record} from '../../state/emit.ts';
 import type {ServiceRuntime} from '../../state/service.ts';
 import {markDirty, type Engine} from '../../state/state.ts';
 import type {Command} from '../../state/types.ts';
-import {prepare} from './prepare-move.ts';
+import {beginMovePreparation} from './prepare-move.ts';
 
 const actor = 'understudy';
 /** No failback begins while this many moves are waiting for a readiness check. */
 const waitingMax = 8;
 
 /** Returns the node to which the service should fail back now, or null. */
-function dueTarget({nowMs}: Engine, {state, failback: {word}}: ServiceRuntime): NodeName | null {
-  return state === 'STARTED' && word !== null && (word.dueMs ?? Infinity) <= nowMs ? word.to : null;
+function dueTarget({nowMs}: Engine, {state, failback: {status}}: ServiceRuntime): NodeName | null {
+  return state === 'STARTED' && status !== null && (status.dueMs ?? Infinity) <= nowMs
+    ? status.to
+    : null;
 }
 
 /**
@@ -33,10 +35,14 @@ export function beginFailbacks(engine: Engine): void {
   for (const service of engine.services) {
     if ((engine.preparing?.length ?? Infinity) >= waitingMax) return;
     if (dueTarget(engine, service) === null || service.ready.asks) continue;
-    tendFailback(engine, service);
+    decideFailback(engine, service);
     const to = dueTarget(engine, service);
     if (to === null) continue;
-    prepare(engine, {id: null, actor, command: {verb: 'switch', service: service.config.name, to}});
+    beginMovePreparation(engine, {
+      id: null,
+      actor,
+      command: {verb: 'switch', service: service.config.name, to},
+    });
   }
 }
 
@@ -49,7 +55,7 @@ export function failBack(engine: Engine, command: Command & {readonly verb: 'swi
   const {to} = command;
   if (service === undefined || to === null) return;
   const {failback, config} = service;
-  tendFailback(engine, service);
+  decideFailback(engine, service);
   markDirty(engine, service);
   if (dueTarget(engine, service) !== to) return;
   const target = chooseTarget(engine, service, to, 'ready');
@@ -58,7 +64,7 @@ export function failBack(engine: Engine, command: Command & {readonly verb: 'swi
     return notice(engine, 'warning', service, cause('move-refused', target.text));
   }
   // `fit.sinceMs` is since when the target has been ready without interruption.
-  const readyMs = Math.round(engine.nowMs - failback.fit!.sinceMs);
+  const readyMs = Math.round(engine.nowMs - failback.candidate!.sinceMs);
   noteFailback(service, null);
   persistChanged(engine, service);
   const again = failback.tries === 1 ? '' : ` (try ${failback.tries} of ${failbackTriesMax})`;

@@ -5,8 +5,8 @@
  * asked to wait. The final heartbeat, which announces the shutdown, is called the goodbye.
  *
  * `engine.leaving` is `no` in normal operation, `stopping` while the services are being stopped,
- * and `gone` once that has ended. With `keep`, it is `keeping` throughout. `engine.leaveOrder` is
- * the shutdown command that is waiting for its reply.
+ * and `gone` once that has ended. With `keep`, it is `keeping` throughout. `engine.pendingShutdown`
+ * is the shutdown command that is waiting for its reply.
  */
 
 import {longestChildrenWaitMs} from '../../config/service/order.ts';
@@ -24,7 +24,7 @@ import {dateOf, markAllDirty, type Engine, type MediumRuntime} from '../../state
 import {guardDelaysExit, guardExitWarning} from '../proof/guard.ts';
 import {watchdogDelaysExit, watchdogExitWarning} from '../proof/watchdog.ts';
 import type {ServiceRuntime} from '../../state/service.ts';
-import type {Command, Asked} from '../../state/types.ts';
+import type {Command, CommandSender} from '../../state/types.ts';
 
 /**
  * How many times the final heartbeat is sent, in case one gets lost. If none arrived, the other
@@ -40,7 +40,7 @@ const slackMs = 10_000;
 export function beginLeave(
   engine: Engine,
   command: Command & {readonly verb: 'shutdown'},
-  asked: Asked,
+  asked: CommandSender,
 ): void {
   if (engine.leaving !== 'no') {
     reply(engine, asked.id, answer(exitCodes.busy, 'this daemon is already shutting down'));
@@ -59,7 +59,7 @@ export function beginLeave(
   engine.announce = true;
   if (!command.keep) for (const service of engine.services) stopForLeave(engine, service);
   const configs = engine.services.map(({config}) => config);
-  engine.leaveOrder = {
+  engine.pendingShutdown = {
     id: asked.id,
     deadlineMs: engine.nowMs + stopAllMs(configs) + longestChildrenWaitMs(configs) + slackMs,
     idleMsMax: longestStopMs(configs) + slackMs,
@@ -98,7 +98,7 @@ function stopForLeave(engine: Engine, service: ServiceRuntime): void {
  * heartbeats. Each of the waits below ends when the shutdown is overdue.
  */
 export function continueLeave(engine: Engine): void {
-  const order = engine.leaveOrder;
+  const order = engine.pendingShutdown;
   if (engine.leaving === 'no' || engine.leaving === 'gone' || order === null) return;
   // A service is busy during a start or stop (`plan`), an action on some of its resources
   // (`sidePlan`), or a hook.
@@ -137,16 +137,20 @@ export function continueLeave(engine: Engine): void {
   // Send the normal reply even if the shutdown cannot be recorded on disk. The record is not
   // essential, because the daemon probes every service when it starts again.
   reply(engine, order.id, answer(exit, text), {unrecorded: 'same'});
-  engine.leaveOrder = null;
-  engine.goodbye = {sequence: engine.sequence + 1, sinceMs: engine.nowMs, left: goodbyeCount};
+  engine.pendingShutdown = null;
+  engine.finalHeartbeats = {
+    sequence: engine.sequence + 1,
+    sinceMs: engine.nowMs,
+    left: goodbyeCount,
+  };
 }
 
 /** Counts the final heartbeats. Called after each heartbeat that was sent. */
 export function countGoodbye(engine: Engine): void {
-  const {goodbye} = engine;
-  if (goodbye === null) return;
-  if (engine.leaving === 'gone' && goodbye.left === goodbyeCount) rememberSlots(engine);
-  goodbye.left -= 1;
+  const {finalHeartbeats} = engine;
+  if (finalHeartbeats === null) return;
+  if (engine.leaving === 'gone' && finalHeartbeats.left === goodbyeCount) rememberSlots(engine);
+  finalHeartbeats.left -= 1;
 }
 
 /**
@@ -155,14 +159,14 @@ export function countGoodbye(engine: Engine): void {
  * disk.
  */
 export function endLeave(engine: Engine): void {
-  const {goodbye, config, media, nowMs} = engine;
-  if (goodbye === null || goodbye.left > 0) return;
+  const {finalHeartbeats, config, media, nowMs} = engine;
+  if (finalHeartbeats === null || finalHeartbeats.left > 0) return;
   const isAwaited = ({id, faults, writeSequence = 0}: MediumRuntime): boolean =>
     faults.write === null &&
-    writeSequence < goodbye.sequence &&
-    config.disks.some((disk) => disk.id === id && nowMs < goodbye.sinceMs + disk.ioMs);
+    writeSequence < finalHeartbeats.sequence &&
+    config.disks.some((disk) => disk.id === id && nowMs < finalHeartbeats.sinceMs + disk.ioMs);
   if (media.some(isAwaited)) return;
-  engine.goodbye = null;
+  engine.finalHeartbeats = null;
   const failed = engine.leaving === 'gone' && engine.services.some(isStillActive);
   engine.out.push({type: 'exit', code: failed ? exitCodes.failed : exitCodes.done});
 }

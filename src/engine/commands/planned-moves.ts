@@ -2,32 +2,32 @@
  * Handles the planned moves `ha switch` and `ha daemon stop`. Each first waits until the other
  * nodes have checked their readiness (prepare-move.ts), and is carried out or refused afterwards.
  *
- * `prepare` begins that wait, and returns false if there is nothing to wait for. The waiting
- * commands, which also include drains and failbacks, are listed in `engine.preparing`.
+ * `beginMovePreparation` begins that wait, and returns false if there is nothing to wait for. The
+ * waiting commands, which also include drains and failbacks, are listed in `engine.preparing`.
  */
 
 import {exitCodes} from '../../base/common/exit-codes.ts';
-import {lacksCopy} from '../service/copy-record.ts';
+import {lacksCurrentReplica} from '../service/replication-record.ts';
 import {whyDependentBlocksStop} from '../placement/relations.ts';
 import {moveAway} from '../service/companions.ts';
-import {chooseHere, forgetFailbacks} from '../service/failback.ts';
+import {noteOperatorChoseThisNode, forgetFailbacks} from '../service/failback.ts';
 import {chooseTarget, targetsOf} from '../service/hand-over.ts';
-import {openOrder} from '../service/orders.ts';
+import {trackCommand} from '../service/commands-in-progress.ts';
 import {stopRefusal} from '../service/stop-conditions.ts';
 import {answer, cause, notice, reply} from '../../state/emit.ts';
 import type {ServiceRuntime} from '../../state/service.ts';
 import {markDirty, type Engine} from '../../state/state.ts';
-import type {Asked, Command} from '../../state/types.ts';
+import type {CommandSender, Command} from '../../state/types.ts';
 import {drainServices} from './drain.ts';
 import {failBack} from './failback.ts';
 import {beginLeave} from './leave.ts';
 import {
-  askOthers,
+  updateReadinessRequests,
   endedPreparations,
   isReconnecting,
   lossesOf,
   lossRefusal,
-  prepare,
+  beginMovePreparation,
   shutdownRefusal,
 } from './prepare-move.ts';
 import {busy, refuseIfNeeded, redirect} from './refusals.ts';
@@ -41,17 +41,18 @@ export function onSwitch(
   engine: Engine,
   service: ServiceRuntime,
   command: Switch,
-  asked: Asked,
+  asked: CommandSender,
 ): void {
   withdrawSwitches(engine, command);
   // A switch to the current node means that the operator wants the service to stay here, so it must
   // not fail back.
   if (command.to === engine.node && service.state === 'STARTED') {
-    chooseHere(engine, service);
+    noteOperatorChoseThisNode(engine, service);
     markDirty(engine, service);
   }
   const waits = command.force !== true && isWorthWaiting(engine, service, command);
-  if (!waits || !prepare(engine, {...asked, command})) switchNow(engine, service, command, asked);
+  if (!waits || !beginMovePreparation(engine, {...asked, command}))
+    switchNow(engine, service, command, asked);
 }
 
 /**
@@ -64,7 +65,8 @@ function isWorthWaiting(engine: Engine, service: ServiceRuntime, {to}: Switch): 
   if (targetsOf(engine, service, to).some((peer) => isReconnecting(engine, peer))) return true;
   return (
     // Wait for a replica that is catching up, or for a node that lacks only a passed check.
-    lacksCopy(service, to) || typeof chooseTarget(engine, service, to, 'not-ready') === 'number'
+    lacksCurrentReplica(service, to) ||
+    typeof chooseTarget(engine, service, to, 'not-ready') === 'number'
   );
 }
 
@@ -81,14 +83,19 @@ function withdrawSwitches(engine: Engine, {service}: Switch): void {
   engine.preparing = engine.preparing!.filter((one) => one !== replaced);
   const text = `a later switch of ${service} replaces this command`;
   if (replaced.id !== null) reply(engine, replaced.id, answer(exitCodes.busy, text));
-  askOthers(engine);
+  updateReadinessRequests(engine);
 }
 
 /**
  * Carries out the switchover. The owner stops the service, verifies with a probe that it is down,
  * and then tells the target node to start it.
  */
-function switchNow(engine: Engine, service: ServiceRuntime, command: Switch, asked: Asked): void {
+function switchNow(
+  engine: Engine,
+  service: ServiceRuntime,
+  command: Switch,
+  asked: CommandSender,
+): void {
   if (refuseIfNeeded(engine, service, {asked, moves: true})) return;
   if (service.state !== 'STARTED') {
     if (!redirect(engine, service, asked)) reply(engine, asked.id, busy(engine, service));
@@ -116,7 +123,7 @@ function switchNow(engine: Engine, service: ServiceRuntime, command: Switch, ask
       return reply(engine, asked.id, answer(exitCodes.unsafe, `${command.service}: ${obstacle}`));
     }
     moveInstance(engine, service, target);
-    return openOrder(engine, service, {...asked, verb: 'switch', target: node});
+    return trackCommand(engine, service, {...asked, verb: 'switch', target: node});
   }
   const why = cause(
     'operator-order',
@@ -124,21 +131,21 @@ function switchNow(engine: Engine, service: ServiceRuntime, command: Switch, ask
   );
   forgetFailbacks(service);
   const along = moveAway(engine, service, {to: node, why, order: asked.id});
-  openOrder(engine, service, {...asked, verb: 'switch', target: node, along});
+  trackCommand(engine, service, {...asked, verb: 'switch', target: node, along});
 }
 
 /**
  * Handles `ha daemon stop`. With `ifReady`, it first makes sure that other nodes are ready to take
  * over the services.
  */
-export function onShutdown(engine: Engine, command: Shutdown, asked: Asked): void {
+export function onShutdown(engine: Engine, command: Shutdown, asked: CommandSender): void {
   const waits = command.ifReady === true && !command.keep;
   if (!waits) beginLeave(engine, command, asked);
-  else if (!prepare(engine, {...asked, command})) shutDownNow(engine, command, asked);
+  else if (!beginMovePreparation(engine, {...asked, command})) shutDownNow(engine, command, asked);
 }
 
 /** Begins the shutdown, unless a service has no ready node to move to or would lose data. */
-function shutDownNow(engine: Engine, command: Shutdown, asked: Asked): void {
+function shutDownNow(engine: Engine, command: Shutdown, asked: CommandSender): void {
   const refusal = shutdownRefusal(engine, {...asked, command});
   if (refusal === null) beginLeave(engine, command, asked);
   else reply(engine, asked.id, refusal);
@@ -156,11 +163,11 @@ export function tendPlannedMoves(engine: Engine): void {
     else failBack(engine, command);
     logRefusal(engine, before);
   }
-  askOthers(engine);
+  updateReadinessRequests(engine);
 }
 
 /** Carries out a switchover after its wait, unless the service was removed in the meantime. */
-function resumeSwitch(engine: Engine, command: Switch, asked: Asked): void {
+function resumeSwitch(engine: Engine, command: Switch, asked: CommandSender): void {
   const service = engine.byName.get(command.service);
   if (service !== undefined) return switchNow(engine, service, command, asked);
   reply(engine, asked.id, answer(exitCodes.noSuch, `no service is called ${command.service} now`));

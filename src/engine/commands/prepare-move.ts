@@ -10,7 +10,7 @@
 
 import {exitCodes} from '../../base/common/exit-codes.ts';
 import type {NodeName} from '../../base/common/ids.ts';
-import {lacksCopy} from '../service/copy-record.ts';
+import {lacksCurrentReplica} from '../service/replication-record.ts';
 import {lossOn, unreadyOn, unreadyText} from '../placement/ready-nodes.ts';
 import {companionsOf} from '../placement/relations.ts';
 import {targetsOf} from '../service/hand-over.ts';
@@ -19,7 +19,7 @@ import {isAlive, acceptsNoServices, type PeerRuntime} from '../../state/peer.ts'
 import type {ServiceRuntime} from '../../state/service.ts';
 import {claimOf, markDirty, type Engine, type Preparation} from '../../state/state.ts';
 import type {Answer, Input} from '../../state/types.ts';
-import {stayingOthers} from '../clones/number.ts';
+import {stayingOthers} from '../clones/instance-count.ts';
 import {isDataCopy} from '../../drivers/traits.ts';
 
 /** The wait ends after this long without progress, and after `waitMsMax` in any case. */
@@ -37,7 +37,7 @@ type Move = Pick<Preparation, 'id' | 'actor' | 'command'>;
  * Starts the wait for a move. Returns false if there is nothing to wait for. Otherwise
  * `endedPreparations` returns the move once the wait is over.
  */
-export function prepare(engine: Engine, move: Move): boolean {
+export function beginMovePreparation(engine: Engine, move: Move): boolean {
   const {nowMs, preparing} = engine;
   if (preparing === null) return false;
   const hasCheckingCandidate = (service: ServiceRuntime): boolean =>
@@ -47,7 +47,7 @@ export function prepare(engine: Engine, move: Move): boolean {
     ...preparing,
     {...move, sinceMs: nowMs, changedMs: nowMs, waiting: '', shown: ''},
   ];
-  askOthers(engine);
+  updateReadinessRequests(engine);
   for (const service of servicesToMove(engine, move)) testTransfers(engine, service, move);
   return true;
 }
@@ -78,7 +78,7 @@ export function onTransfers(engine: Engine, news: Input & {readonly type: 'trans
 
 /**
  * Removes and returns the moves whose wait is over. The caller must carry them out and then call
- * `askOthers`.
+ * `updateReadinessRequests`.
  */
 export function endedPreparations(engine: Engine): readonly Preparation[] {
   const all = engine.preparing ?? [];
@@ -91,7 +91,7 @@ export function endedPreparations(engine: Engine): readonly Preparation[] {
  * Makes the heartbeats request a fresh readiness check for exactly those services that are waiting
  * to be moved.
  */
-export function askOthers(engine: Engine): void {
+export function updateReadinessRequests(engine: Engine): void {
   const asked = new Set((engine.preparing ?? []).flatMap((one) => servicesToMove(engine, one)));
   for (const service of engine.services) {
     if (service.ready.asks === asked.has(service)) continue;
@@ -207,7 +207,7 @@ function whatMoveWaitsFor(engine: Engine, service: ServiceRuntime, move: Prepara
     }
     // The peer says that a start there would lose something, but the details have not arrived yet.
     const isUnreported = claim.loses === true && checks.every(({loses}) => loses === undefined);
-    if (found === null && !lacksCopy(service, peer.name))
+    if (found === null && !lacksCurrentReplica(service, peer.name))
       return isUnreported ? waitForReason : null;
     // Wait for a replica that is catching up, or for the reason of a refusal, unless a later
     // candidate is ready.

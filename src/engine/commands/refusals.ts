@@ -2,11 +2,11 @@
 
 import {exitCodes} from '../../base/common/exit-codes.ts';
 import {whyDependentBlocksStop} from '../placement/relations.ts';
-import {runnerOf} from '../service/orders.ts';
+import {peerRunningService} from '../service/commands-in-progress.ts';
 import {answer, reply} from '../../state/emit.ts';
 import type {ServiceRuntime} from '../../state/service.ts';
 import type {Engine} from '../../state/state.ts';
-import type {Asked} from '../../state/types.ts';
+import type {CommandSender} from '../../state/types.ts';
 
 /**
  * Refuses the command if other services need this one and must be stopped first. Returns true if it
@@ -15,7 +15,10 @@ import type {Asked} from '../../state/types.ts';
 export function refuseIfNeeded(
   engine: Engine,
   service: ServiceRuntime,
-  {asked, ...how}: {readonly asked: Asked; readonly moves?: boolean; readonly instance?: boolean},
+  {
+    asked,
+    ...how
+  }: {readonly asked: CommandSender; readonly moves?: boolean; readonly instance?: boolean},
 ): boolean {
   const refused = whyDependentBlocksStop(engine, service, {moves: false, ...how});
   if (refused !== null) reply(engine, asked.id, answer(exitCodes.unsafe, refused));
@@ -26,8 +29,8 @@ export function refuseIfNeeded(
  * If another node runs the service, replies with that node's name, so that the daemon forwards the
  * command there. Returns true in this case.
  */
-export function redirect(engine: Engine, service: ServiceRuntime, asked: Asked): boolean {
-  const owner = runnerOf(engine, service);
+export function redirect(engine: Engine, service: ServiceRuntime, asked: CommandSender): boolean {
+  const owner = peerRunningService(engine, service);
   if (owner === null) return false;
   const text = `${service.config.name} runs on ${owner}`;
   reply(engine, asked.id, {exit: exitCodes.failed, text, askNode: owner});

@@ -7,10 +7,10 @@
 import {exitCodes} from '../../base/common/exit-codes.ts';
 import {answer, reply} from '../../state/emit.ts';
 import type {Engine} from '../../state/state.ts';
-import type {Asked} from '../../state/types.ts';
+import type {CommandSender} from '../../state/types.ts';
 import {breakHistory} from '../media/history.ts';
 
-export function resetMedium(engine: Engine, id: string, asked: Asked): void {
+export function resetMedium(engine: Engine, id: string, asked: CommandSender): void {
   const trust = engine.trust.get(id);
   if (trust === undefined) {
     const known = [...engine.trust.keys()].join(', ') || 'none';

@@ -4,7 +4,7 @@
  *
  * For example, an operator moves an address from `web` (the holder) to `api` (the successor) while
  * `web` runs on node1. Then node1 reports a hold in its heartbeats until it releases the address,
- * and `ownership/things-free.ts` keeps the other nodes from starting `api`.
+ * and `ownership/held-resources.ts` keeps the other nodes from starting `api`.
  *
  * `engine.holds` lists this node's holds, and `facts.holds` those that it knows or presumes on
  * peers.
@@ -21,7 +21,7 @@ import {isOff, type PeerRuntime} from '../../state/peer.ts';
 import type {ServiceRuntime} from '../../state/service.ts';
 import {markAllDirty, type Engine} from '../../state/state.ts';
 import {probeAnew, setInventory} from './items.ts';
-import {addHoldsElsewhere} from './new-files.ts';
+import {updatePeerHolds} from './on-reload.ts';
 
 /**
  * Recomputes this node's holds if the inventory has changed. Call this before any decision, and
@@ -151,7 +151,7 @@ export function hearHolds(
       !(isDoubtful && engine.config.services.some(({name}) => name === holder))
     );
   };
-  if (addHoldsElsewhere(engine, reported, isReleased)) wakeSuccessors(engine);
+  if (updatePeerHolds(engine, reported, isReleased)) wakeSuccessors(engine);
 }
 
 /** Forgets the holds and questions of nodes that are powered off or have left the cluster. */
@@ -165,7 +165,7 @@ export function dropEndedHolds(engine: Engine): void {
     if (isGone(node) || engine.peers.get(node)!.left) heard.delete(node);
   }
   if ((engine.facts.holds ?? []).length === 0) return;
-  if (addHoldsElsewhere(engine, [], ({node}) => isGone(node))) wakeSuccessors(engine);
+  if (updatePeerHolds(engine, [], ({node}) => isGone(node))) wakeSuccessors(engine);
 }
 
 /**

@@ -59,17 +59,17 @@ export function setInventory(
   engine.areHoldsStale ||=
     mayAffectHolds || [before, service.inventory].some(({items}) => items.some(isOlder));
   const resources = effectiveResources(engine, service);
-  // `service.held` lists the resources that an operator has stopped. Drop those that are no longer
-  // part of the service.
-  for (const rid of service.held) {
+  // `service.stoppedByOperator` lists the resources that an operator has stopped. Drop those that
+  // are no longer part of the service.
+  for (const rid of service.stoppedByOperator) {
     if (!resources.some((one) => one.rid === rid && (!one.disabled || one.older))) {
-      service.held.delete(rid);
+      service.stoppedByOperator.delete(rid);
     }
   }
   const old = service.config.resources;
   if (resources === old) return;
   service.config = {...service.config, resources};
-  engine.guard.isStale = true;
+  engine.guard.needsFullUpdate = true;
 }
 
 /**
@@ -146,7 +146,7 @@ export function isHiddenFromSuccessor(
  * The state is UNKNOWN rather than STOPPED because a peer of release 0.3 does not know about such
  * conflicts, and only UNKNOWN keeps it from starting the service.
  */
-export function isAwaitingThing(
+export function mustStayUnknownWhileHeld(
   {holds}: Engine,
   {config, epoch}: ServiceRuntime,
   probe: ServiceProbe,
@@ -205,7 +205,7 @@ export function removeFromInventory(
   const remains = ({rid}: ResourceConfig): boolean =>
     gone.every(({resource}) => resource.rid !== rid);
   for (const {resource} of gone) {
-    if (isFormerStandby(service, resource)) service.held.delete(resource.rid);
+    if (isFormerStandby(service, resource)) service.stoppedByOperator.delete(resource.rid);
   }
   // A removed service that still runs must also lose the definitions of the released resources.
   const isRemoved = service.config.removed === true && activeStates.includes(service.state);
@@ -280,12 +280,14 @@ export function notePlanEnd(
  * adopted as a whole, and one that is down releases everything except its standby resources.
  */
 export function noteState(engine: Engine, service: ServiceRuntime, wasActive: boolean): void {
-  const {state, inventory, held} = service;
+  const {state, inventory, stoppedByOperator} = service;
   if (isDown(state)) return removeFromInventory(engine, service, ({resource}) => !resource.standby);
   // A service that becomes active without passing through STARTING was found running.
   const isFound = !wasActive && state !== 'STARTING' && activeStates.includes(state);
   if (!isFound || inventory.items.some(({resource}) => !resource.standby)) return;
-  const toAdd = inventory.written.filter(({rid, standby}) => !standby && !held.has(rid));
+  const toAdd = inventory.written.filter(
+    ({rid, standby}) => !standby && !stoppedByOperator.has(rid),
+  );
   addToInventory(
     engine,
     service,
@@ -310,7 +312,7 @@ export function noteProbe(engine: Engine, service: ServiceRuntime, probe: Servic
   const found = probe.resources.filter(
     ({rid, state, verifiable}) =>
       itemOf(service, rid) === undefined &&
-      (verifiable ? state === 'up' : runs && !service.held.has(rid)) &&
+      (verifiable ? state === 'up' : runs && !service.stoppedByOperator.has(rid)) &&
       isOwn(rid),
   );
   if (found.length > 0)

@@ -19,7 +19,7 @@ import {mergeProbes} from '../../failover/merge-probes.ts';
 import type {ActionPlan, PlanStep, ResourceProbe, ServiceProbe} from '../../failover/types.ts';
 import {isLeased} from '../../ownership/node-lease.ts';
 import {cause, notice, persistChanged} from '../../state/emit.ts';
-import {hostConfigOf} from '../../state/host-names.ts';
+import {hostConfigOf} from '../../state/renamed-services.ts';
 import type {Item} from '../../state/inventory.ts';
 import type {ServiceRuntime} from '../../state/service.ts';
 import type {Engine} from '../../state/state.ts';
@@ -102,7 +102,11 @@ function isSameObject(service: ServiceRuntime, one: Shared, common: readonly Sha
  * each plan before it runs. A skipped resource passes to the other holder at once, so if two
  * services stop together, the second one removes it.
  */
-export function spareShared(engine: Engine, service: ServiceRuntime, plan: ActionPlan): ActionPlan {
+export function withoutSharedStops(
+  engine: Engine,
+  service: ServiceRuntime,
+  plan: ActionPlan,
+): ActionPlan {
   const shared = sharedOf(engine, service);
   if (shared.length === 0) return plan;
   const isUnshared = ({rid}: PlanStep): boolean => shared.every((one) => one.rid !== rid);
@@ -173,12 +177,12 @@ function addToOtherService(
  * Returns the probe with those resources marked as down that are only up because another service
  * holds them. Otherwise a stopped service would be found running, or partly running.
  */
-export function withoutShared(
+export function maskSharedInProbe(
   engine: Engine,
   service: ServiceRuntime,
   probe: ServiceProbe,
 ): ServiceProbe {
-  const {config, state, held} = service;
+  const {config, state, stoppedByOperator} = service;
   // A removed or edited holder passes its resources on instead: see `hand-on.ts`.
   const isHandedOn = ({holder, item}: Shared): boolean =>
     engine.holds.some(
@@ -192,7 +196,7 @@ export function withoutShared(
   );
   if (onlyHeldByOthers.length === 0) return probe;
   // A shared resource keeps its real state if this service is itself running or partly running,
-  // unless an operator has stopped that resource (`held`).
+  // unless an operator has stopped that resource (`stoppedByOperator`).
   const isStandby = (rid: ResourceId): boolean =>
     config.resources.some((one) => one.rid === rid && one.standby);
   const isOwnUp = ({rid, state: seen}: ResourceProbe): boolean =>
@@ -208,7 +212,7 @@ export function withoutShared(
   const resources = probe.resources.map((seen): ResourceProbe => {
     const {rid, neutral} = seen;
     const holder = onlyHeldByOthers.find((one) => one.rid === rid)?.holder.config.name;
-    if (holder === undefined || (isInUseByThisService && !held.has(rid))) return seen;
+    if (holder === undefined || (isInUseByThisService && !stoppedByOperator.has(rid))) return seen;
     const detail = `it is in use by ${holder}`;
     return {rid, state: 'down', verifiable: true, detail, ...(neutral && {neutral})};
   });

@@ -61,7 +61,7 @@ export function noteVersion(
 /** Marks a medium as replaced, because it has turned out to be a different one or has lost data. */
 export function noteReplaced(engine: Engine, trust: MediumTrust, why: string): void {
   trust.replaced = why;
-  engine.guard.isStale = true;
+  engine.guard.needsFullUpdate = true;
   breakHistory(engine, trust, why);
 }
 

@@ -213,6 +213,6 @@ export function disqualify(engine: Engine, trust: MediumTrust, why: string): voi
   record(engine, {kind: 'link', service: null, cause: found, data: {medium: trust.id}});
   saveTrust(engine);
   notice(engine, 'alarm', null, found);
-  engine.announce = engine.guard.isStale = true;
+  engine.announce = engine.guard.needsFullUpdate = true;
   markAllDirty(engine);
 }

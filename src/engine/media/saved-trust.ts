@@ -111,7 +111,7 @@ export function saveTrust(engine: Engine): void {
 }
 
 /** Saves the trust data if a save is due. Called at each heartbeat. */
-export function tendSavedTrust(engine: Engine): void {
+export function saveTrustIfDue(engine: Engine): void {
   for (const trust of engine.trust.values()) {
     if (isSaveDue(engine, trust)) return saveTrust(engine);
   }

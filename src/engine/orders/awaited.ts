@@ -10,7 +10,7 @@
 
 import {exitCodes} from '../../base/common/exit-codes.ts';
 
-import {orderBudgetMs, stopOutcome} from '../service/orders.ts';
+import {moveBudgetMs, stopOutcome} from '../service/commands-in-progress.ts';
 import {isDown} from '../../state/claims.ts';
 import {answer, reply} from '../../state/emit.ts';
 import {ordersAbout} from '../../state/order-record.ts';
@@ -18,7 +18,7 @@ import {isAlive, type PeerRuntime} from '../../state/peer.ts';
 import type {ServiceRuntime} from '../../state/service.ts';
 import type {Awaited} from '../../state/standing.ts';
 import {claimOf, type Engine} from '../../state/state.ts';
-import type {Answer, Asked} from '../../state/types.ts';
+import type {Answer, CommandSender} from '../../state/types.ts';
 import {peersLackingOrders} from './exchange.ts';
 import {stopOrderWaitMs} from './obey-service.ts';
 
@@ -29,7 +29,7 @@ import {stopOrderWaitMs} from './obey-service.ts';
  */
 export function awaitNodes(
   {standing, nowMs}: Engine,
-  {id}: Asked,
+  {id}: CommandSender,
   done: Answer,
   {stops = null, dead = null}: Partial<Pick<Awaited, 'stops' | 'dead'>> = {},
 ): void {
@@ -38,7 +38,7 @@ export function awaitNodes(
 }
 
 /** Sends the replies whose waiting is over. Called once per turn. */
-export function settleAwaited(engine: Engine): void {
+export function sendAwaitedReplies(engine: Engine): void {
   if (engine.standing.awaited.length === 0) return;
   engine.standing.awaited = engine.standing.awaited.filter((awaited) => {
     const ended = replyIfDue(engine, awaited);
@@ -85,7 +85,7 @@ function stopReply(
 ): Answer | null {
   const {name, nodes} = service.config;
   const ageMs = engine.nowMs - awaited.startedMs;
-  if (ageMs >= 2 * orderBudgetMs(service)) {
+  if (ageMs >= 2 * moveBudgetMs(service)) {
     return answer(exitCodes.running, `stop ${name} is still in progress`);
   }
   const orders = ordersAbout(engine.standing.record, name);

@@ -14,7 +14,7 @@ import type {Frame, OrdersPiece} from '../../heartbeat/types.ts';
 import {hashName} from '../../base/common/hash.ts';
 import {orderParcelBytesMax} from '../../base/common/limits.ts';
 import {markOfDigest, rowsSince} from '../../state/order-record.ts';
-import {readRow, stands} from '../../state/order-row.ts';
+import {readRow, isActiveDirective} from '../../state/order-row.ts';
 import {isAlive, type PeerRuntime} from '../../state/peer.ts';
 import type {OrderRow, StandingOrder} from '../../state/saved-state.ts';
 import {hasOrdersOf, type Inbox, type Parcel, type PeerRecord} from '../../state/standing.ts';
@@ -46,9 +46,9 @@ export function hearOrders(
   // have differed for too long, reset it, so that the next parcel has all rows.
   if (nowMs - known.digestMs > resendAfterDeadTimes * engine.config.timing.deadMs)
     known.agreed = emptyVersion;
-  noteAgreed(engine, known);
+  updateAgreedVersion(engine, known);
   // The records differ, so send our state again, as if the peer had asked for it.
-  if (digest !== standing.record.digest && isAlive(peer)) engine.wanted = true;
+  if (digest !== standing.record.digest && isAlive(peer)) engine.isResendRequested = true;
   // If we have all of the peer's rows, services that were waiting for them may proceed. Otherwise
   // collect the parcel, and have it merged as soon as it is complete.
   if (hasOrdersOf(standing, peer.name)) {
@@ -77,7 +77,7 @@ function peerRecordOf({standing, nowMs}: Engine, {name, incarnation}: PeerRuntim
  * Records how much of our record the peer has. If our record once had the peer's digest, then the
  * peer has every row that we had at that time.
  */
-export function noteAgreed({standing}: Engine, peer: PeerRecord): void {
+export function updateAgreedVersion({standing}: Engine, peer: PeerRecord): void {
   const mark = markOfDigest(standing.record, peer.digest);
   if (mark === undefined) return;
   if (mark !== peer.agreed.mark) peer.agreed = {mark, digest: peer.digest};
@@ -153,7 +153,7 @@ function rowFromWire(engine: Engine, value: unknown): OrderRow | null {
     typeof untilMs === 'number' && Math.abs(untilMs) < 2 ** 42 ? engine.nowMs + untilMs : null,
   );
   // A row that does not "stand" only marks a lifted order, and needs no conversion.
-  if (row === null || !stands(row)) return row;
+  if (row === null || !isActiveDirective(row)) return row;
   const {untilMs} = row.info;
   // `isOwed` means that this node has yet to carry the order out.
   const isOwed = row.kind === 'stop' || row.kind === 'confirm-dead';
@@ -168,7 +168,7 @@ function rowFromWire(engine: Engine, value: unknown): OrderRow | null {
  * Converts a row to the form in which it is sent, without the fields that are local to this node.
  */
 function rowToWire({nowMs}: Engine, row: OrderRow): OrderRow {
-  if (!stands(row)) return row;
+  if (!isActiveDirective(row)) return row;
   const {isOwed: _, endsAt: __, info, ...order} = row;
   const untilMs = info.untilMs === null ? null : Math.ceil(info.untilMs - nowMs);
   return {...order, info: {...info, untilMs}};
@@ -205,7 +205,7 @@ export function parcelDue(engine: Engine): {parcel: Parcel; isUrgent: boolean} |
 function buildParcel(engine: Engine, agreed: PeerRecord['agreed'], key: string): Parcel {
   const rows = rowsSince(engine.standing.record, agreed.mark);
   const vouched = rows
-    .filter((row) => stands(row) && isConfirmedSinceBoot(engine, row))
+    .filter((row) => isActiveDirective(row) && isConfirmedSinceBoot(engine, row))
     .map(({id}) => id);
   const sent = rows.map((row) => rowToWire(engine, row));
   const text = JSON.stringify({base: agreed.digest, rows: sent, vouched});

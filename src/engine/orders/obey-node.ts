@@ -31,7 +31,7 @@ function orderFor(engine: Engine, field: keyof NodeFreezes): StandingOrder | nul
  * Creates orders for the freezes and the drain that an earlier release saved without one. Called
  * when the daemon starts.
  */
-export function enterNodeFreezes(engine: Engine): void {
+export function addOrdersForSavedFreezes(engine: Engine): void {
   for (const field of fields) {
     const info = engine.facts[field];
     if (info === null || orderFor(engine, field) !== null) continue;
@@ -58,12 +58,13 @@ export function obeyNodeOrders(engine: Engine): void {
   // exemption, and have the guard process, which enforces the lease, informed again.
   if (next.frozen === null && next.clusterFrozen === null) {
     for (const service of engine.services) service.lease.spare(false);
-    if (engine.guard.sent?.isKeep === false) engine.guard.sent = null;
+    if (engine.guard.announcedFreezeOrKeep?.isKeep === false)
+      engine.guard.announcedFreezeOrKeep = null;
   }
   const isLifted = fields.some((field) => facts[field] !== null && next[field] === null);
   if (isLifted) for (const service of engine.services) noteFreezeEnded(engine, service);
   setNodeFreezes(engine, next);
-  engine.guard.isStale = true;
+  engine.guard.needsFullUpdate = true;
 }
 
 /**
@@ -71,7 +72,7 @@ export function obeyNodeOrders(engine: Engine): void {
  * any order that says that this node is dead or in maintenance, because the running daemon
  * disproves it.
  */
-export function obeyKeeps(engine: Engine): void {
+export function applyKeepOrders(engine: Engine): void {
   for (const order of ordersAbout(engine.standing.record, null)) {
     const {kind, node, incarnation = 0, info} = order;
     if (node === undefined || (kind !== 'keep' && kind !== 'confirm-dead')) continue;

@@ -13,21 +13,21 @@ import type {Cause, ServiceState} from '../../base/common/words.ts';
 import {setFreeze} from '../../ownership/epoch.ts';
 import {forceStandby} from '../resources/standby.ts';
 import {sendEvent} from '../service/machine.ts';
-import {withdrawStart} from '../service/orders.ts';
+import {withdrawStart} from '../service/commands-in-progress.ts';
 import {abortPlan} from '../service/plans.ts';
 import {noteFreezeEnded} from '../service/probe-freshness.ts';
 import {stopRefusal} from '../service/stop-conditions.ts';
-import {keepClaim} from '../../state/claims.ts';
+import {storePeerClaim} from '../../state/claims.ts';
 import {cause, notice, persistChanged} from '../../state/emit.ts';
 import {frozenOf} from '../../state/facts.ts';
 import {longestOf, ordersAbout} from '../../state/order-record.ts';
-import {binds} from '../../state/order-row.ts';
+import {appliesToNode} from '../../state/order-row.ts';
 import {isAlive} from '../../state/peer.ts';
 import type {FreezeInfo, StandingOrder} from '../../state/saved-state.ts';
 import type {ServiceRuntime} from '../../state/service.ts';
 import {claimOf, markDirty, type Engine} from '../../state/state.ts';
 import {peersLackingOrders} from './exchange.ts';
-import {giveOrder, saveObeyed} from './write.ts';
+import {giveOrder, markOrderCarriedOut} from './write.ts';
 
 /** How long a requested stop waits for the other nodes to store the order, in ms. */
 export const stopOrderWaitMs = 2_000;
@@ -43,7 +43,7 @@ export function obeyOrders(engine: Engine, service: ServiceRuntime, unfreezeCaus
   if (service.freeze === null) applied.delete(name);
   if (service.freeze === null && !record.bySubject.has(name)) return;
   // Of the orders that apply to this node, the one that lasts longest determines the freeze.
-  const orders = ordersAbout(record, name).filter((order) => binds(order, engine.node));
+  const orders = ordersAbout(record, name).filter((order) => appliesToNode(order, engine.node));
   const order = longestOf(orders);
   // A stop order is a freeze that also stops the service. It has `isOwed` until this node has
   // carried out the stop. `stopsMs` lists the services whose stop is being delayed by `obeyStop`.
@@ -54,7 +54,7 @@ export function obeyOrders(engine: Engine, service: ServiceRuntime, unfreezeCaus
   // needs an order so that the other nodes learn of it.
   if (order === null) {
     if (applied.has(name)) unfreezeHere(engine, service, unfreezeCause ?? unfrozenElsewhere);
-    else if (service.freeze !== null) enterFreeze(engine, service, service.freeze);
+    else if (service.freeze !== null) addOrderForLocalFreeze(engine, service, service.freeze);
     return;
   }
   const isNew = applied.get(name) !== order.id;
@@ -72,7 +72,7 @@ const unfrozenElsewhere = cause('unfrozen', 'unfrozen on another node');
  * Adds an order for a freeze or stop of the service on this node to the replicated record, and
  * marks the order as already applied. It does not freeze anything: that is up to the caller.
  */
-export function enterFreeze(
+export function addOrderForLocalFreeze(
   engine: Engine,
   {config: {name: service}}: ServiceRuntime,
   info: FreezeInfo,
@@ -132,7 +132,7 @@ function obeyStop(
       return;
   }
   stopsMs.delete(name);
-  for (const order of pendingStops) saveObeyed(engine, order);
+  for (const order of pendingStops) markOrderCarriedOut(engine, order);
   const force = pendingStops.some((order) => order.force);
   // If a condition for the stop is not met, the service keeps running, but is frozen.
   const refusal = state === 'STARTED' ? stopRefusal(service, force) : null;
@@ -148,9 +148,9 @@ export function unfreezeHere(engine: Engine, service: ServiceRuntime, why: Cause
   engine.standing.applied.delete(service.config.name);
   if (frozenOf(service) !== null) noteFreezeEnded(engine, service);
   setFreeze(service, null);
-  // `dual` is set when the service has been found running on two nodes.
-  service.dual = false;
-  thawSilentPeers(engine, service);
+  // `isSplitBrain` is set when the service has been found running on two nodes.
+  service.isSplitBrain = false;
+  updateUnreachablePeersAfterUnfreeze(engine, service);
   service.freezeAfterStart = null;
   if (service.state === 'FROZEN_START' || service.state === 'FROZEN_STOP') service.probe = null;
   sendEvent(engine, service, {type: 'unfreeze', probed: 'unknown', cause: why});
@@ -159,7 +159,7 @@ export function unfreezeHere(engine: Engine, service: ServiceRuntime, why: Cause
 }
 
 /** Records an operator's confirmation that the service does not run on the unreachable nodes. */
-export function forgetSilentPeers(engine: Engine, service: ServiceRuntime): void {
+export function assumeStoppedOnUnreachablePeers(engine: Engine, service: ServiceRuntime): void {
   service.holders.confirmStopped();
   setAssumedState(engine, service, ['FROZEN_START', 'STOP_FAILED'], 'STOPPED');
 }
@@ -173,7 +173,7 @@ export function forgetSilentPeers(engine: Engine, service: ServiceRuntime): void
  * assumes STOP_FAILED for that node, which blocks a takeover. If the service's class tolerates
  * running twice, it assumes STOPPED instead, which allows a takeover.
  */
-export function thawSilentPeers(engine: Engine, service: ServiceRuntime): void {
+export function updateUnreachablePeersAfterUnfreeze(engine: Engine, service: ServiceRuntime): void {
   const {serviceClass} = service.config;
   // Below the proof level P2, a takeover needs neither an expired lease nor fencing.
   const mayRunTwice = proofRank(proofNeeded[serviceClass]) < proofRank('P2');
@@ -194,6 +194,6 @@ function setAssumedState(
   for (const peer of engine.peers.values()) {
     const claim = claimOf(service, peer);
     if (claim === undefined || isAlive(peer) || !from.includes(claim.state)) continue;
-    keepClaim(peer, service, {...claim, state});
+    storePeerClaim(peer, service, {...claim, state});
   }
 }

@@ -16,7 +16,7 @@ import {tooOldText} from '../../base/common/too-old.ts';
 import {plainStates} from '../../base/common/words.ts';
 
 /** The part of the cluster status that the patch needs. `node` is the local node. */
-export type PatchScene = Pick<EngineView, 'node' | 'nodes' | 'services' | 'clusterFrozen'>;
+export type PatchClusterStatus = Pick<EngineView, 'node' | 'nodes' | 'services' | 'clusterFrozen'>;
 /** A reason to stop or refuse the patch: a category (`reason`) and a message (`text`). */
 export type PatchStopReason = Omit<PatchStop, 'lines'>;
 
@@ -59,7 +59,7 @@ function targetsFor(service: ServiceView, from: NodeName): InstanceView[] {
 }
 
 /** Returns the services that run on the node. */
-export function servicesOn({services}: PatchScene, node: NodeName): readonly ServiceView[] {
+export function servicesOn({services}: PatchClusterStatus, node: NodeName): readonly ServiceView[] {
   return services.filter((service) => nodesRunning(service).includes(node));
 }
 
@@ -68,7 +68,7 @@ export function servicesOn({services}: PatchScene, node: NodeName): readonly Ser
  * because a standby must not run an older version than its primary. Ties go to the node with fewer
  * services, and the node on which the operator works comes last.
  */
-export function patchOrder(scene: PatchScene): readonly NodeName[] {
+export function patchOrder(scene: PatchClusterStatus): readonly NodeName[] {
   // The factor 2 makes the number of services count for more than being the local node.
   const weight = ({name, local}: NodeView): number =>
     2 * servicesOn(scene, name).length + Number(local);
@@ -106,7 +106,7 @@ export function absenceMessage({name, state, keeping, leaving}: NodeView): strin
  * Returns null if there is none. `members` are the nodes that the cluster had when the patch began.
  */
 export function reasonToStopPatch(
-  scene: PatchScene,
+  scene: PatchClusterStatus,
   members: readonly NodeName[],
 ): PatchStopReason | null {
   const {nodes, clusterFrozen} = scene;
@@ -126,7 +126,7 @@ export function reasonToStopPatch(
 }
 
 /** Returns why a patch could not finish, as far as that can be known before it begins, or null. */
-export function patchRefusal(scene: PatchScene): PatchStopReason | null {
+export function patchRefusal(scene: PatchClusterStatus): PatchStopReason | null {
   const absent = scene.nodes.find((node) => !isUpAndStaying(node));
   if (absent !== undefined) return {reason: 'node', text: absenceMessage(absent)};
   const drained = scene.nodes.find((node) => node.drained);
@@ -187,12 +187,12 @@ function firstOf<One>(list: readonly One[], find: (one: One) => string | null): 
 }
 
 /** Returns a message that names a drained node, or null if no node is drained. */
-function whyStillDrained({nodes}: PatchScene): string | null {
+function whyStillDrained({nodes}: PatchClusterStatus): string | null {
   return firstOf(nodes, ({name, drained}) => (drained ? `${name} is drained` : null));
 }
 
 /** Returns why some service is neither running nor deliberately stopped, or null. */
-export function whyNotSettled({services}: PatchScene): string | null {
+export function whyNotSettled({services}: PatchClusterStatus): string | null {
   return firstOf(services, whyServiceInFlux);
 }
 
@@ -200,7 +200,7 @@ export function whyNotSettled({services}: PatchScene): string | null {
  * Returns why this node cannot be drained yet, or null. No node may be drained, all services must
  * have settled, and every node that could receive one of this node's services must be ready for it.
  */
-export function whyNotDrainable(scene: PatchScene): string | null {
+export function whyNotDrainable(scene: PatchClusterStatus): string | null {
   return (
     whyStillDrained(scene) ??
     whyNotSettled(scene) ??
@@ -216,7 +216,7 @@ export function whyNotDrainable(scene: PatchScene): string | null {
  * Returns why the patch command must not run on this node: the node is not drained, or a service
  * may still run here.
  */
-export function whyNotEmpty({node, nodes, services}: PatchScene): string | null {
+export function whyNotEmpty({node, nodes, services}: PatchClusterStatus): string | null {
   if (!nodes.some(({local, drained}) => local && drained)) return `${node} is no longer drained`;
   return firstOf(services, ({name, instances}) => {
     const state = instances.find((one) => one.node === node)?.state ?? 'STOPPED';
@@ -229,7 +229,7 @@ export function whyNotEmpty({node, nodes, services}: PatchScene): string | null 
  * readiness of a service has been checked since the patch.
  */
 export function whyNotBack(
-  scene: PatchScene,
+  scene: PatchClusterStatus,
   isChecked: (service: ServiceName) => boolean,
 ): string | null {
   const {node, services} = scene;

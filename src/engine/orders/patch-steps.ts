@@ -25,7 +25,7 @@ import {
   reasonToStopPatch,
 } from './patch-obstacles.ts';
 import {whyNotBack, whyNotEmpty, whyNotDrainable, whyNotSettled} from './patch-obstacles.ts';
-import type {PatchScene, PatchStopReason} from './patch-obstacles.ts';
+import type {PatchClusterStatus, PatchStopReason} from './patch-obstacles.ts';
 
 /** The state of a step's work, which is the patch command, a drain, an undrain or a reboot. */
 export type Job =
@@ -33,8 +33,8 @@ export type Job =
   | {readonly state: 'failed'; readonly text: string; readonly lines: readonly string[]};
 
 /** Everything that a decision is based on, apart from the record. `scene` is the cluster status. */
-export interface PatchSight {
-  readonly scene: PatchScene;
+export interface PatchInputs {
+  readonly scene: PatchClusterStatus;
   /** Identifies this daemon process. */
   readonly life: string;
   readonly bootId: string;
@@ -51,7 +51,7 @@ export interface PatchSight {
 }
 
 /** The decision: wait for the reason `why`, save a new record, or start the step's work. */
-export type PatchMove =
+export type PatchDecision =
   | {readonly type: 'wait'; readonly why: string}
   | {readonly type: 'write'; readonly patch: Patch}
   /** Starts the work of the current step. */
@@ -69,7 +69,7 @@ const absentMsMin = 10_000;
 const killGraceMs = 60_000;
 
 /** Returns what this node should do next: wait, save a new record, or start the step's work. */
-export function nextMove(patch: Patch, sight: PatchSight): PatchMove {
+export function nextPatchDecision(patch: Patch, sight: PatchInputs): PatchDecision {
   if (stateOf(patch) !== 'running') return wait('');
   // A daemon that is shutting down has no reliable view, so the next daemon or another node
   // decides.
@@ -93,11 +93,11 @@ const runMs = ({order}: Patch): number => order.commandMs + killGraceMs + order.
  * Watches the node whose turn it is, and stops the patch if that node disappears or makes no
  * progress. A failed node cannot report that itself.
  */
-function watchPatchingNode(patch: Patch, {scene, ageMs}: PatchSight): PatchMove {
+function watchPatchingNode(patch: Patch, {scene, ageMs}: PatchInputs): PatchDecision {
   const name = holderOf(patch);
   const patchingNode = scene.nodes.find((node) => node.name === name);
   // Only the node whose turn it is raises the record's version, so a watching node keeps it.
-  const stopWithoutNewVersion = (found: PatchStopReason): PatchMove => ({
+  const stopWithoutNewVersion = (found: PatchStopReason): PatchDecision => ({
     type: 'write',
     patch: {...patch, stop: stopOf(found)},
   });
@@ -124,7 +124,7 @@ function watchPatchingNode(patch: Patch, {scene, ageMs}: PatchSight): PatchMove 
 }
 
 /** Returns the next move of the node whose turn it is. */
-function decideOwnTurn(patch: Patch, sight: PatchSight): PatchMove {
+function decideOwnTurn(patch: Patch, sight: PatchInputs): PatchDecision {
   const {scene, job, ageMs} = sight;
   const {step} = patch;
   if (job.state === 'failed') {
@@ -169,11 +169,11 @@ const interruptedReasons = {
  * Returns the next move once all nodes agree on the record. The step's work has either not begun or
  * is done.
  */
-function decideOnceAgreed(patch: Patch, sight: PatchSight): PatchMove {
+function decideOnceAgreed(patch: Patch, sight: PatchInputs): PatchDecision {
   const {scene, job, life} = sight;
   const isDone = job.state === 'done';
   const toRun = {step: 'run', life, attempt: patch.attempt + 1} as const;
-  const advanceUnless = (why: string | null, change: Partial<Patch>): PatchMove =>
+  const advanceUnless = (why: string | null, change: Partial<Patch>): PatchDecision =>
     why === null ? advance(patch, change) : wait(why);
   switch (patch.step) {
     case 'wait':
@@ -202,7 +202,7 @@ function decideOnceAgreed(patch: Patch, sight: PatchSight): PatchMove {
  * Returns `move` if no service runs on this node, and otherwise stops the patch. It waits while a
  * state is UNKNOWN, because a daemon that the command has restarted must probe its services first.
  */
-function requireNoServices(patch: Patch, {scene}: PatchSight, move: PatchMove): PatchMove {
+function requireNoServices(patch: Patch, {scene}: PatchInputs, move: PatchDecision): PatchDecision {
   const why = whyNotEmpty(scene);
   if (why === null) return move;
   const isUnsure = scene.services.some(({instances}) =>
@@ -211,7 +211,7 @@ function requireNoServices(patch: Patch, {scene}: PatchSight, move: PatchMove): 
   return isUnsure ? wait(why) : haltPatch(patch, {reason: 'drain', text: why});
 }
 
-type DaemonIdentity = Pick<PatchSight, 'life' | 'bootId'>;
+type DaemonIdentity = Pick<PatchInputs, 'life' | 'bootId'>;
 
 /** Returns the change of the record that leads to the step after the patch command. */
 function afterCommand({order}: Patch, {life, bootId}: DaemonIdentity): Partial<Patch> {
@@ -226,7 +226,7 @@ function afterCommand({order}: Patch, {life, bootId}: DaemonIdentity): Partial<P
 export function resume(
   patch: Patch,
   action: 'continue' | 'skip',
-  own: DaemonIdentity & Pick<PatchSight, 'job'>,
+  own: DaemonIdentity & Pick<PatchInputs, 'job'>,
 ): Patch | string {
   if (stateOf(patch) !== 'stopped') return 'the patch has not stopped';
   const {step, attempt} = patch;
@@ -241,17 +241,21 @@ export function resume(
   return isAgain ? {...next, life: own.life, attempt: attempt + 1} : next;
 }
 
-function wait(why: string): PatchMove {
+function wait(why: string): PatchDecision {
   return {type: 'wait', why};
 }
 
 /** Returns the decision to save the next version of the record, with this change. */
-function advance(patch: Patch, change: Partial<Patch>): PatchMove {
+function advance(patch: Patch, change: Partial<Patch>): PatchDecision {
   return {type: 'write', patch: {...patch, ...change, version: patch.version + 1}};
 }
 
 /** Returns the decision to halt the patch for this reason, with the command's last output lines. */
-function haltPatch(patch: Patch, found: PatchStopReason, lines: readonly string[] = []): PatchMove {
+function haltPatch(
+  patch: Patch,
+  found: PatchStopReason,
+  lines: readonly string[] = [],
+): PatchDecision {
   return advance(patch, {stop: stopOf(found, lines)});
 }
 

@@ -20,7 +20,7 @@ import {
   standingOrders,
   type OrderChange,
 } from '../../state/order-record.ts';
-import {binds} from '../../state/order-row.ts';
+import {appliesToNode} from '../../state/order-row.ts';
 import type {OrderRow, StandingOrder} from '../../state/saved-state.ts';
 import type {Engine} from '../../state/state.ts';
 
@@ -59,7 +59,7 @@ function liftsOf(engine: Engine, {kind, service, node}: Subject): readonly Order
   if (service === undefined) return nodeOrders(record, kind, node).map(lift);
   if (node === undefined) return ordersAbout(record, service).map(lift);
   return ordersAbout(record, service)
-    .filter((order) => binds(order, node))
+    .filter((order) => appliesToNode(order, node))
     .map((order) => (order.node === node ? lift(order) : exemptNode(engine, order, node)));
 }
 
@@ -86,7 +86,7 @@ export function writeRows(engine: Engine, rows: readonly OrderRow[]): readonly O
 }
 
 /** Saves that this node has carried out a stop or a confirmation, so that it does so only once. */
-export function saveObeyed(engine: Engine, order: StandingOrder): void {
+export function markOrderCarriedOut(engine: Engine, order: StandingOrder): void {
   noteObeyed(engine.standing.record, order);
   save(engine);
 }

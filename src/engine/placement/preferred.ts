@@ -12,7 +12,7 @@ import type {ServiceRuntime} from '../../state/service.ts';
 import {claimOf, type Engine} from '../../state/state.ts';
 import {isAble} from './candidates.ts';
 import {placementOrder} from './placement.ts';
-import {reachOn} from './reach.ts';
+import {reachOn} from './client-reach.ts';
 import {lossOn, unreadyText} from './ready-nodes.ts';
 import {softAffinityPenalty} from './relations.ts';
 
@@ -62,7 +62,7 @@ export function whyUnfit(
   const reach = reachOn(engine, service, node);
   if (reach === 'unreachable') return `clients can not reach ${node}`;
   // Do not leave a node that clients are known to reach for one of which that is unknown.
-  if (reach !== 'reachable' && service.reach.word === 'reachable') {
+  if (reach !== 'reachable' && service.reach.reported === 'reachable') {
     return `${node} has not reported whether clients can reach it`;
   }
   const unfulfilled = (on: NodeName): number => softAffinityPenalty(engine, placement, on);

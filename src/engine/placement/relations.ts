@@ -59,11 +59,11 @@ export function upNode(engine: Engine, name: ServiceName): NodeName | null {
 /** Returns all reachable nodes on which the service is up. */
 function upNodes(engine: Engine, name: ServiceName): readonly NodeName[] {
   const nodes = engine.byName.get(name)?.config.nodes ?? [];
-  return nodes.filter((node) => isUpState(presentState(engine, name, node)));
+  return nodes.filter((node) => isUpState(stateIfReachable(engine, name, node)));
 }
 
 /** Like `stateOn`, but returns `UNKNOWN` for an unreachable node instead of its last report. */
-export function presentState(engine: Engine, name: ServiceName, node: NodeName): ServiceState {
+export function stateIfReachable(engine: Engine, name: ServiceName, node: NodeName): ServiceState {
   const peer = engine.peers.get(node);
   return peer === undefined || isAlive(peer) ? stateOn(engine, name, node) : 'UNKNOWN';
 }
@@ -102,7 +102,7 @@ function missingParent(engine: Engine, {parents}: Placement): string | null {
  * `db@node1` names a node, and so rules out every other node. Returns the reason if `to` is ruled
  * out, otherwise null.
  */
-export function parentElsewhere({parents}: Placement, to: NodeName): string | null {
+export function whyParentForbidsNode({parents}: Placement, to: NodeName): string | null {
   const bound = parents.find((text) => (parentOf(text).node ?? to) !== to);
   return bound === undefined
     ? null
@@ -149,7 +149,11 @@ export function whyAffinityForbids(
  * Returns why a start on `node` would be blocked by a *rival*, which is another service that is
  * configured with the same resource, such as the same IP address. Returns null if none blocks it.
  */
-export function rivalFor(engine: Engine, name: ServiceName, node: NodeName): string | null {
+export function whyRivalBlocksStart(
+  engine: Engine,
+  name: ServiceName,
+  node: NodeName,
+): string | null {
   for (const rivalry of rivalriesOf(engine.contests, name)) {
     // `own` and `theirs` are the two services' uses of the resource (`thing`). If it must be unique
     // in the cluster, the rival blocks the start from any node. Otherwise it does so only from
@@ -158,7 +162,7 @@ export function rivalFor(engine: Engine, name: ServiceName, node: NodeName): str
     const meets = own.nodes.includes(node) && theirs.nodes.includes(node);
     const nodes = isClusterWide(rivalry) ? theirs.service.nodes : meets ? [node] : [];
     const rival = theirs.service.name;
-    const at = nodes.find((one) => activeStates.includes(presentState(engine, rival, one)));
+    const at = nodes.find((one) => activeStates.includes(stateIfReachable(engine, rival, one)));
     if (at === undefined) continue;
     const state = `is ${stateOn(engine, rival, at)} on ${at}`;
     return `${rival} also claims ${own.thing.text}, and ${state}. To see the lines: ha check`;

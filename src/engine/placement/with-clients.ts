@@ -2,8 +2,8 @@
 
 import type {NodeName} from '../../base/common/ids.ts';
 import type {ServiceRuntime} from '../../state/service.ts';
-import {reachOn} from './reach.ts';
-import {parentElsewhere, whyAffinityForbids} from './relations.ts';
+import {reachOn} from './client-reach.ts';
+import {whyParentForbidsNode, whyAffinityForbids} from './relations.ts';
 import type {Engine} from '../../state/state.ts';
 
 /**
@@ -20,7 +20,7 @@ export function withClients(
   const reachByNode = new Map(able.map((node) => [node, reachOn(engine, service, node)]));
   const isReached = (node: NodeName): boolean =>
     reachByNode.get(node) === 'reachable' &&
-    parentElsewhere(placement, node) === null &&
+    whyParentForbidsNode(placement, node) === null &&
     whyAffinityForbids(engine, service.config, node) === null;
   if (!able.some(isReached)) return able;
   return able.filter(

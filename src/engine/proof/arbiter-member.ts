@@ -9,7 +9,7 @@ import type {ArbiterConfig} from '../../config/types.ts';
 import {isDown} from '../../state/claims.ts';
 import type {Engine} from '../../state/state.ts';
 import {arbiterExtraMs} from './last-node.ts';
-import {attestedMs} from './watchdog.ts';
+import {announcedWatchdogMs} from './watchdog.ts';
 import {storedCopies} from './copy-reports.ts';
 
 /**
@@ -27,7 +27,8 @@ export function memberOf(engine: Engine, {ttlMs}: ArbiterConfig): MemberEntry {
   const held = engine.services
     .filter(({state, config}) => {
       const isFrozen =
-        state === 'FROZEN_START' || (engine.guard.sent?.isKeep === false && !isDown(state));
+        state === 'FROZEN_START' ||
+        (engine.guard.announcedFreezeOrKeep?.isKeep === false && !isDown(state));
       const stays = isFrozen || state === 'STOP_FAILED' || engine.guard.unguarded.has(config.name);
       return stays && config.nodes.length > 1;
     })
@@ -42,7 +43,7 @@ export function memberOf(engine: Engine, {ttlMs}: ArbiterConfig): MemberEntry {
   return {
     life: engine.incarnation,
     ttlMs,
-    watchdogMs: attestedMs(engine),
+    watchdogMs: announcedWatchdogMs(engine),
     keeping: engine.leaving === 'keeping' || held.length > heldMax,
     held: held.length > heldMax ? [] : held,
     config: engine.change.proposal?.decidedMs == null ? engine.config.digest : '',

@@ -19,20 +19,20 @@ import type {ArbiterConfig} from '../../config/types.ts';
 import type {NodeName} from '../../base/common/ids.ts';
 import {isSameMember, memberOf} from './arbiter-member.ts';
 import {noteLeaseHeld} from './last-node.ts';
-import {noteRequestStored, termQuestion} from './lease-request.ts';
+import {noteRequestStored, leaseLengthRequest} from './lease-request.ts';
 import {shortInArbiter} from '../../ownership/short-lease.ts';
 import {holdsWitnessLease} from '../../ownership/arbiter.ts';
 import {cause, notice, record} from '../../state/emit.ts';
 import type {ArbiterRuntime} from '../../state/own-leases.ts';
 import {markAllDirty, markDirty, type Engine} from '../../state/state.ts';
-import {mayRun} from './watchdog.ts';
+import {mayRunAndBeTakenOver} from './watchdog.ts';
 import {noteArbiterRows} from '../../ownership/endings.ts';
 import {needsNoProof} from '../../state/instances.ts';
 import {ArbiterLease} from '../../state/arbiter-lease.ts';
 import {NodeLease} from '../../ownership/node-lease.ts';
 import {whyNoLease} from '../../ownership/medium-trust.ts';
 import {checkWitnessAnswer, refreshWitnessReceipt} from '../media/witness-access.ts';
-import {hearStoredCopies, lapseCopies} from './copy-reports.ts';
+import {adoptWitnessRecords, doubtRecordsIfLeaseLost} from './copy-reports.ts';
 
 /** How many ms after its timeout a response is still accepted. */
 const lateMs = 2_000;
@@ -64,7 +64,7 @@ export function createArbiter(nowMs: number): ArbiterRuntime {
   };
 }
 
-/** Returns the next time at which `tendArbiter` has something to do. */
+/** Returns the next time at which `sendDueWitnessRequest` has something to do. */
 export function arbiterDueMs(engine: Engine): number {
   const {arbiter, config, leaving, ownLease} = engine;
   if (config.arbiter === null || leaving === 'gone') return Infinity;
@@ -73,7 +73,7 @@ export function arbiterDueMs(engine: Engine): number {
   // more is sent.
   if (arbiter.releasing !== 'no') return arbiter.releasing === 'asked' ? -Infinity : Infinity;
   const hasClaimToWrite = arbiter.wanted.size > 0 && arbiter.lease.id !== null;
-  const leaseLengthDueMs = termQuestion(engine) === null ? Infinity : ownLease.nextWriteMs;
+  const leaseLengthDueMs = leaseLengthRequest(engine) === null ? Infinity : ownLease.nextWriteMs;
   return Math.min(
     arbiter.nextMs,
     leaseLengthDueMs,
@@ -84,7 +84,7 @@ export function arbiterDueMs(engine: Engine): number {
 /**
  * Records a sign of life from a peer, and discards any takeover claim of ours against that peer.
  */
-export function noteArbiterSign({arbiter, nowMs}: Engine, peer: NodeName): void {
+export function discardTakeoverClaim({arbiter, nowMs}: Engine, peer: NodeName): void {
   arbiter.lastSignMs.set(peer, nowMs);
   arbiter.lease.unmark(peer);
   arbiter.wanted.delete(peer);
@@ -94,7 +94,7 @@ export function noteArbiterSign({arbiter, nowMs}: Engine, peer: NodeName): void 
  * Sends a request to the witness if one is due. The engine calls this once per step, and `beat` is
  * true if a regular heartbeat is due in that step.
  */
-export function tendArbiter(engine: Engine, beat: boolean): void {
+export function sendDueWitnessRequest(engine: Engine, beat: boolean): void {
   const {arbiter, config, nowMs} = engine;
   if (config.arbiter === null || engine.leaving === 'gone') return;
   if (arbiter.asked !== null && nowMs < arbiter.asked.untilMs) return;
@@ -110,7 +110,7 @@ export function tendArbiter(engine: Engine, beat: boolean): void {
   //   record) has changed.
   // - A takeover claim.
   if (arbiter.releasing !== 'no') return sendRelease(engine, config.arbiter);
-  const leaseLengthWrite = nowMs < engine.ownLease.nextWriteMs ? null : termQuestion(engine);
+  const leaseLengthWrite = nowMs < engine.ownLease.nextWriteMs ? null : leaseLengthRequest(engine);
   if (leaseLengthWrite !== null) {
     // Pause between attempts, so that a write that keeps failing leaves time for lease renewals.
     engine.ownLease.nextWriteMs = nowMs + 2 * config.arbiter.timeoutMs;
@@ -235,7 +235,7 @@ function mayAcquire(engine: Engine): boolean {
     (service) =>
       service.config.nodes.length < 2 ||
       needsNoProof(service) ||
-      (service.state !== 'UNKNOWN' && !mayRun(engine, service)),
+      (service.state !== 'UNKNOWN' && !mayRunAndBeTakenOver(engine, service)),
   );
   return (
     isIdle || [...peers.keys()].every((peer) => (peerView.echoSentMs(peer) ?? -1) > markedUs.seenMs)
@@ -291,7 +291,7 @@ export function onArbiterAnswer(engine: Engine, answer: ArbiterAnswer): void {
   arbiter.rows = new Map(outcome.rows.map((row) => [row.node, row]));
   noteArbiterRows(engine, gapMs);
   noteClaimAgainstUs(engine);
-  hearStoredCopies(engine);
+  adoptWitnessRecords(engine);
   if (isNameInUseElsewhere(engine)) {
     const detail = `another machine holds a lease under this node's name (${engine.node})`;
     return onRequestFailed(engine, {ok: false, fault: 'foreign', detail});
@@ -404,7 +404,7 @@ function noteClaimAgainstUs(engine: Engine): void {
   if (revision === undefined) arbiter.markedUs = null;
   else if (arbiter.markedUs?.revision !== revision) {
     arbiter.markedUs = {revision, seenMs: nowMs};
-    lapseCopies(engine, new NodeLease(engine));
+    doubtRecordsIfLeaseLost(engine, new NodeLease(engine));
     // A peer has written a new claim against this node. If services run here, we can request a new
     // lease only after every peer has acknowledged a heartbeat that was sent from now on (see
     // `mayAcquire`). So send a heartbeat at once.

@@ -12,7 +12,7 @@ import {powerDeviceOf} from '../../config/times/fence-time.ts';
 import {leasesOf} from '../../config/times/inequalities.ts';
 import type {FenceTimes} from '../../config/times/takeover.ts';
 import type {PowerReport} from '../../failover/types.ts';
-import type {Call, PeerRuntime} from '../../state/peer.ts';
+import type {FenceStatusCall, PeerRuntime} from '../../state/peer.ts';
 import {heardAgeMs, type Engine} from '../../state/state.ts';
 
 /**
@@ -53,7 +53,7 @@ export function onOwnPower(engine: Engine, answer: PowerReport & {readonly attem
 /** Adds a measurement to `calls`. A failed call is recorded as having taken infinitely long. */
 export function noteCall(
   {nowMs}: Engine,
-  calls: Call[],
+  calls: FenceStatusCall[],
   {askedMs, isGood}: {readonly askedMs: number; readonly isGood: boolean},
 ): void {
   calls.push({askedMs, tookMs: isGood ? nowMs - askedMs : Infinity});
@@ -68,7 +68,7 @@ export function callsSince(engine: Engine, peer: PeerRuntime): {ownMs: number; p
   const {ownDevice, nowMs} = engine;
   const heardMs = nowMs - (heardAgeMs(engine, peer) ?? Infinity);
   // `openMs` is how long a call that has not been answered yet has taken so far.
-  const longestMs = (calls: readonly Call[], openMs = 0): number => {
+  const longestMs = (calls: readonly FenceStatusCall[], openMs = 0): number => {
     const recent = calls.filter(({askedMs}) => askedMs >= heardMs).map(({tookMs}) => tookMs);
     const worstMs = recent.length < callsMin ? Infinity : Math.max(openMs, ...recent);
     return worstMs > slowMs(Math.min(...calls.map(({tookMs}) => tookMs))) ? Infinity : worstMs;
@@ -81,7 +81,7 @@ export function callsSince(engine: Engine, peer: PeerRuntime): {ownMs: number; p
  * Returns the median response time, or Infinity if the last call failed. The median is used so that
  * one slow call does not change the forecast of the failover time.
  */
-function usualMs(calls: readonly Call[]): number {
+function usualMs(calls: readonly FenceStatusCall[]): number {
   const timesMs = calls.map(({tookMs}) => tookMs).filter((ms) => ms < Infinity);
   if (calls.at(-1)?.tookMs === Infinity) return Infinity;
   return timesMs.toSorted((left, right) => left - right)[(timesMs.length - 1) >> 1] ?? Infinity;

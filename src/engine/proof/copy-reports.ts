@@ -23,7 +23,7 @@ import type {NodeName} from '../../base/common/ids.ts';
 import {isLeasedByMajority} from '../../config/times/inequalities.ts';
 import type {CopyReport, ServiceClaim} from '../../heartbeat/types.ts';
 import {
-  hasForgotten,
+  hasLostSavedState,
   mayContinueWithoutUs,
   promisesToRead,
   settleDoubts,
@@ -125,7 +125,7 @@ function fromWire(engine: Engine, service: ServiceRuntime, word: CopyReport): He
  * the service's epoch is updated from it. `isCurrent` is true if the heartbeat is known to have
  * been sent after this daemon started.
  */
-export function hearCopies(
+export function onPeerReplicaReport(
   engine: Engine,
   service: ServiceRuntime,
   arrived: {readonly peer: PeerRuntime; readonly claim: ServiceClaim; readonly isCurrent: boolean},
@@ -135,7 +135,7 @@ export function hearCopies(
   const before = {isInDoubt: replica.mayHaveMissed(), report: copies.heard.get(peer.name)};
   // Only a heartbeat with a new sequence number is news, because an unchanged disk slot is read
   // repeatedly.
-  const isNewHeartbeat = isCurrent && peer.signMs === engine.nowMs;
+  const isNewHeartbeat = isCurrent && peer.lastSignOfLifeMs === engine.nowMs;
   const reported = claim.copy && fromWire(engine, service, claim.copy);
   // Ignore the peer's promise to read the stored record (`readsStore`) if the report may be old,
   // because the peer may have withdrawn it in a heartbeat to our previous daemon.
@@ -156,7 +156,8 @@ export function hearCopies(
   const isLive = isWriter && (runs(claim.state) || claim.state === 'STARTING');
   if (record !== null)
     adoptIfNewer(engine, service, record, {isLive, isDerived: report === undefined});
-  if (isNewHeartbeat && !hasForgotten(engine, service, peer.name)) replica.hear(peer.name, heard);
+  if (isNewHeartbeat && !hasLostSavedState(engine, service, peer.name))
+    replica.hear(peer.name, heard);
   // A running primary whose record agrees with ours confirms that record, which ends `isUnsure`.
   // Two records are rivals if they name different primaries for the same epoch.
   const isFromCurrentPrimary =
@@ -238,7 +239,7 @@ function adoptIfNewer(
   // `earlierQuorums` lists the replica sets of earlier records on which another node might still
   // base a promotion. If this node was the primary, those records are unknown, so assume the worst.
   copies.earlierQuorums =
-    record.writer === engine.node ? eachAlone(otherNodes(engine, service)) : [];
+    record.writer === engine.node ? singleNodeQuorums(otherNodes(engine, service)) : [];
   // Repeat the readiness check, because the drivers assess their replicas against the last primary.
   if (!isLive && own?.epoch !== record.epoch) service.ready.dueMs = 0;
   persistChanged(engine, service);
@@ -271,7 +272,7 @@ function hasSynchronousStandbys({replica, config}: ServiceRuntime): boolean {
  * Returns one quorum for each node, containing only that node. This is the worst case for earlier
  * records that are unknown, in which any node might consider its replica up to date.
  */
-export function eachAlone(nodes: readonly NodeName[]): ReturnType<typeof allOf>[] {
+export function singleNodeQuorums(nodes: readonly NodeName[]): ReturnType<typeof allOf>[] {
   return nodes.map((node) => allOf([node]));
 }
 
@@ -279,7 +280,7 @@ export function eachAlone(nodes: readonly NodeName[]): ReturnType<typeof allOf>[
  * Adopts newer records from the nodes' entries in the witness. Call this after each of its
  * responses.
  */
-export function hearStoredCopies(engine: Engine): void {
+export function adoptWitnessRecords(engine: Engine): void {
   for (const {node, member} of engine.arbiter.rows.values()) {
     for (const [name, {record}] of Object.entries(member?.copies ?? {})) {
       const service = engine.byName.get(name as never) ?? engine.byOldName.get(name as never);
@@ -291,14 +292,14 @@ export function hearStoredCopies(engine: Engine): void {
       if (hasNoHeartbeatYet) service.copies.heard.set(node, word);
     }
   }
-  wakeCopies(engine);
+  wakeServicesAwaitingRecords(engine);
 }
 
 /**
  * Re-evaluates the services that are waiting for a record to be stored or read. Call this after
  * each access to a heartbeat disk or the witness.
  */
-export function wakeCopies(engine: Engine): void {
+export function wakeServicesAwaitingRecords(engine: Engine): void {
   for (const service of engine.services) {
     const {copies, waiting} = service;
     if (copies.sent !== null) settleDoubts(engine, service);
@@ -357,12 +358,12 @@ export function noteStored(engine: Engine, {copies: {sent}, config}: ServiceRunt
  * Marks our records as possibly outdated if this node has lost its lease. Without a lease, another
  * node may take a service over without this node learning of it.
  */
-export function lapseCopies(engine: Engine, nodeLease: NodeLease): void {
+export function doubtRecordsIfLeaseLost(engine: Engine, nodeLease: NodeLease): void {
   // `markedUs` is set if a peer has written a takeover claim against this node in the witness.
   const hasClaimAgainstUs = engine.arbiter.markedUs !== null;
   for (const service of engine.services) {
     if (service.copies.sent === null || !nodeLease.appliesTo(service)) continue;
-    if (hasClaimAgainstUs || engine.nowMs >= nodeLease.untilMs(service))
+    if (hasClaimAgainstUs || engine.nowMs >= nodeLease.mustBeStoppedMs(service))
       service.replica.lapse(otherNodes(engine, service), engine.nowMs);
   }
 }

@@ -26,7 +26,7 @@ import {planTests, sectionOf} from './fence-test.ts';
 import {createPowerCheck, wasSeenOn, trustedDevices} from './power-check.ts';
 import {markAllDirty, type Engine} from '../../state/state.ts';
 import type {FenceFact} from '../../state/saved-state.ts';
-import type {Asked, Input} from '../../state/types.ts';
+import type {CommandSender, Input} from '../../state/types.ts';
 import type {FenceView} from '../../state/view.ts';
 import {fencesOf, fenceCooldownMs} from '../../state/fences.ts';
 import {peerEvidence} from '../../ownership/evidence.ts';
@@ -58,9 +58,9 @@ export function createFence(known: FenceFact | undefined, nowMs: number): FenceR
     recheck: null,
     dueMs: Infinity,
     aimed: {atMs: nowMs, turns: 0},
-    isUnheard: false,
+    isSilentSincePowerOff: false,
     boot: null,
-    row: {count: 0, lastMs: -Infinity},
+    failureStreak: {count: 0, lastMs: -Infinity},
     failures: 0,
     autoAtMs: known?.spent === true ? nowMs : null,
     power: createPowerCheck(known?.saidOn ?? null),
@@ -98,7 +98,7 @@ function isSameFences(left: readonly FenceFact[], right: readonly FenceFact[]): 
 }
 
 /** Handles `ha fence NODE`. The reply is sent when the attempt has finished. */
-export function orderFence(engine: Engine, node: NodeName, asked: Asked): void {
+export function onFenceCommand(engine: Engine, node: NodeName, asked: CommandSender): void {
   const peer = engine.peers.get(node);
   if (peer === undefined) {
     const text =
@@ -152,7 +152,7 @@ export function beginFence(engine: Engine, peer: PeerRuntime, why: Cause): void 
   fence.sinceMs = engine.nowMs;
   fence.begunMs = engine.nowMs;
   fence.reportedBy = null;
-  fence.isUnheard = false;
+  fence.isSilentSincePowerOff = false;
   fence.detail = why.detail;
   const {attempt} = fence;
   const levels = fencesOf(engine, peer.name).length;
@@ -173,7 +173,7 @@ export function beginFence(engine: Engine, peer: PeerRuntime, why: Cause): void 
  * the agent is waiting for permission to send `off`. `fence-tried` means that one call to a device
  * has failed, and `fence-result` that the attempt has ended.
  */
-export function onFenceNews(
+export function onFenceReport(
   engine: Engine,
   news: Input & {readonly type: 'fence-ready' | 'fence-tried' | 'fence-result'},
 ): void {
@@ -230,7 +230,7 @@ export function recheckPeer(engine: Engine, peer: PeerRuntime): void {
   if (engine.nowMs < recheck.goMs) return;
   // Hold back the `off` while this node cannot reach its heartbeat disk or witness, because this
   // node may be the one that is cut off.
-  if (peer.heardThisLife && lacksMedium(judgeLeases(peerEvidence(engine, peer)))) {
+  if (peer.wasEverConnected && lacksMedium(judgeLeases(peerEvidence(engine, peer)))) {
     recheck.goMs = engine.nowMs + engine.config.timing.beatMs;
     return;
   }
@@ -361,9 +361,13 @@ export function forgetFence({fence, incarnation}: PeerRuntime): void {
  * raised. Heartbeats in the first `pathMs` after the fencing are ignored, because they may have
  * been sent before the power was cut.
  */
-export function doubtFence(engine: Engine, peer: PeerRuntime, pathMs: number): void {
+export function checkFenceAgainstHeartbeat(
+  engine: Engine,
+  peer: PeerRuntime,
+  pathMs: number,
+): void {
   const {fence} = peer;
-  fence.isUnheard = false;
+  fence.isSilentSincePowerOff = false;
   // The heartbeat invalidates a power query that is in progress, and ends the wait for a boot.
   if (fence.power.asked !== null) fence.power.asked.isVoid = true;
   if (fence.boot !== null && engine.nowMs > fence.boot.sinceMs + pathMs) fence.boot = null;

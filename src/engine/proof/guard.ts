@@ -17,7 +17,12 @@ import {
   suspendLimitMs,
 } from '../../config/times/guard.ts';
 import {addressHoldMs} from '../../config/times/inequalities.ts';
-import type {Ask, GuardNews, GuardReport, Term} from '../../guard/types.ts';
+import type {
+  LeaseRequestTimes,
+  GuardNews,
+  GuardReport,
+  ServiceDeadline,
+} from '../../guard/types.ts';
 import type {Frame} from '../../heartbeat/types.ts';
 import type {ServiceName} from '../../base/common/ids.ts';
 import type {Cause} from '../../base/common/words.ts';
@@ -29,19 +34,24 @@ import {
 } from '../../ownership/alone.ts';
 import {addressesEndMs, deadlineOf, type BothLeases} from '../../ownership/deadline.ts';
 import {isExcludedAsDead} from '../../ownership/quorum.ts';
-import type {Reading} from '../../ownership/evidence.ts';
-import {isLeased, longEndsMs, mayAttestP3, NodeLease} from '../../ownership/node-lease.ts';
+import type {TurnEvidence} from '../../ownership/evidence.ts';
+import {isLeased, longLeaseDeadlines, mayAttestP3, NodeLease} from '../../ownership/node-lease.ts';
 import {announceService, isDown} from '../../state/claims.ts';
 import {cause, notice, record} from '../../state/emit.ts';
 import {isAlive} from '../../state/peer.ts';
 import type {ServiceRuntime} from '../../state/service.ts';
 import {dateOf, markDirty, type Engine} from '../../state/state.ts';
 import {onRecovered, recoveredEndMs} from './recovered.ts';
-import {allHeedFreeze, isKnown, isOnMedium, noteAnnouncedFreezeOrKeep} from './spared.ts';
-import {isKeepKnown, mayRun} from './watchdog.ts';
+import {
+  allPeersRespectFreeze,
+  isAnnouncementKnown,
+  isAnnouncementStored,
+  noteAnnouncedFreezeOrKeep,
+} from './spared.ts';
+import {isKeepKnown, mayRunAndBeTakenOver} from './watchdog.ts';
 
 /** Returns why the guard would not reset this node, or null if it would. */
-export function noResetWhy({config, node, guard}: Engine): string | null {
+export function whyGuardCannotReset({config, node, guard}: Engine): string | null {
   return resetBarrier(config, node) ?? guard.resetFault;
 }
 
@@ -91,7 +101,7 @@ export function willSuspend(engine: Engine, service: ServiceRuntime): boolean {
  * only those that have changed. The engine calls this once per step, before heartbeats are sent.
  * `beat` is true if a regular heartbeat is due.
  */
-export function tendGuard(engine: Engine, reading: Reading, beat: boolean): void {
+export function sendGuardDeadlines(engine: Engine, reading: TurnEvidence, beat: boolean): void {
   const {guard, nowMs} = engine;
   if (beat) guard.beatMs = nowMs;
   if (guard.state === 'off') return;
@@ -100,12 +110,13 @@ export function tendGuard(engine: Engine, reading: Reading, beat: boolean): void
   // last full update. This compares sums of expiry times, which grow with each renewal. The check
   // is skipped if no deadline depends on the lease (`followsLeases`).
   let proven = guard.followsLeases ? new NodeLease(engine, 'proven') : null;
-  const isRenewed = proven !== null && Math.abs(proven.stamp - guard.stamp) >= beatMs / 2;
+  const isRenewed =
+    proven !== null && Math.abs(proven.sumOfExpiries - guard.lastLeaseSum) >= beatMs / 2;
   // The guard must be told whether all other nodes are off, so a change requires a full update.
   const alone = guard.state === 'holding' && isAlone(engine);
-  if (alone !== guard.isAlone) guard.isStale = true;
+  if (alone !== guard.isAlone) guard.needsFullUpdate = true;
   guard.isAlone = alone;
-  const isFullUpdate = beat || isRenewed || guard.isStale || engine.leaving === 'keeping';
+  const isFullUpdate = beat || isRenewed || guard.needsFullUpdate || engine.leaving === 'keeping';
   if (!isFullUpdate && guard.changed.size === 0) return;
   // The `proven` lease is what this daemon has obtained itself. The `presumed` lease also includes
   // the time that a newly started daemon is assumed to have left from its predecessor.
@@ -116,7 +127,7 @@ export function tendGuard(engine: Engine, reading: Reading, beat: boolean): void
   noteAnnouncedFreezeOrKeep(engine);
   // Compute the deadlines. Services with the same deadline and action share one entry.
   const changed = () => [...guard.changed].flatMap((name) => engine.byName.get(name) ?? []);
-  const terms: (Term & {readonly services: ServiceName[]})[] = [];
+  const terms: (ServiceDeadline & {readonly services: ServiceName[]})[] = [];
   const released: ServiceName[] = [];
   for (const service of isFullUpdate ? engine.services : changed()) {
     const deadline = refreshDeadline(engine, service, nodeLease);
@@ -130,8 +141,8 @@ export function tendGuard(engine: Engine, reading: Reading, beat: boolean): void
     }
   }
   if (isFullUpdate) forgetRemoved(engine);
-  if (isFullUpdate) guard.stamp = proven.stamp;
-  guard.isStale = false;
+  if (isFullUpdate) guard.lastLeaseSum = proven.sumOfExpiries;
+  guard.needsFullUpdate = false;
   guard.changed.clear();
   const aloneFlag = alone && guard.deadlines.size > 0 ? {isAlone: true as const} : {};
   const resumed = guard.resumed.size > 0 ? {resumed: [...guard.resumed]} : {};
@@ -141,7 +152,7 @@ export function tendGuard(engine: Engine, reading: Reading, beat: boolean): void
     order: {
       atMs: nowMs,
       quietMs: beatMs + stallMs,
-      mayReset: noResetWhy(engine) === null,
+      mayReset: whyGuardCannotReset(engine) === null,
       terms,
       released: isFullUpdate ? 'others' : released,
       ...(ask && {ask}),
@@ -163,11 +174,11 @@ export function tendGuard(engine: Engine, reading: Reading, beat: boolean): void
  * Returns null if the disks and the witness already show the long lease, or if the daemon is
  * exiting and all services are down.
  */
-function longLeaseFallbackOf(engine: Engine): Ask | null {
+function longLeaseFallbackOf(engine: Engine): LeaseRequestTimes | null {
   const {ownLease, guard, config, leaving, services} = engine;
   if (!mediumMayShowShortLease(engine)) return null;
   if (leaving !== 'no' && services.every(({state}) => isDown(state))) return null;
-  const {diskMs, arbiterMs} = longEndsMs(engine);
+  const {diskMs, arbiterMs} = longLeaseDeadlines(engine);
   return {
     sinceMs: ownLease.shortMs,
     atMs: ownLease.guardAsksMs,
@@ -187,7 +198,7 @@ const deadlineFields = Object.keys({
   isSuspended: true,
   isTaken: true,
 } satisfies Record<DeadlineField, true>) as readonly DeadlineField[];
-type DeadlineField = Exclude<keyof Term, 'services'>;
+type DeadlineField = Exclude<keyof ServiceDeadline, 'services'>;
 
 /**
  * Recomputes the service's deadline, and stores it in `guard.deadlines`. Returns the deadline to
@@ -197,7 +208,7 @@ function refreshDeadline(
   engine: Engine,
   service: ServiceRuntime,
   nodeLease: BothLeases,
-): Omit<Term, 'services'> | null {
+): Omit<ServiceDeadline, 'services'> | null {
   const {guard} = engine;
   const {name} = service.config;
   // `isBound` is true if the service may run only with a lease.
@@ -205,7 +216,7 @@ function refreshDeadline(
   // Once the service is down, forget what the guard knew about its last run and did to it.
   if (isDown(service.state) || service.state === 'START_READY') {
     if (guard.doomed.has(name)) markDirty(engine, service);
-    for (const known of [guard.spent, guard.doomed, guard.measured]) known.delete(name);
+    for (const known of [guard.expiredDeadlines, guard.doomed, guard.measured]) known.delete(name);
     service.lease.endSuspension();
   }
   // If the guard has begun to stop or kill the service (`doomed`), the engine must stop it too.
@@ -217,7 +228,8 @@ function refreshDeadline(
   // to the guard. A stopped service has no deadline. A running service that needs no lease has a
   // deadline that follows only our heartbeats. The exception is while we announce a freeze or a
   // shutdown with `--keep`.
-  const ignoresRenewals = !isBound && service.state === 'STARTED' && guard.sent === null;
+  const ignoresRenewals =
+    !isBound && service.state === 'STARTED' && guard.announcedFreezeOrKeep === null;
   guard.followsLeases ||= !ignoresRenewals && !isDown(service.state);
   noteWhetherUnguarded(engine, service, isBound);
   // A suspended service keeps its old deadline, until the guard kills its processes (`endedBy`).
@@ -230,7 +242,7 @@ function refreshDeadline(
     guard.recovered.delete(name);
     return null;
   }
-  guard.spent.delete(name);
+  guard.expiredDeadlines.delete(name);
   guard.deadlines.set(name, deadline.endMs);
   return deadline;
 }
@@ -239,7 +251,10 @@ function refreshDeadline(
  * Returns the deadline of a suspended service. It is the deadline that has already passed, so that
  * a replacement guard also suspends the service.
  */
-function deadlineWhileSuspended(engine: Engine, service: ServiceRuntime): Omit<Term, 'services'> {
+function deadlineWhileSuspended(
+  engine: Engine,
+  service: ServiceRuntime,
+): Omit<ServiceDeadline, 'services'> {
   const {endMs, givenUpBy} = service.lease.suspension!;
   const isStopping =
     service.state === 'STOPPING' || service.plan?.aborted === true || givenUpBy !== undefined;
@@ -261,7 +276,7 @@ function deadlineWhileSuspended(engine: Engine, service: ServiceRuntime): Omit<T
 function actionAtDeadline(
   engine: Engine,
   service: ServiceRuntime,
-): Pick<Term, 'suspendMs' | 'isTaken'> {
+): Pick<ServiceDeadline, 'suspendMs' | 'isTaken'> {
   const suspendMs = suspendMsOf(engine, service);
   const {reason} = service.lease.suspension?.givenUpBy ?? service.cause;
   if (reason === 'higher-epoch' && service.state !== 'STARTED') return {isTaken: true};
@@ -276,9 +291,9 @@ function actionAtDeadline(
 function isAlreadyEnforced(
   {guard, nowMs}: Engine,
   name: ServiceName,
-  deadline: Omit<Term, 'services'>,
+  deadline: Omit<ServiceDeadline, 'services'>,
 ): boolean {
-  const enforcedMs = guard.spent.get(name);
+  const enforcedMs = guard.expiredDeadlines.get(name);
   return enforcedMs !== undefined && (deadline.endMs <= enforcedMs || deadline.stopMs <= nowMs);
 }
 
@@ -292,16 +307,18 @@ function computeDeadline(
   engine: Engine,
   service: ServiceRuntime,
   {nodeLease, isBound}: {readonly nodeLease: BothLeases; readonly isBound: boolean},
-): Omit<Term, 'services'> | null {
+): Omit<ServiceDeadline, 'services'> | null {
   const {state, plan, config} = service;
-  const isStopping = (state === 'STOPPING' && plan?.isHeld !== true) || plan?.aborted === true;
+  const isStopping =
+    (state === 'STOPPING' && plan?.awaitsDependents !== true) || plan?.aborted === true;
   if (isBound) {
     if (confirmationsReplaceLease(engine)) return null;
     // Only a lease that this daemon has obtained may move the deadline later than `lastMs`, which
     // is the previous deadline. That deadline may be pending, already enforced, or saved by the
     // previous daemon.
-    const {deadlines, spent} = engine.guard;
-    const currentEndMs = deadlines.get(config.name) ?? spent.get(config.name) ?? Infinity;
+    const {deadlines, expiredDeadlines} = engine.guard;
+    const currentEndMs =
+      deadlines.get(config.name) ?? expiredDeadlines.get(config.name) ?? Infinity;
     const suspends = (): boolean => willSuspend(engine, service);
     const lastMs = Math.min(
       currentEndMs,
@@ -329,7 +346,7 @@ function noteWhetherUnguarded(engine: Engine, service: ServiceRuntime, isBound: 
   const {guard} = engine;
   const {name} = service.config;
   const mayOutlive = (): boolean =>
-    noResetWhy(engine) !== null && unkillableResources(engine, service).length > 0;
+    whyGuardCannotReset(engine) !== null && unkillableResources(engine, service).length > 0;
   const isUnguarded =
     isBound && !sharesMachine(engine.config) && (guard.state === 'failed' || mayOutlive());
   if (isUnguarded === guard.unguarded.has(name)) return;
@@ -340,8 +357,8 @@ function noteWhetherUnguarded(engine: Engine, service: ServiceRuntime, isBound: 
 
 /** Deletes the guard state of services that no longer exist. */
 function forgetRemoved({guard, byName}: Engine): void {
-  const {deadlines, recovered, spent, doomed, measured, unguarded} = guard;
-  for (const known of [deadlines, recovered, spent, doomed, measured, unguarded]) {
+  const {deadlines, recovered, expiredDeadlines, doomed, measured, unguarded} = guard;
+  for (const known of [deadlines, recovered, expiredDeadlines, doomed, measured, unguarded]) {
     for (const name of known.keys()) if (!byName.has(name)) known.delete(name);
   }
 }
@@ -361,30 +378,39 @@ function needsDeadline(engine: Engine, service: ServiceRuntime): boolean {
   if (isDown(state) || state === 'START_READY') return false;
   // Our heartbeats may be announcing a freeze of this node or the cluster (`isKeep` is false), or a
   // shutdown with `--keep` (`isKeep` is true).
-  const {sent} = guard;
+  const {announcedFreezeOrKeep} = guard;
   // No deadline is needed once the peers have acknowledged the shutdown, or can read it from the
   // heartbeat disks or the witness.
-  if (sent?.isKeep === true && (isKeepKnown(engine) || isOnMedium(engine, sent.atMs))) return false;
+  if (
+    announcedFreezeOrKeep?.isKeep === true &&
+    (isKeepKnown(engine) || isAnnouncementStored(engine, announcedFreezeOrKeep.atMs))
+  )
+    return false;
   // A service in an unknown state keeps its deadline. If it has none, it gets one if it may be
   // running and a takeover is allowed.
   if (state === 'UNKNOWN') {
-    const isTakeoverForbidden = freeze !== null || failed === 'stop' || sent !== null;
+    const isTakeoverForbidden =
+      freeze !== null || failed === 'stop' || announcedFreezeOrKeep !== null;
     return (
-      hadDeadline || (!isTakeoverForbidden && (interrupted !== null || mayRun(engine, service)))
+      hadDeadline ||
+      (!isTakeoverForbidden && (interrupted !== null || mayRunAndBeTakenOver(engine, service)))
     );
   }
   // A service that is frozen, or whose stop has failed, keeps its deadline until the other nodes
   // know of that state.
   if (state === 'FROZEN_START' || state === 'STOP_FAILED') {
     const announced = {sequence: service.announcement.sequence, atMs: service.sinceMs};
-    return hadDeadline && !isKnown(engine, service, announced);
+    return hadDeadline && !isAnnouncementKnown(engine, service, announced);
   }
 
   // In all other states the service needs a deadline, unless this node is frozen and all peers
   // respect freezes.
-  if (sent?.isKeep !== false || !allHeedFreeze(engine)) return true;
+  if (announcedFreezeOrKeep?.isKeep !== false || !allPeersRespectFreeze(engine)) return true;
   // This node is frozen, so the deadline is needed only until the other nodes know of the freeze.
-  return (hadDeadline || state === 'STARTING') && !isKnown(engine, service, sent);
+  return (
+    (hadDeadline || state === 'STARTING') &&
+    !isAnnouncementKnown(engine, service, announcedFreezeOrKeep)
+  );
 }
 
 /**
@@ -395,9 +421,9 @@ function needsDeadline(engine: Engine, service: ServiceRuntime): boolean {
 export function guardDelaysExit(engine: Engine): boolean {
   const {guard, config, nowMs} = engine;
   if (guard.deadlines.size === 0) return false;
-  guard.leavesMs ??= nowMs;
+  guard.exitWaitSinceMs ??= nowMs;
   const renewalsMs = config.disks.map(({renewMs, ioMs}) => 2 * renewMs + ioMs);
-  return nowMs < guard.leavesMs + Math.max(config.timing.deadMs, ...renewalsMs);
+  return nowMs < guard.exitWaitSinceMs + Math.max(config.timing.deadMs, ...renewalsMs);
 }
 
 /** Returns a suffix for the shutdown message, which names the services that the guard will end. */
@@ -437,7 +463,7 @@ export function onGuard(engine: Engine, report: GuardReport): void {
   // The remaining reports give the guard's new state: `failed`, or `holding`, which means running.
   const {pid} = guard;
   guard.state = report.kind;
-  guard.isStale = engine.announce = true;
+  guard.needsFullUpdate = engine.announce = true;
   guard.detail = report.kind === 'failed' ? report.detail : '';
   if (report.kind === 'failed')
     recordAndLog(engine, null, 'alarm', cause('guard-failed', report.detail));
@@ -468,7 +494,7 @@ function onGuardAction(engine: Engine, report: GuardReport & {readonly kind: 'ne
   const service = engine.byName.get(name) ?? null;
   // The same report can arrive twice, because the daemon also enforces a deadline if the guard is
   // late.
-  if (date === undefined && guard.spent.has(name)) return;
+  if (date === undefined && guard.expiredDeadlines.has(name)) return;
   const isAlreadyKnown =
     date === undefined && (service?.lease.suspension != null || guard.doomed.has(name));
   if (kind === 'suspended' && isAlreadyKnown) return;
@@ -493,7 +519,8 @@ function onGuardAction(engine: Engine, report: GuardReport & {readonly kind: 'ne
   if (service === null) return;
   // Bring the service's state in line with what the guard has done.
   const endMs = guard.deadlines.get(name);
-  const mayRunHere = date === undefined ? endMs !== undefined : mayRun(engine, service);
+  const mayRunHere =
+    date === undefined ? endMs !== undefined : mayRunAndBeTakenOver(engine, service);
   if (kind === 'suspended') {
     if (mayRunHere) noteSuspended(engine, service, Math.min(atMs - news.lateMs, endMs ?? Infinity));
     return;
@@ -508,7 +535,7 @@ function onGuardAction(engine: Engine, report: GuardReport & {readonly kind: 'ne
   if (kind !== 'unplugged' && service.state !== 'FROZEN_START') guard.doomed.add(name);
   if (kind === 'stopping') return;
   // The guard has finished. Record the deadline as enforced, and probe what is left of the service.
-  guard.spent.set(name, endMs);
+  guard.expiredDeadlines.set(name, endMs);
   service.probes.planAt(engine.nowMs);
   service.dueMs = engine.serviceDueMs = engine.nowMs;
 }

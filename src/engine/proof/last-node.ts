@@ -26,7 +26,7 @@ import {markAllDirty, type Engine} from '../../state/state.ts';
  * Begins or ends the extended lease. The engine calls this in each step, before anything reads this
  * node's lease.
  */
-export function tendLastLease(engine: Engine): void {
+export function updateLastNodeLease(engine: Engine): void {
   const {config, services} = engine;
   if (!needsExtendedLease(engine)) {
     if (engine.lastLease === null) return;
@@ -48,7 +48,7 @@ export function tendLastLease(engine: Engine): void {
 export function endLastLease(engine: Engine): void {
   if (engine.lastLease === null) return;
   engine.lastLease = null;
-  engine.guard.isStale = true;
+  engine.guard.needsFullUpdate = true;
   markAllDirty(engine);
   notify(engine, 'the lease of this node has its ordinary length again');
 }

@@ -14,7 +14,7 @@ import {markAllDirty, type Engine} from '../../state/state.ts';
  * Removes from `unaware` the peers and disks that have received our request. The engine calls this
  * in each step, before anything reads this node's lease.
  */
-export function noteAware(engine: Engine): void {
+export function noteLongLeaseRequestDelivery(engine: Engine): void {
   const {ownLease, peers, peerView, media, config} = engine;
   if (ownLease.isShort) return;
   for (const id of ownLease.unaware) {
@@ -37,7 +37,7 @@ export function noteAware(engine: Engine): void {
 /** Notes that the peer, disk or witness `id` has our request, and so grants the long lease. */
 export function noteRequestStored(engine: Engine, id: string): void {
   if (engine.ownLease.isShort || !engine.ownLease.unaware.delete(id)) return;
-  engine.guard.isStale = true;
+  engine.guard.needsFullUpdate = true;
   markAllDirty(engine);
 }
 
@@ -45,7 +45,7 @@ export function noteRequestStored(engine: Engine, id: string): void {
  * Returns the request that updates our entry `term` in the witness, which says whether our lease is
  * short. Returns null if no update is needed. The field `life` is this daemon's incarnation.
  */
-export function termQuestion(engine: Engine): ArbiterQuestion | null {
+export function leaseLengthRequest(engine: Engine): ArbiterQuestion | null {
   const {ownLease, arbiter, config, incarnation: life} = engine;
   const {isShort, revision, unaware} = ownLease;
   const leaseId = arbiter.lease.id;

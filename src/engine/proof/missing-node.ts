@@ -17,7 +17,7 @@ import {majorityOf, nodesCounted} from '../../ownership/quorum.ts';
 
 /** Returns true if the peer is missing and startup fencing applies to it. */
 export function isMissing(engine: Engine, peer: PeerRuntime): boolean {
-  const isUnheard = !peer.heardThisLife && peer.state === 'silent';
+  const isUnheard = !peer.wasEverConnected && peer.state === 'silent';
   return isUnheard && engine.config.timing.startupFencingMs > 0 && hasMajority(engine);
 }
 

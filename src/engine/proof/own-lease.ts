@@ -21,7 +21,7 @@ import type {ServiceRuntime} from '../../state/service.ts';
 import type {Engine} from '../../state/state.ts';
 import {willSuspend} from './guard.ts';
 import {isStoredShort, revisionOf} from './lease-request.ts';
-import {attestedMs} from './watchdog.ts';
+import {announcedWatchdogMs} from './watchdog.ts';
 
 /** Returns the initial state, in which this node has the long lease. */
 export function createOwnLease(): OwnLease {
@@ -34,7 +34,7 @@ export function createOwnLease(): OwnLease {
  * Switches between the short and the long lease as needed. The engine calls this in each step,
  * after the services have been evaluated and before the guard is given its deadlines.
  */
-export function tendOwnLease(engine: Engine, beat: boolean): void {
+export function chooseLeaseLength(engine: Engine, beat: boolean): void {
   const {ownLease, config, guard, nowMs} = engine;
   if (!hasShortLease(config)) {
     ownLease.why = '';
@@ -47,7 +47,7 @@ export function tendOwnLease(engine: Engine, beat: boolean): void {
   ownLease.guardAsksMs = Math.max(ownLease.guardAsksMs, acknowledgedMs + guardAsksMs(config));
   // All services are examined at a regular heartbeat (`beat`) or when all deadlines must be
   // recomputed, and otherwise only the changed ones. Only a full examination can shorten the lease.
-  const isAll = beat || guard.isStale;
+  const isAll = beat || guard.needsFullUpdate;
   if (!isAll && !ownLease.isShort) return;
   const changed = () => [...guard.changed].flatMap((name) => engine.byName.get(name) ?? []);
   const why = whyLong(engine) ?? whyUnsuspendable(engine, isAll ? engine.services : changed());
@@ -87,7 +87,7 @@ function whyLong(engine: Engine): string | null {
   if (engine.leaving !== 'no') return 'its daemon is shutting down';
   if (engine.change.proposal !== null) return 'the configuration is being changed';
   if (guard.state === 'failed') return 'it has no guard';
-  return attestedMs(engine) > 0 ? 'its watchdog is armed' : mediumTrouble(engine);
+  return announcedWatchdogMs(engine) > 0 ? 'its watchdog is armed' : mediumTrouble(engine);
 }
 
 /**
@@ -129,9 +129,12 @@ function whyUnsuspendable(engine: Engine, services: readonly ServiceRuntime[]): 
  * lease is still in effect, and that no pending disk write could overwrite a future request.
  */
 function mayShorten({ownLease, media, peers, leasesLeft, lastLease, nowMs}: Engine): boolean {
-  // A longer lease may remain from the time when a peer was confirmed dead (`spared`), from before
-  // a reload (`leasesLeft`), or from being the last running node (`lastLease`).
-  const sparedMs = [...peers.values()].map(({spared}) => spared?.quorumMs ?? -Infinity);
+  // A longer lease may remain from the time when a peer was confirmed dead (`graceAfterReturn`),
+  // from before a reload (`captureLeaseExpiries`), or from being the last running node
+  // (`lastLease`).
+  const sparedMs = [...peers.values()].map(
+    ({graceAfterReturn}) => graceAfterReturn?.quorumMs ?? -Infinity,
+  );
   if (lastLease !== null || nowMs < Math.max(leasesLeft?.quorumMs ?? 0, ...sparedMs)) return false;
   const sequence = Math.max(ownLease.clearedSequence, ownLease.askedSequence);
   return media.every(({kind, writeSequence = 0}) => kind === 'link' || writeSequence >= sequence);
@@ -149,7 +152,7 @@ function switchToShortLease(engine: Engine): void {
   ownLease.isShort = true;
   ownLease.shortMs = ownLease.nextWriteMs = nowMs;
   ownLease.revision = revisionOf(engine);
-  engine.guard.isStale = engine.announce = true;
+  engine.guard.needsFullUpdate = engine.announce = true;
 }
 
 /** Requests the long lease. */
@@ -161,7 +164,7 @@ function requestLongLease(engine: Engine): void {
   // Force a heartbeat in this step. Ordinary changes may be batched and sent later, but `askedMs`
   // and `askedSequence` must describe the first heartbeat that carries the request.
   engine.burst.unshift(nowMs);
-  engine.guard.isStale = engine.announce = engine.readsAgain = true;
+  engine.guard.needsFullUpdate = engine.announce = engine.readsAgain = true;
 }
 
 /**

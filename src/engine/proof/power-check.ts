@@ -13,10 +13,10 @@
  * If the peer is powered on right after the reading, it cannot obtain the same proof against this
  * node, because this node has had power since before the peer booted.
  *
- * In a peer's state `fence.power`, `asked` is the reading in progress, and `vain` counts the
- * readings that have brought no proof. `tests` has one entry for each device, and `testing` is a
- * routine device test in progress. `known` is a checksum of the first device's settings, and is set
- * once that device is trusted.
+ * In a peer's state `fence.power`, `asked` is the reading in progress, and `readingCount` counts
+ * the readings that have brought no proof. `tests` has one entry for each device, and `testing` is
+ * a routine device test in progress. `known` is a checksum of the first device's settings, and is
+ * set once that device is trusted.
  */
 
 import {lateBeats, powerDeviceOf} from '../../config/times/fence-time.ts';
@@ -51,8 +51,8 @@ export function createPowerCheck(known: string | null): PowerCheck {
     calls: [],
     endedMs: -Infinity,
     rereadMs: -Infinity,
-    vain: 0,
-    dark: null,
+    readingCount: 0,
+    deviceThatFoundOff: null,
     unknownCount: 0,
   };
 }
@@ -74,12 +74,12 @@ export function checkPower(engine: Engine, peer: PeerRuntime): void {
     power.rereadMs = engine.nowMs;
   }
   if (!lacksProof(engine, peer)) {
-    power.vain = 0;
+    power.readingCount = 0;
     return;
   }
   if (power.asked !== null || engine.nowMs < nextReadingMs(peer)) return;
   const trusted = trustedDevices(engine, peer);
-  const test = trusted[power.vain % trusted.length];
+  const test = trusted[power.readingCount % trusted.length];
   if (test === undefined) return;
   // Within the dead time, wait for a read of the disks, which may still show a heartbeat.
   if (isAlive(peer) && !areDisksRead(engine, missedMs(engine, peer))) return;
@@ -93,9 +93,9 @@ export function checkPower(engine: Engine, peer: PeerRuntime): void {
 
 /** Returns the earliest time for the next reading, counted from the end of the last one. */
 function nextReadingMs(peer: PeerRuntime): number {
-  const {endedMs, vain} = peer.fence.power;
+  const {endedMs, readingCount} = peer.fence.power;
   if (isAlive(peer)) return endedMs + earlyMs;
-  return vain === 0 ? 0 : endedMs + (vain < eagerMax ? eagerMs : patientMs);
+  return readingCount === 0 ? 0 : endedMs + (readingCount < eagerMax ? eagerMs : patientMs);
 }
 
 /**
@@ -121,7 +121,7 @@ export function powerDueMs(engine: Engine, peer: PeerRuntime): number {
  */
 function isHeartbeatOverdue(engine: Engine, peer: PeerRuntime, only?: 'link'): boolean {
   const {peerView, nowMs} = engine;
-  if (!isAlive(peer) || !peer.heardThisLife || peer.leaving) return false;
+  if (!isAlive(peer) || !peer.wasEverConnected || peer.leaving) return false;
   if (nowMs < missedMs(engine, peer, only)) return false;
   return peerView
     .tracksOf(peer.name)
@@ -156,18 +156,21 @@ export function onPower(
   // scheduled. Its delay depends on the speed of our own device, so measure that (call-times.ts).
   const isAwaited = isAlive(peer) || fence.dueMs !== Infinity;
   if (isAwaited && fence.state === 'none' && answer.state === 'on') timeOwnDevice(engine);
-  // `vain` selects the next device. Within the dead time, move on only if this one gave no answer.
-  if (!isAlive(peer) || answer.state === 'unknown') power.vain += 1;
+  // `readingCount` selects the next device. Within the dead time, move on only if this one gave no
+  // answer.
+  if (!isAlive(peer) || answer.state === 'unknown') power.readingCount += 1;
   if (mayLackNodes(engine, peer)) return;
   if (answer.state !== 'off') return;
   const {device} = asked.test;
   const {level} = device;
-  // Fencing would have rebooted the peer, so note the device in `dark` to have the peer powered on.
-  if (device.action === 'reboot' && isAwaited && peer.heardThisLife) power.dark = device;
+  // Fencing would have rebooted the peer, so note the device in `deviceThatFoundOff` to have the
+  // peer powered on.
+  if (device.action === 'reboot' && isAwaited && peer.wasEverConnected)
+    power.deviceThatFoundOff = device;
   const detail = `level ${level}: ${answer.detail ?? 'status'}: off`;
   noteOff(engine, peer, {begunMs: asked.atMs, detail, reportedBy: null});
-  // `isUnheard` lets the proof end the dead time early. The next heartbeat clears it.
-  fence.isUnheard = peer.heardThisLife;
+  // `isSilentSincePowerOff` lets the proof end the dead time early. The next heartbeat clears it.
+  fence.isSilentSincePowerOff = peer.wasEverConnected;
   engine.readsAgain = true;
   const why = cause('fenced', `${peer.name} already has no power: ${detail}`);
   const data = {over: peer.name, off: true, level, found: true};
@@ -181,10 +184,13 @@ export function onPower(
  * heartbeats from an unknown member of its cluster, that member may be running the services even
  * though all known nodes are off.
  */
-function mayLackNodes({peerView}: Engine, {fence: {power}, heardThisLife}: PeerRuntime): boolean {
+function mayLackNodes(
+  {peerView}: Engine,
+  {fence: {power}, wasEverConnected}: PeerRuntime,
+): boolean {
   const before = power.unknownCount;
   power.unknownCount = peerView.drops['unknown-sender'];
-  return !heardThisLife && power.unknownCount > before;
+  return !wasEverConnected && power.unknownCount > before;
 }
 
 /** Records that a peer is powered off, as shown by a reading or by another node's report. */
@@ -195,7 +201,7 @@ export function noteOff(
 ): void {
   Object.assign(fence, proof, {incarnation, latestIncarnation, recheck: null, failures: 0});
   fence.state = 'confirmed';
-  fence.isUnheard = false;
+  fence.isSilentSincePowerOff = false;
   fence.sinceMs = proof.reportedBy === null ? engine.nowMs : proof.begunMs;
   engine.peerDueMs = engine.nowMs;
   markAllDirty(engine);

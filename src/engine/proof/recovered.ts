@@ -9,10 +9,10 @@
 
 import type {SavedDeadlines} from '../../guard/types.ts';
 import type {NodeLease} from '../../ownership/node-lease.ts';
-import {stands} from '../../state/order-row.ts';
+import {isActiveDirective} from '../../state/order-row.ts';
 import type {ServiceRuntime} from '../../state/service.ts';
 import type {Engine} from '../../state/state.ts';
-import {mayRun} from './watchdog.ts';
+import {mayRunAndBeTakenOver} from './watchdog.ts';
 
 /**
  * The time after its start in which a daemon without a usable deadline must obtain a lease, in ms.
@@ -27,7 +27,7 @@ export function onRecovered(engine: Engine, saved: SavedDeadlines | null): void 
   const {guard, services, startedMs} = engine;
   if (saved === null) {
     if (wasKept(engine)) return;
-    const running = services.filter((service) => mayRun(engine, service));
+    const running = services.filter((service) => mayRunAndBeTakenOver(engine, service));
     for (const {config} of running) guard.recovered.set(config.name, null);
     return;
   }
@@ -47,7 +47,7 @@ export function onRecovered(engine: Engine, saved: SavedDeadlines | null): void 
  */
 function wasKept({facts, node}: Engine): boolean {
   return (facts.orders ?? []).some(
-    (row) => stands(row) && row.kind === 'keep' && row.node === node,
+    (row) => isActiveDirective(row) && row.kind === 'keep' && row.node === node,
   );
 }
 
@@ -68,7 +68,7 @@ export function recoveredEndMs(
   const {name} = service.config;
   const savedMs = guard.recovered.get(name);
   if (savedMs === undefined) return Infinity;
-  if (proven.endsMs(service) > -Infinity) {
+  if (proven.guardDeadlineMs(service) > -Infinity) {
     guard.recovered.delete(name);
     return Infinity;
   }

@@ -20,9 +20,10 @@ import {isMemberWritten} from './arbiter.ts';
 export function noteAnnouncedFreezeOrKeep(engine: Engine): void {
   const {guard, facts} = engine;
   const isKeep = engine.leaving === 'keeping';
-  if (!isKeep && facts.frozen === null && facts.clusterFrozen === null) guard.sent = null;
-  else if (guard.sent?.isKeep !== isKeep) {
-    guard.sent = {isKeep, sequence: engine.sequence + 1, atMs: engine.nowMs};
+  if (!isKeep && facts.frozen === null && facts.clusterFrozen === null)
+    guard.announcedFreezeOrKeep = null;
+  else if (guard.announcedFreezeOrKeep?.isKeep !== isKeep) {
+    guard.announcedFreezeOrKeep = {isKeep, sequence: engine.sequence + 1, atMs: engine.nowMs};
   }
 }
 
@@ -30,16 +31,19 @@ export function noteAnnouncedFreezeOrKeep(engine: Engine): void {
  * Updates the service's flag `isSpared`. The flag is saved, because the next daemon may be unable
  * to ask the other nodes what they know.
  */
-export function noteSpared(engine: Engine, service: ServiceRuntime): void {
-  const {sent, doomed} = engine.guard;
+export function updateLeaseExemption(engine: Engine, service: ServiceRuntime): void {
+  const {announcedFreezeOrKeep, doomed} = engine.guard;
   const {state, lease, config} = service;
   const {isSpared} = lease;
-  if (sent === null && !isSpared) return;
+  if (announcedFreezeOrKeep === null && !isSpared) return;
   // A service is not spared without a freeze, or if the guard has already begun to end it
   // (`doomed`).
-  if (sent === null || isDown(state) || doomed.has(config.name)) service.lease.spare(false);
-  else if (state === 'STARTED' && !isSpared && !sent.isKeep) {
-    service.lease.spare(allHeedFreeze(engine) && isKnown(engine, service, sent));
+  if (announcedFreezeOrKeep === null || isDown(state) || doomed.has(config.name))
+    service.lease.spare(false);
+  else if (state === 'STARTED' && !isSpared && !announcedFreezeOrKeep.isKeep) {
+    service.lease.spare(
+      allPeersRespectFreeze(engine) && isAnnouncementKnown(engine, service, announcedFreezeOrKeep),
+    );
   }
   if (service.lease.isSpared !== isSpared) persistChanged(engine, service);
 }
@@ -48,7 +52,7 @@ export function noteSpared(engine: Engine, service: ServiceRuntime): void {
  * Returns true if all peers respect a node's freeze. A peer with a release that is too old does
  * not, and would take services over from a frozen node.
  */
-export function allHeedFreeze({peers}: Engine): boolean {
+export function allPeersRespectFreeze({peers}: Engine): boolean {
   return ![...peers.values()].some(isTooOld);
 }
 
@@ -57,7 +61,7 @@ export function allHeedFreeze({peers}: Engine): boolean {
  * `sequence`, at the time `atMs`. It is also enough that the announcement is on the heartbeat disks
  * or in the witness, because a node must read those before it takes over.
  */
-export function isKnown(
+export function isAnnouncementKnown(
   engine: Engine,
   {config}: ServiceRuntime,
   {sequence, atMs}: {readonly sequence: number; readonly atMs: number},
@@ -67,14 +71,14 @@ export function isKnown(
     hasReceivedStates(engine, peer, sequence) || isExcludedAsDead(engine, peer);
   // `isPartial` means that our heartbeats have no room for all services, so a write may have
   // omitted this one.
-  return others.every(knows) || (!engine.isPartial && isOnMedium(engine, atMs));
+  return others.every(knows) || (!engine.isPartial && isAnnouncementStored(engine, atMs));
 }
 
 /**
  * Returns true if the heartbeat disks or the witness have stored what we have announced since
  * `sinceMs`.
  */
-export function isOnMedium(engine: Engine, sinceMs: number): boolean {
+export function isAnnouncementStored(engine: Engine, sinceMs: number): boolean {
   return (
     isReportOnDisks(engine, sinceMs) || (engine.config.arbiter !== null && isMemberWritten(engine))
   );

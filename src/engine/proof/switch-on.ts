@@ -27,10 +27,12 @@ export function switchOn(
 ): void {
   if (device.method.kind !== 'agent') return;
   const {nowMs} = engine;
-  // `fence.row` counts the peer's consecutive failures, and holds the time of the last one.
-  const before = nowMs - fence.row.lastMs < streakWindowMs ? fence.row.count : 0;
+  // `fence.failureStreak` counts the peer's consecutive failures, and holds the time of the last
+  // one.
+  const before =
+    nowMs - fence.failureStreak.lastMs < streakWindowMs ? fence.failureStreak.count : 0;
   const staysOff = hasFailed && before + 1 >= streakMax;
-  if (hasFailed) fence.row = {count: staysOff ? 0 : before + 1, lastMs: nowMs};
+  if (hasFailed) fence.failureStreak = {count: staysOff ? 0 : before + 1, lastMs: nowMs};
   fence.boot = {sinceMs: nowMs, staysOff, level: device.level};
   const why = cause('fenced', staysOff ? staysOffText(node) : `switching ${node} on again`);
   record(engine, {kind: 'peer', service: null, cause: why, data: {peer: node, on: !staysOff}});

@@ -24,7 +24,7 @@ export function forgetJudged(peer: PeerRuntime): void {
 }
 
 /** Records the new verdicts of this step in the journal. Called at the end of the step. */
-export function recordJudged(engine: Engine): void {
+export function recordVerdicts(engine: Engine): void {
   if (!engine.judgedAny) return;
   engine.judgedAny = false;
   for (const peer of engine.peers.values()) {

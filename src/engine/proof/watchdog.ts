@@ -52,7 +52,7 @@ export function createWatchdog(): WatchdogRuntime {
  * Returns the watchdog timeout to announce in our heartbeats, or 0 if the other nodes must not rely
  * on our watchdog.
  */
-export function attestedMs({watchdog, leaving}: Engine): number {
+export function announcedWatchdogMs({watchdog, leaving}: Engine): number {
   if (leaving === 'keeping' || watchdog.withdrawnSequence > 0) return 0;
   return watchdog.state === 'armed' && watchdog.proof === 'P3' ? Math.ceil(watchdog.timeoutMs) : 0;
 }
@@ -73,7 +73,7 @@ export function watchdogDueMs({watchdog, nowMs}: Engine): number {
  * Arms, feeds or disarms the watchdog. The engine calls this once per step, before the heartbeats
  * are sent.
  */
-export function tendWatchdog(
+export function driveWatchdog(
   engine: Engine,
   reading: {readonly nodeLease: NodeLease},
   beat: boolean,
@@ -118,9 +118,9 @@ function mayOpenDevice(engine: Engine): boolean {
   return engine.services.every(
     (service) =>
       !needsP3(service) ||
-      !mayRun(engine, service) ||
+      !mayRunAndBeTakenOver(engine, service) ||
       !proven.appliesTo(service) ||
-      engine.nowMs < proven.untilMs(service),
+      engine.nowMs < proven.mustBeStoppedMs(service),
   );
 }
 
@@ -239,8 +239,8 @@ function arm(engine: Engine, config: WatchdogConfig): void {
 
 /**
  * Feeds the watchdog, or resets this node if a service has missed its deadline for stopping. The
- * request to feed carries a deadline (`untilMs`), which is checked again right before the write to
- * the device. Otherwise a delayed write would postpone a reset on which other nodes rely.
+ * request to feed carries a deadline (`untilMs`), which is checked again right before the
+ * write to the device. Otherwise a delayed write would postpone a reset on which other nodes rely.
  */
 function feedOrResetNode(engine: Engine, nodeLease: NodeLease): void {
   const {watchdog, nowMs} = engine;
@@ -251,15 +251,15 @@ function feedOrResetNode(engine: Engine, nodeLease: NodeLease): void {
     if (!nodeLease.appliesTo(service) || isExemptFromLease(service)) continue;
     // If other nodes rely on the watchdog to end this service, the watchdog may be fed only until
     // the service's lease expires.
-    const peersRelyOnWatchdog = needsP3(service) && mayRun(engine, service);
+    const peersRelyOnWatchdog = needsP3(service) && mayRunAndBeTakenOver(engine, service);
     if (!peersRelyOnWatchdog && !isActiveState(service.state)) continue;
-    const endMs = nodeLease.untilMs(service);
+    const endMs = nodeLease.mustBeStoppedMs(service);
     if (mustResetForNoQuorum(engine, service, nodeLease))
       return resetForLateStop(engine, service, nowMs);
     const resetsIfLate = isActiveState(service.state) && !willGuardEndInTime(engine, service);
     if (nowMs >= endMs && resetsIfLate) return resetForLateStop(engine, service, endMs);
     if (resetsIfLate) watchdog.leaseEndsMs = Math.min(watchdog.leaseEndsMs, endMs);
-    if (peersRelyOnWatchdog) untilMs = Math.min(untilMs, proven.untilMs(service));
+    if (peersRelyOnWatchdog) untilMs = Math.min(untilMs, proven.mustBeStoppedMs(service));
   }
   if (watchdog.state !== 'armed' || nowMs < watchdog.nextFeedMs || nowMs >= untilMs) return;
   watchdog.nextFeedMs = nowMs + watchdog.timeoutMs / feedsPerTimeout;
@@ -272,7 +272,7 @@ function feedOrResetNode(engine: Engine, nodeLease: NodeLease): void {
  */
 function willGuardEndInTime({guard, config}: Engine, service: ServiceRuntime): boolean {
   const {name} = service.config;
-  const isHeld = guard.deadlines.has(name) || guard.spent.has(name);
+  const isHeld = guard.deadlines.has(name) || guard.expiredDeadlines.has(name);
   return isHeld && !guard.unguarded.has(name) && !needsP3(service) && !sharesMachine(config);
 }
 
@@ -312,7 +312,7 @@ export function resetThisNode(
   },
 ): void {
   const {why, method, data} = end;
-  engine.fenced = why;
+  engine.selfFenceCause = why;
   engine.watchdog.nextFeedMs = Infinity;
   // Reset first and write the journal record afterwards, so that a failing disk cannot prevent the
   // reset.
@@ -329,7 +329,9 @@ export function resetThisNode(
 function isWatchdogNeeded(engine: Engine): boolean {
   if (engine.leaving === 'keeping' && isKeepKnown(engine)) return false;
   return engine.services.some(
-    (service) => needsP3(service) && (service.state === 'START_READY' || mayRun(engine, service)),
+    (service) =>
+      needsP3(service) &&
+      (service.state === 'START_READY' || mayRunAndBeTakenOver(engine, service)),
   );
 }
 
@@ -371,7 +373,7 @@ export function watchdogExitWarning(engine: Engine): string {
  * node. Returns the reason, or null if the watchdog would be disarmed. It can only be disarmed
  * after every other node has acknowledged that the services keep running.
  */
-export function keepRisk(engine: Engine): string | null {
+export function watchdogKeepRisk(engine: Engine): string | null {
   const {state, mayRelease} = engine.watchdog;
   if (state !== 'armed' && state !== 'arming') return null;
   if (!mayRelease) return 'the watchdog can not be disarmed (nowayout)';
@@ -407,7 +409,7 @@ function isActiveState(state: ServiceState): boolean {
  * Returns true if the service may be running here while other nodes could still take it over. A
  * frozen service no longer counts once they know of the freeze.
  */
-export function mayRun(engine: Engine, service: ServiceRuntime): boolean {
+export function mayRunAndBeTakenOver(engine: Engine, service: ServiceRuntime): boolean {
   const {state} = service;
   if (state === 'FROZEN_START') return !isFreezeKnown(engine, service);
   if (isExemptFromLease(service)) return false;

@@ -15,7 +15,7 @@ import {wakeRelated} from '../placement/relations.ts';
 import {isDead} from '../resources/dead-resources.ts';
 import {restartsOf} from '../resources/repair.ts';
 import {probesOfPart} from '../resources/stray-primary.ts';
-import {probeAgain} from '../service/plans.ts';
+import {probeAfterRunning} from '../service/plans.ts';
 import {announceService} from '../../state/claims.ts';
 import {losesInCrash} from '../../state/copies.ts';
 import {persistChanged} from '../../state/emit.ts';
@@ -23,24 +23,24 @@ import type {Election} from '../../state/readiness.ts';
 import {rolesOf} from '../../state/roles.ts';
 import type {ServiceRuntime} from '../../state/service.ts';
 import {markDirty, type Engine} from '../../state/state.ts';
-import {tendStandby} from './standby-health.ts';
+import {updateStandbyHealth} from './standby-health.ts';
 
 /**
  * Recomputes this node's bid, together with what is known about the local replica, and announces
  * the bid if it has changed. Call this BEFORE a start is proposed, because a bid that was made
  * under earlier roles must not count.
  */
-export function tendBid(engine: Engine, service: ServiceRuntime): void {
+export function updateOwnBid(engine: Engine, service: ServiceRuntime): void {
   if (!hasRoles(service.config)) {
     if (service.ready.election !== undefined) delete service.ready.election;
     return;
   }
   const election = electionOf(engine, service);
   recheckIfRolesChanged(engine, service, election);
-  // `held` lists the resources that an operator has stopped. An operator's start of the whole
-  // service takes the database instance off that list, so that it is started too.
+  // `stoppedByOperator` lists the resources that an operator has stopped. An operator's start of
+  // the whole service takes the database instance off that list, so that it is started too.
   if (service.pendingStart.kind !== null) {
-    for (const {rid} of probesOfPart(service, 'instance')) service.held.delete(rid);
+    for (const {rid} of probesOfPart(service, 'instance')) service.stoppedByOperator.delete(rid);
   }
   const {bid, bar} = computeOwnBid(engine, service, election);
   // `bar` is the reason why the local instance must not be promoted, or null.
@@ -48,7 +48,7 @@ export function tendBid(engine: Engine, service: ServiceRuntime): void {
   // Update whether the local replica follows the primary, may have lost data, and can serve reads.
   noteFollowing(engine, service, election);
   notePossibleDataLoss(engine, service, election.roles);
-  const isStandby = tendStandby(engine, service, election);
+  const isStandby = updateStandbyHealth(engine, service, election);
   if (!storeBid(engine, service, engine.node, isStandby ? {...bid, isStandby} : bid)) return;
   // The wait for the other nodes' bids starts over, because our own bid may still change.
   if (!bid.isFinal) election.waitsSinceMs = null;
@@ -105,7 +105,12 @@ function notePossibleDataLoss(engine: Engine, service: ServiceRuntime, {primary}
 }
 
 /** Stores the bid from a peer's heartbeat, and re-evaluates the service if it has changed. */
-export function hearBid(engine: Engine, service: ServiceRuntime, node: NodeName, bid: Bid): void {
+export function storePeerBid(
+  engine: Engine,
+  service: ServiceRuntime,
+  node: NodeName,
+  bid: Bid,
+): void {
   if (hasRoles(service.config) && storeBid(engine, service, node, bid)) markDirty(engine, service);
 }
 
@@ -143,7 +148,7 @@ function recheckIfRolesChanged(engine: Engine, service: ServiceRuntime, election
   // follows.
   if (roles.primary === null && !isVacant(roles)) return;
   ready.dueMs = ready.faultCount = 0;
-  if (plan === null && sidePlan === null) probeAgain(engine, service);
+  if (plan === null && sidePlan === null) probeAfterRunning(engine, service);
 }
 
 /** Returns this node's bid, and in `bar` the reason if its instance must not be promoted. */
@@ -152,7 +157,7 @@ function computeOwnBid(
   service: ServiceRuntime,
   {roles, measured}: Election,
 ): {readonly bid: Bid; readonly bar: string | null} {
-  const {ready, sidePlan, held, planCount} = service;
+  const {ready, sidePlan, stoppedByOperator, planCount} = service;
   const checks = [...ready.answers.values()].map(({check}) => check);
   const sum = checks.reduce((all, {score = 0}) => all + (score > 0 ? Math.floor(score) : 0), 0);
   // A promotion is barred if the instance is down, if it was never demoted, or if a check forbids
@@ -174,7 +179,7 @@ function computeOwnBid(
   const isUpToDate =
     dead === undefined || service.state === 'FROZEN_STOP'
       ? isDryRun || (measured?.roles === roles && measured.planCount === planCount)
-      : held.has(dead.rid) || restartsOf(engine, service, dead.rid).left === 0;
+      : stoppedByOperator.has(dead.rid) || restartsOf(engine, service, dead.rid).left === 0;
   const isFinal = isVacant(roles) && sidePlan === null && isUpToDate;
   const score = Math.min(sum, Number.MAX_SAFE_INTEGER);
   return {bid: {score, isBarred: bar !== null, isFinal}, bar};

@@ -13,11 +13,11 @@ import type {ServiceConfig} from '../../config/types.ts';
 import {whyAffinityForbids, upNode} from '../placement/relations.ts';
 import {isDead} from '../resources/dead-resources.ts';
 import {standbyOf} from '../resources/resource-plans.ts';
-import {isUnawaited} from '../service/copy-record.ts';
+import {isOffSiteAsyncReplica} from '../service/replication-record.ts';
 import type {Answered} from '../../state/readiness.ts';
 import type {ServiceRuntime} from '../../state/service.ts';
 import type {Engine} from '../../state/state.ts';
-import {overdueMs} from './ask.ts';
+import {roundOverdueMs} from './rounds.ts';
 
 /** A check is flapping if its result has changed this often among its remembered answers. */
 const flapsMin = 4;
@@ -56,7 +56,7 @@ function stateChecks({node, nowMs}: Engine, service: ServiceRuntime): readonly A
  */
 function standbyChecks({node, nowMs}: Engine, service: ServiceRuntime): readonly AgedCheck[] {
   const standby = standbyOf(service);
-  const {probe, probeAtMs, restarts, held, sidePlan, config} = service;
+  const {probe, probeAtMs, restarts, stoppedByOperator, sidePlan, config} = service;
   if (standby.length === 0 || probe === null) return [];
   const isNeeded = (rid: string): boolean =>
     config.resources.some((one) => one.rid === rid && !one.optional);
@@ -66,15 +66,15 @@ function standbyChecks({node, nowMs}: Engine, service: ServiceRuntime): readonly
       const found = {about: rid, ageMs: nowMs - (probeAtMs ?? nowMs)};
       const tries = restarts.get(rid)?.count ?? 0;
       // The first attempt to start it is still running (`sidePlan`), so this is no fault yet.
-      // `held` lists the resources that an operator has stopped.
-      if (!held.has(rid) && tries === 1 && sidePlan !== null) {
+      // `stoppedByOperator` lists the resources that an operator has stopped.
+      if (!stoppedByOperator.has(rid) && tries === 1 && sidePlan !== null) {
         return {...found, word: 'unknown', detail: 'its standby is being started'};
       }
       // The daemon restarts this resource by itself, so do not suggest a manual start.
-      if (ailing === true && !held.has(rid)) {
+      if (ailing === true && !stoppedByOperator.has(rid)) {
         return {...found, word: 'not-ready', detail: `its standby fails its check: ${detail}`};
       }
-      const why = held.has(rid) ? 'was stopped by an operator' : `is down: ${detail}`;
+      const why = stoppedByOperator.has(rid) ? 'was stopped by an operator' : `is down: ${detail}`;
       const remedy = `ha start ${config.name} --rid ${rid} --node ${node}`;
       return {...found, word: 'not-ready', detail: `its standby ${why}`, remedy};
     });
@@ -96,7 +96,7 @@ function requiredChecks({nowMs}: Engine, {config, tracking}: ServiceRuntime): re
 /** Reports the last answer of each enabled resource's driver, or `unknown` if there is none. */
 function resourceChecks({nowMs}: Engine, service: ServiceRuntime): readonly AgedCheck[] {
   const {answers} = service.ready;
-  const isOverdue = nowMs >= overdueMs(service);
+  const isOverdue = nowMs >= roundOverdueMs(service);
   return service.config.resources
     .filter(({disabled}) => !disabled)
     .map(({rid}) => {
@@ -126,7 +126,7 @@ export function effectiveCheckResult({check, faults}: Answered, isOverdue: boole
  */
 function copyChecks({node}: Engine, service: ServiceRuntime): readonly AgedCheck[] {
   // A replica at the other site, for which the primary never waits, is not expected to be current.
-  if (isUnawaited(service, node)) return [];
+  if (isOffSiteAsyncReplica(service, node)) return [];
   const {replica, config} = service;
   // `ahead` names the node that has writes which the local replica lacks.
   const {ahead} = replica;
@@ -141,15 +141,15 @@ function copyChecks({node}: Engine, service: ServiceRuntime): readonly AgedCheck
  * only a start can show that the cause is gone.
  */
 function failureChecks({node, nowMs}: Engine, service: ServiceRuntime): readonly AgedCheck[] {
-  const {mark} = service.retry;
-  if (mark === null || service.state === 'START_FAILED') return [];
+  const {failureMark} = service.retry;
+  if (failureMark === null || service.state === 'START_FAILED') return [];
   return [
     {
       about: 'failure',
       word: 'not-ready',
-      detail: `it has failed there (${mark.detail}), and nothing shows that the cause is gone`,
+      detail: `it has failed there (${failureMark.detail}), and nothing shows that the cause is gone`,
       remedy: `ha clear ${service.config.name} --node ${node}`,
-      ageMs: nowMs - mark.sinceMs,
+      ageMs: nowMs - failureMark.sinceMs,
       isMendedByMove: true,
     },
   ];

@@ -75,7 +75,7 @@ interface TakeoverConditions {
  * Returns the forecast for a takeover of the service under these circumstances, or null if none
  * would be possible.
  */
-export function takeoverWith(
+export function forecastTakeover(
   {config}: Engine,
   service: ServiceConfig,
   {means, unguarded, unwatched = false, fencing = {}, isShort = false}: TakeoverConditions,
@@ -119,7 +119,7 @@ function ownerToTakeOverFrom(engine: Engine, service: ServiceRuntime): PeerRunti
   // There is no automatic takeover between the primary site and the disaster recovery site.
   if (peer === undefined || isAcross(config, engine.node, peer.name)) return null;
   const unguarded = isUnguarded(peer, service) && resetBarrier(engine.config, peer.name) !== null;
-  return takeoverWith(engine, config, {means: allMeans, unguarded}) === null ? null : peer;
+  return forecastTakeover(engine, config, {means: allMeans, unguarded}) === null ? null : peer;
 }
 
 /** Returns true if the peer reports that its guard cannot stop this service. */
@@ -144,7 +144,7 @@ export function lacksProof(
     unguarded: isUnguarded(peer, service),
     unwatched: peer.watchdogMs === 0,
   };
-  return takeoverWith(engine, service.config, now) === null;
+  return forecastTakeover(engine, service.config, now) === null;
 }
 
 /**
@@ -188,7 +188,7 @@ function leaseAndFenceChecks(
 function guardChecks(engine: Engine, service: ServiceRuntime, peer: PeerRuntime): AgedCheck[] {
   // The guard matters only if an expired lease, without fencing, would allow a takeover.
   const byLease = {means: {...allMeans, hasFence: false}, unguarded: false};
-  if (peer.guard === null || takeoverWith(engine, service.config, byLease) === null) return [];
+  if (peer.guard === null || forecastTakeover(engine, service.config, byLease) === null) return [];
   const found = {about: 'guard', ageMs: heardAgeMs(engine, peer) ?? 0};
   const {name} = service.config;
   return isUnguarded(peer, service)
@@ -203,7 +203,7 @@ function guardChecks(engine: Engine, service: ServiceRuntime, peer: PeerRuntime)
 function watchdogChecks(engine: Engine, service: ServiceRuntime, peer: PeerRuntime): AgedCheck[] {
   const byLease = {means: {...allMeans, hasFence: false}, unguarded: isUnguarded(peer, service)};
   const isProof = (unwatched: boolean): boolean =>
-    takeoverWith(engine, service.config, {...byLease, unwatched}) !== null;
+    forecastTakeover(engine, service.config, {...byLease, unwatched}) !== null;
   if (!isProof(false) || isProof(true)) return [];
   const found = {about: 'watchdog', ageMs: heardAgeMs(engine, peer) ?? 0};
   if (peer.watchdogMs > 0)
@@ -216,7 +216,7 @@ function watchdogChecks(engine: Engine, service: ServiceRuntime, peer: PeerRunti
  * Re-evaluates the readiness of the affected services when a means of proof has become available or
  * unavailable. Called at each beat.
  */
-export function tendProofs(engine: Engine): void {
+export function refreshMeansOfProof(engine: Engine): void {
   let isChanged = false;
   for (const peer of engine.peers.values()) {
     const means = meansAgainst(engine, peer);
@@ -326,8 +326,8 @@ function diskCheck(engine: Engine, peer: PeerRuntime, disk: DiskConfig): AgedChe
   if (readMs === null || writeMs === null || found.ageMs >= deadMs) {
     return {...found, word: 'unknown', detail: `${it} has not answered yet`};
   }
-  // `isCarried` means that a heartbeat of the peer has arrived through this disk.
-  if (trust?.isCarried !== true && (doubt !== null || slot.watchedMs === 0)) {
+  // `hasSeenWrite` means that a heartbeat of the peer has arrived through this disk.
+  if (trust?.hasSeenWrite !== true && (doubt !== null || slot.watchedMs === 0)) {
     return {...found, word: 'unknown', detail: `no heartbeat of ${peer.name} has come by it yet`};
   }
   if (doubt !== null) return {...found, word: 'unknown', detail: `${it} proves nothing: ${doubt}`};

@@ -22,13 +22,13 @@ import type {AgedCheck, Check, ReadyClaim} from '../../base/common/readiness.ts'
 import {announceService} from '../../state/claims.ts';
 import type {ServiceRuntime} from '../../state/service.ts';
 import {markDirty, type Engine} from '../../state/state.ts';
-import {asksOthers, failsSinceStart} from '../service/ailing.ts';
+import {asksPeersToRecheck, failsSinceStart} from '../service/ailing.ts';
 import {isUnwell} from '../service/failing.ts';
-import {askResources, expireMark} from './ask.ts';
+import {beginReadinessRoundIfDue, clearObsoleteFailureMark} from './rounds.ts';
 import {readinessChecksOf} from './checks.ts';
-import {tendExpectation} from './expect.ts';
+import {announceLikelyStart} from './likely-start.ts';
 import {lacksProof} from './proofs.ts';
-import {tendBid} from './bid.ts';
+import {updateOwnBid} from './bid.ts';
 
 /** True if the service runs on this node, or is being started or stopped here. */
 export function isActiveHere({state}: Pick<ServiceRuntime, 'state'>): boolean {
@@ -43,23 +43,23 @@ export function isOnlyTakeoverHindered(engine: Engine, service: ServiceRuntime):
   const hindersOnlyTakeover = ({isMendedByMove}: Check): boolean => isMendedByMove === true;
   const {retry, ready, config} = service;
   // Avoid collecting all checks in the common case. Such a fault can only come from an earlier
-  // failure on this node (`retry.mark`), a placement rule, or a resource's own answer.
+  // failure on this node (`retry.failureMark`), a placement rule, or a resource's own answer.
   const mayHaveSuchCheck =
-    retry.mark !== null ||
+    retry.failureMark !== null ||
     !isPlain(config.placement) ||
     [...ready.answers.values()].some(({check}) => hindersOnlyTakeover(check));
   return mayHaveSuchCheck && readinessChecksOf(engine, service).some(hindersOnlyTakeover);
 }
 
 /** Runs the due checks, and announces this node's readiness for the service if it has changed. */
-export function tendReadiness(engine: Engine, service: ServiceRuntime): void {
+export function updateReadiness(engine: Engine, service: ServiceRuntime): void {
   const {ready, config} = service;
   // Forget an expired failure, notify the address drivers of a likely start, update this node's bid
   // in the election of a database primary, and start a check of the resources if one is due.
-  expireMark(engine, service);
-  tendExpectation(engine, service);
-  tendBid(engine, service);
-  askResources(engine, service);
+  clearObsoleteFailureMark(engine, service);
+  announceLikelyStart(engine, service);
+  updateOwnBid(engine, service);
+  beginReadinessRoundIfDue(engine, service);
   // Only a passive node has checks. The active node always reports `ready`.
   const isCandidate = !isActiveHere(service) && config.nodes.length > 1;
   const checks = isCandidate ? readinessChecksOf(engine, service) : [];
@@ -72,13 +72,13 @@ export function tendReadiness(engine: Engine, service: ServiceRuntime): void {
   // `isFresh`: a peer has requested a new check (at `wantedMs`), and ours began after that request.
   const isFresh = ready.wantedMs !== null && ready.beganMs >= ready.wantedMs;
   // `hasFailed`: the service has failed here earlier, or has been failing here since its start.
-  const hasFailed = isCandidate ? service.retry.mark !== null : failsSinceStart(service);
+  const hasFailed = isCandidate ? service.retry.failureMark !== null : failsSinceStart(service);
   // `loses`: a start here would lose something, which an operator must accept before a switchover.
   const loses = checks.some((one) => one.loses !== undefined);
-  // `hasEnded`: the earlier failure was more than a failed health check of a running program.
-  const hasEnded = isCandidate && service.retry.mark?.hasEnded === true;
+  // `isHardFailure`: the earlier failure was more than a failed health check of a running program.
+  const hasEnded = isCandidate && service.retry.failureMark?.isHardFailure === true;
   // `asks`: this node requests a new check from the others, for example before a switchover.
-  const asks = ready.asks || asksOthers(engine, service);
+  const asks = ready.asks || asksPeersToRecheck(engine, service);
   const claim = {word, isUnproved, asks, isFresh, hasFailed, loses, hasEnded};
   // `isUnwell`: the service is active here, but is suspended or lacks a required resource. Equal
   // claims decode to the same object, so they can be compared by identity.

@@ -26,7 +26,11 @@ const deadTimes = 2;
  * Updates the standby's health, and returns true if read-only clients may be directed to it. Only a
  * service whose standbys another service depends on is checked.
  */
-export function tendStandby(engine: Engine, service: ServiceRuntime, election: Election): boolean {
+export function updateStandbyHealth(
+  engine: Engine,
+  service: ServiceRuntime,
+  election: Election,
+): boolean {
   const {config, ready, state} = service;
   const hasDependents = engine.services.some((one) =>
     standbysOf(one.config.placement).includes(config.name),

@@ -83,7 +83,7 @@ export function noteChecks(
   service: ServiceRuntime,
   probe: ServiceProbe,
 ): ServiceProbe {
-  const {config, checks, held} = service;
+  const {config, checks, stoppedByOperator} = service;
   // `pending` is undefined for a probe of the whole service. For a round, it lists the resources
   // whose checks are still running.
   const {pending} = probe;
@@ -109,13 +109,13 @@ export function noteChecks(
     hasHung = true;
   }
   // Recompute the service's state unless the probe is complete and needs no correction, either for
-  // a hung resource or for one that an operator has stopped (`held`).
-  if (pending === undefined && !hasHung && held.size === 0) return probe;
+  // a hung resource or for one that an operator has stopped (`stoppedByOperator`).
+  if (pending === undefined && !hasHung && stoppedByOperator.size === 0) return probe;
   const last = pending === undefined ? probe.resources : (service.probe?.resources ?? []);
   const all = config.resources.flatMap(
     ({rid}) => answers.get(rid) ?? last.find((one) => one.rid === rid) ?? [],
   );
-  return mergeProbes(all, config.resources, held);
+  return mergeProbes(all, config.resources, stoppedByOperator);
 }
 
 /** The result of one resource's check (`seen`). */

@@ -76,6 +76,12 @@ export function isNew(service: ServiceRuntime, rid: ResourceId): boolean {
 }
 
 /** Returns true unless an operator has stopped the resource, or removed or disabled it. */
-export function isWanted({held, config}: ServiceRuntime, rid: ResourceProbe['rid']): boolean {
-  return !held.has(rid) && !config.resources.some((one) => one.rid === rid && isRetired(one));
+export function isWanted(
+  {stoppedByOperator, config}: ServiceRuntime,
+  rid: ResourceProbe['rid'],
+): boolean {
+  return (
+    !stoppedByOperator.has(rid) &&
+    !config.resources.some((one) => one.rid === rid && isRetired(one))
+  );
 }

@@ -9,7 +9,7 @@
  */
 
 import type {PlanOutcome} from '../../failover/types.ts';
-import {Reading} from '../../ownership/evidence.ts';
+import {TurnEvidence} from '../../ownership/evidence.ts';
 import {StartRequest} from '../../ownership/start-request.ts';
 import {askPermit} from '../service/permits.ts';
 import {isUnderFreeze} from '../service/moved-by-hand.ts';
@@ -17,41 +17,44 @@ import {cause, notice} from '../../state/emit.ts';
 import type {ServiceRuntime, SidePlan} from '../../state/service.ts';
 import type {Engine} from '../../state/state.ts';
 import {tryAfterBackoff, resourcesWhere} from './passive-copies.ts';
-import {beginSide, endSide} from './resource-plans.ts';
+import {beginSidePlan, endSidePlan} from './resource-plans.ts';
 
 /**
  * Runs the start action of any address that is merely elected. Called for a service that runs here.
  */
-export function claimElected(engine: Engine, service: ServiceRuntime): void {
-  const {state, plan, sidePlan, probes, held, sinceMs} = service;
+export function startElectedAddresses(engine: Engine, service: ServiceRuntime): void {
+  const {state, plan, sidePlan, probes, stoppedByOperator, sinceMs} = service;
   if (state !== 'STARTED' || probes.isRunning || plan !== null || sidePlan !== null) return;
   const elected = resourcesWhere(service, (one) => one.elected === true && one.state === 'up');
-  // Leave out the addresses that an operator has stopped (`held`).
-  const rids = elected.filter((rid) => !held.has(rid));
+  // Leave out the addresses that an operator has stopped (`stoppedByOperator`).
+  const rids = elected.filter((rid) => !stoppedByOperator.has(rid));
   if (rids.length === 0 || isUnderFreeze(engine, service)) return;
   // Wait one dead time, because the start may raise our `advskew`, which weakens this node in the
   // election. The other nodes must raise theirs first, or one of them could take the address.
   const {deadMs} = engine.config.timing;
   if (engine.nowMs < sinceMs + deadMs) return service.probes.planBy(sinceMs + deadMs);
-  const answered = askPermit('start.part', new StartRequest(engine, service, new Reading(engine)));
+  const answered = askPermit(
+    'start.part',
+    new StartRequest(engine, service, new TurnEvidence(engine)),
+  );
   if (!answered.ok) return service.probes.planBy(engine.nowMs + deadMs);
   if (!tryAfterBackoff(engine, service)) return;
   const why = cause('adopted', `${rids.join(', ')} was only elected; claiming it for the service`);
   notice(engine, 'info', service, why);
   const action = {kind: 'start', purpose: 'claim', rids, order: null, next: null, why} as const;
-  const error = beginSide(engine, service, {...action, permit: answered.permit});
+  const error = beginSidePlan(engine, service, {...action, permit: answered.permit});
   if (error !== null) notice(engine, 'warning', service, cause('part-failed', error.message));
 }
 
 /** Handles the result of the start action that was run for an elected address. */
-export function claimEnded(
+export function onElectedStartResult(
   engine: Engine,
   service: ServiceRuntime,
   {side, outcome}: {readonly side: SidePlan; readonly outcome: PlanOutcome},
 ): void {
   const isDone = outcome.kind === 'done';
   const why = cause(isDone ? 'adopted' : 'part-failed', outcome.detail);
-  endSide(engine, service, {side, outcome, why});
+  endSidePlan(engine, service, {side, outcome, why});
   // Success resets the backoff, which is kept in `service.replicaBackoff`.
   if (isDone) service.replicaBackoff = null;
   else notice(engine, 'warning', service, why);

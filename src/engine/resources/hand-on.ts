@@ -19,7 +19,7 @@ import {isHiddenFromSuccessor, itemOf, removeFromInventory} from '../inventory/i
 import {isUpState} from '../placement/relations.ts';
 import {sendEvent} from '../service/machine.ts';
 import {isUnderFreeze} from '../service/moved-by-hand.ts';
-import {beginSide} from './resource-plans.ts';
+import {beginSidePlan} from './resource-plans.ts';
 import {pauseAfter} from '../service/retry-pace.ts';
 
 /** Lets each held resource be adopted or stopped, if that is possible now. */
@@ -98,7 +98,7 @@ function stopForSuccessor(engine: Engine, holder: ServiceRuntime, hold: Hold): v
   );
   const why = cause('thing-held', `stopping ${rid}, because ${successor} has ${thing.text} now`);
   notice(engine, 'info', holder, why);
-  beginSide(engine, holder, {
+  beginSidePlan(engine, holder, {
     kind: 'stop',
     purpose: 'part',
     rids: [rid],

@@ -48,12 +48,12 @@ export function noteHealth(engine: Engine, service: ServiceRuntime, probe: Servi
 /**
  * Returns the fault that a probe shows in a resource, or null if there is none. `broken` means that
  * the resource has failed, `unknown` that the probe was inconclusive, and `impaired` that the
- * resource is up but reports a problem. Resources that an operator has stopped (`held`) and those
- * that cannot be probed have no faults.
+ * resource is up but reports a problem. Resources that an operator has stopped
+ * (`stoppedByOperator`) and those that cannot be probed have no faults.
  */
 function kindOf(service: ServiceRuntime, seen: ResourceProbe): FaultKind | null {
-  const {state, held} = service;
-  if (held.has(seen.rid) || !seen.verifiable) return null;
+  const {state, stoppedByOperator} = service;
+  if (stoppedByOperator.has(seen.rid) || !seen.verifiable) return null;
   if (seen.state === 'down' && !isWanted(service, seen.rid)) return null;
   const isUnclear = countsAtAll(seen) && seen.state === 'unknown';
   // If it is unknown whether the service runs here, no other node starts the service. A resource

@@ -5,9 +5,9 @@
  * does not run here, it is started with only that part, under the usual rules for a start. The
  * other resources count as stopped by the operator.
  *
- * `service.held` lists the resources that an operator has stopped. `service.plan` is a running
- * action on the whole service, and `service.sidePlan` one on individual resources. An *order* is a
- * command whose client is waiting for the result, and `asked` identifies that client.
+ * `service.stoppedByOperator` lists the resources that an operator has stopped. `service.plan` is a
+ * running action on the whole service, and `service.sidePlan` one on individual resources. An
+ * *order* is a command whose client is waiting for the result, and `asked` identifies that client.
  */
 
 import {buildPlan} from '../../failover/plan.ts';
@@ -17,15 +17,15 @@ import {exitCodes} from '../../base/common/exit-codes.ts';
 import type {ResourceId} from '../../base/common/ids.ts';
 import type {Cause} from '../../base/common/words.ts';
 import {answer, cause, notice} from '../../state/emit.ts';
-import type {Answer, Asked, Command} from '../../state/types.ts';
-import {openOrder} from '../service/orders.ts';
-import {abortSide} from '../service/plans.ts';
-import {beginSide, closeOrder, endSide, standbyOf} from './resource-plans.ts';
+import type {Answer, CommandSender, Command} from '../../state/types.ts';
+import {trackCommand} from '../service/commands-in-progress.ts';
+import {abortSidePlan} from '../service/plans.ts';
+import {beginSidePlan, closeOrder, endSidePlan, standbyOf} from './resource-plans.ts';
 import {unmetStop} from '../service/stop-conditions.ts';
 import type {ServiceRuntime, SidePlan} from '../../state/service.ts';
 import type {Engine} from '../../state/state.ts';
 import {StartRequest} from '../../ownership/start-request.ts';
-import {Reading} from '../../ownership/evidence.ts';
+import {TurnEvidence} from '../../ownership/evidence.ts';
 import {askPermit} from '../service/permits.ts';
 import type {Permit} from '../../ownership/permit.ts';
 import {hasRoles, instanceOf, primaryRid} from '../../base/common/roles.ts';
@@ -47,14 +47,14 @@ export function orderPart(
   engine: Engine,
   service: ServiceRuntime,
   command: PartCommand,
-  asked: Asked,
+  asked: CommandSender,
 ): PartOutcome {
   const {select: selection, verb, force} = command;
   const kind = verb === 'start' ? 'start' : 'stop';
   const {epoch} = service;
   // Build a trial plan to find out which resources the command selects. Without a selection, it
   // applies to the resources that an operator has stopped.
-  const part = selection === undefined ? {rids: service.held} : {selection};
+  const part = selection === undefined ? {rids: service.stoppedByOperator} : {selection};
   const intent = {kind, epoch, count: 0, ...part} as const;
   const named = buildPlan(service.config, {
     ...intent,
@@ -132,7 +132,7 @@ function permitFor(
 ): ReturnType<typeof askPermit> {
   const standby = standbyOf(service);
   const type = rids.every((rid) => standby.includes(rid)) ? 'start.standby' : 'start.part';
-  return askPermit(type, new StartRequest(engine, service, new Reading(engine)));
+  return askPermit(type, new StartRequest(engine, service, new TurnEvidence(engine)));
 }
 
 /**
@@ -146,15 +146,15 @@ function beginPartAction(
     readonly kind: 'start' | 'stop';
     readonly rids: readonly ResourceId[];
     readonly verb: string;
-    readonly asked: Asked;
+    readonly asked: CommandSender;
     readonly permit: Permit | undefined;
   },
 ): void {
   const {verb, asked, ...side} = order;
   const {kind, rids} = side;
-  openOrder(engine, service, {...asked, verb: 'part', typed: verb, target: engine.node});
-  if (!engine.orders.has(asked.id)) return;
-  abortSide(engine, service);
+  trackCommand(engine, service, {...asked, verb: 'part', typed: verb, target: engine.node});
+  if (!engine.commandsInProgress.has(asked.id)) return;
+  abortSidePlan(engine, service);
   // The restart of a standby instance does not mark it as stopped by the operator, because it
   // should come back automatically even if the restart is interrupted.
   const returns = verb === 'restart' && hasRoles(service.config) && !runsHere(service);
@@ -162,7 +162,7 @@ function beginPartAction(
   const why = cause('part-ordered', `${verb} of ${rids.join(', ')} by ${asked.actor}`);
   notice(engine, 'info', service, why);
   const next = verb === 'restart' ? 'start' : null;
-  const error = beginSide(engine, service, {...side, purpose: 'part', order: asked, next, why});
+  const error = beginSidePlan(engine, service, {...side, purpose: 'part', order: asked, next, why});
   if (error !== null) closeOrder(engine, asked, answer(exitCodes.failed, textOf(error)));
 }
 
@@ -172,7 +172,7 @@ function beginPartAction(
 function markStoppedByOperator(service: ServiceRuntime, rids: readonly ResourceId[]): void {
   const counts = runsHere(service) || service.state === 'UNKNOWN';
   for (const {rid, standby, neutral} of service.config.resources) {
-    if (rids.includes(rid) && !neutral && (counts || standby)) service.held.add(rid);
+    if (rids.includes(rid) && !neutral && (counts || standby)) service.stoppedByOperator.add(rid);
   }
 }
 
@@ -206,10 +206,11 @@ export function partEnded(
   const isDone = outcome.kind === 'done';
   // Clear the operator's stop after a restart even if the start failed. The operator wanted the
   // resources to run, so the automatic repair takes over.
-  const isRestart = order !== null && engine.orders.get(order.id)?.typed === 'restart';
-  if ((isDone || isRestart) && kind === 'start') for (const rid of rids) service.held.delete(rid);
+  const isRestart = order !== null && engine.commandsInProgress.get(order.id)?.typed === 'restart';
+  if ((isDone || isRestart) && kind === 'start')
+    for (const rid of rids) service.stoppedByOperator.delete(rid);
   const why = cause(isDone ? 'part-ordered' : 'part-failed', outcome.detail);
-  endSide(engine, service, {side, outcome, why});
+  endSidePlan(engine, service, {side, outcome, why});
   service.waiting = heldCause(service) ?? service.waiting;
   if (isDone && side.next === 'start' && !side.aborted) {
     const answered = permitFor(engine, service, rids);
@@ -219,7 +220,7 @@ export function partEnded(
       return;
     }
     const second = {kind: 'start', purpose: 'part', rids, order, next: null, why} as const;
-    const error = beginSide(engine, service, {...second, permit: answered.permit});
+    const error = beginSidePlan(engine, service, {...second, permit: answered.permit});
     if (error === null) return;
     closeOrder(engine, order, answer(exitCodes.failed, textOf(error)));
     return;
@@ -239,7 +240,7 @@ function doneText(engine: Engine, service: ServiceRuntime, {rids, kind}: SidePla
   const list = rids.join(', ');
   const state = `${name} is ${service.state} on ${engine.node}`;
   if (kind === 'start') return `${list} started; ${state}`;
-  const left = rids.filter((rid) => service.held.has(rid));
+  const left = rids.filter((rid) => service.stoppedByOperator.has(rid));
   const again = ` and will stay down until you type: ha start ${name} --rid ${left.join(',')}`;
   return `${list} stopped${left.length === 0 ? '' : again}; ${state}`;
 }
@@ -248,8 +249,8 @@ function doneText(engine: Engine, service: ServiceRuntime, {rids, kind}: SidePla
  * If an operator has stopped a part of the running service, returns which part, and the command
  * that starts it again. Otherwise returns null.
  */
-export function heldCause({held, config}: ServiceRuntime): Cause | null {
-  const rids = config.resources.map(({rid}) => rid).filter((rid) => held.has(rid));
+export function heldCause({stoppedByOperator, config}: ServiceRuntime): Cause | null {
+  const rids = config.resources.map(({rid}) => rid).filter((rid) => stoppedByOperator.has(rid));
   if (rids.length === 0) return null;
   const command = `ha start ${config.name} --rid ${rids.join(',')}`;
   const way = `to start ${rids.length === 1 ? 'it' : 'them'}: ${command}`;
@@ -261,10 +262,10 @@ function runsHere({state}: ServiceRuntime): boolean {
 }
 
 /** Returns a message if another action is in the way of a new command, and otherwise null. */
-function busyText({config, plan, sidePlan: side}: ServiceRuntime): string | null {
+function busyText({config, plan, sidePlan}: ServiceRuntime): string | null {
   if (plan !== null) return `${config.name}: a ${plan.kind} is in progress`;
-  if (side?.purpose !== 'part') return null;
-  return `${config.name}: a ${side.kind} of ${side.rids.join(', ')} is in progress`;
+  if (sidePlan?.purpose !== 'part') return null;
+  return `${config.name}: a ${sidePlan.kind} of ${sidePlan.rids.join(', ')} is in progress`;
 }
 
 function textOf({message, hint = ''}: {readonly message: string; readonly hint?: string}): string {

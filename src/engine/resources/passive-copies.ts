@@ -6,7 +6,7 @@
  *   the replica as outdated, so that nobody starts the service on it by mistake.
  *
  * The same stop action also demotes a primary that is found on a passive node (stray-primary.ts).
- * The code calls this action `replicaBackoff`, and `service.replicaBackoff` holds its backoff.
+ * The code calls this action `rest`, and `service.replicaBackoff` holds its backoff.
  */
 
 import {backoff} from '../../base/common/backoff.ts';
@@ -15,7 +15,7 @@ import type {ResourceId} from '../../base/common/ids.ts';
 import type {Cause} from '../../base/common/words.ts';
 import {cause, notice} from '../../state/emit.ts';
 import type {ServiceRuntime, SidePlan} from '../../state/service.ts';
-import {beginSide, endSide} from './resource-plans.ts';
+import {beginSidePlan, endSidePlan} from './resource-plans.ts';
 import {claimOf, heardAgeMs, type Engine} from '../../state/state.ts';
 import {strayPrimary} from './stray-primary.ts';
 
@@ -37,9 +37,9 @@ interface NeededStop {
  * Reconnects a local replica, or marks it as outdated, if the last probe shows that this is needed.
  * Called for a service that does not run here and is not frozen. Retries with growing pauses.
  */
-export function tendPassiveReplicas(engine: Engine, service: ServiceRuntime): void {
-  const {probe, plan, sidePlan: side, probes} = service;
-  if (probe === null || probes.isRunning || plan !== null || side !== null) return;
+export function maintainPassiveReplicas(engine: Engine, service: ServiceRuntime): void {
+  const {probe, plan, sidePlan, probes} = service;
+  if (probe === null || probes.isRunning || plan !== null || sidePlan !== null) return;
   const stray = strayPrimary(engine, service);
   const neededStop = stray ?? unconfiguredReplicas(service) ?? outdatedReplicas(engine, service);
   if (neededStop === null) {
@@ -49,7 +49,7 @@ export function tendPassiveReplicas(engine: Engine, service: ServiceRuntime): vo
   if (!tryAfterBackoff(engine, service)) return;
   if (stray !== null) notice(engine, 'alarm', service, stray.why);
   const order = {kind: 'stop', purpose: 'rest', order: null, next: null, ...neededStop} as const;
-  const error = beginSide(engine, service, order);
+  const error = beginSidePlan(engine, service, order);
   if (error !== null) notice(engine, 'alarm', service, cause('rest-failed', error.message));
 }
 
@@ -58,18 +58,18 @@ export function tendPassiveReplicas(engine: Engine, service: ServiceRuntime): vo
  * Otherwise schedules a probe for the end of the backoff.
  */
 export function tryAfterBackoff(engine: Engine, service: ServiceRuntime): boolean {
-  const {replicaBackoff: rest} = service;
-  if (rest !== null && rest.nextMs > engine.nowMs) {
-    service.probes.planBy(rest.nextMs);
+  const {replicaBackoff} = service;
+  if (replicaBackoff !== null && replicaBackoff.nextMs > engine.nowMs) {
+    service.probes.planBy(replicaBackoff.nextMs);
     return false;
   }
-  const tries = (rest?.tries ?? 0) + 1;
+  const tries = (replicaBackoff?.tries ?? 0) + 1;
   const pauseMs = backoff(retryMsMin, tries - 1, retryMsMax);
   service.replicaBackoff = {tries, nextMs: engine.nowMs + pauseMs};
   return true;
 }
 
-/** Handles the result of the action that `tendPassiveReplicas` began. */
+/** Handles the result of the action that `maintainPassiveReplicas` began. */
 export function restEnded(
   engine: Engine,
   service: ServiceRuntime,
@@ -77,7 +77,7 @@ export function restEnded(
 ): void {
   const isDone = outcome.kind === 'done';
   const why = cause(isDone ? 'rest-ordered' : 'rest-failed', outcome.detail);
-  endSide(engine, service, {side, outcome, why});
+  endSidePlan(engine, service, {side, outcome, why});
   if (!isDone && !side.aborted) notice(engine, 'alarm', service, why);
 }
 
@@ -96,14 +96,14 @@ function unconfiguredReplicas(service: ServiceRuntime): NeededStop | null {
  * after the disconnect was found.
  */
 function outdatedReplicas(engine: Engine, service: ServiceRuntime): NeededStop | null {
-  // `severed` means disconnected, and `severedMs` is when a probe first found that.
+  // `severed` means disconnected, and `replicaDisconnectedMs` is when a probe first found that.
   const rids = resourcesWhere(service, ({severed}) => severed === true);
   if (rids.length === 0) {
-    service.severedMs = null;
+    service.replicaDisconnectedMs = null;
     return null;
   }
-  service.severedMs ??= engine.nowMs;
-  const confirmAfterMs = service.severedMs + engine.config.timing.deadMs;
+  service.replicaDisconnectedMs ??= engine.nowMs;
+  const confirmAfterMs = service.replicaDisconnectedMs + engine.config.timing.deadMs;
   const writer = [...engine.peers.values()].find((peer) => {
     const heardMs = engine.nowMs - (heardAgeMs(engine, peer) ?? Infinity);
     return claimOf(service, peer)?.state === 'STARTED' && heardMs >= confirmAfterMs;

@@ -9,7 +9,7 @@ import type {ResourceId} from '../../base/common/ids.ts';
 import {alarmOf, type Alarm} from '../../base/common/problem-codes.ts';
 import {isPlainAddress} from '../../drivers/traits.ts';
 import type {PlanOutcome, ServiceProbe} from '../../failover/types.ts';
-import {Reading} from '../../ownership/evidence.ts';
+import {TurnEvidence} from '../../ownership/evidence.ts';
 import {frozenBy} from '../../ownership/own-conditions.ts';
 import {StartRequest} from '../../ownership/start-request.ts';
 import {cause, notice} from '../../state/emit.ts';
@@ -17,9 +17,9 @@ import type {ServiceRuntime, SidePlan} from '../../state/service.ts';
 import type {Engine} from '../../state/state.ts';
 import {itemOf} from '../inventory/items.ts';
 import {askPermit} from '../service/permits.ts';
-import {abortSide} from '../service/plans.ts';
+import {abortSidePlan} from '../service/plans.ts';
 import {isWanted} from './dead-resources.ts';
-import {beginSide, endSide} from './resource-plans.ts';
+import {beginSidePlan, endSidePlan} from './resource-plans.ts';
 
 /**
  * The rate limit. `count` removals within `withinMs` raise an alarm, and from then on each
@@ -59,7 +59,7 @@ export function restoreAddresses(
   // Wait while the guard, the process that enforces the lease, is ending the service.
   if (engine.guard.doomed.has(config.name))
     return retryAt(engine.nowMs + temporaryRefusals.againMs);
-  const request = new StartRequest(engine, service, new Reading(engine));
+  const request = new StartRequest(engine, service, new TurnEvidence(engine));
   const answered = askPermit('repair', request);
   if (!answered.ok) {
     const isTemporary = temporaryRefusals.rules.includes(request.refusal?.rule ?? '');
@@ -70,7 +70,7 @@ export function restoreAddresses(
   const why = cause('address-removed', `another program has removed ${rids.join(', ')}`);
   notice(engine, 'warning', service, why);
   const order = {kind: 'start', purpose: 'address', rids, order: null, next: null, why} as const;
-  return beginSide(engine, service, {...order, permit: answered.permit}) === null;
+  return beginSidePlan(engine, service, {...order, permit: answered.permit}) === null;
 }
 
 /**
@@ -96,13 +96,14 @@ function removedIn(service: ServiceRuntime, probe: ServiceProbe): readonly Resou
  * Cancels a running restoration (`service.sidePlan`) if the service has stopped or was frozen. The
  * action can run for a long time, because it waits for its network interface.
  */
-export function tendRestoring(engine: Engine, service: ServiceRuntime): void {
+export function cancelObsoleteAddressRestore(engine: Engine, service: ServiceRuntime): void {
   if (service.sidePlan?.purpose !== 'address') return;
-  if (service.state !== 'STARTED' || frozenBy(engine, service) !== null) abortSide(engine, service);
+  if (service.state !== 'STARTED' || frozenBy(engine, service) !== null)
+    abortSidePlan(engine, service);
 }
 
 /** Handles the result of a restoration, and counts it if it failed. */
-export function restoringEnded(
+export function onAddressRestoreResult(
   engine: Engine,
   service: ServiceRuntime,
   {side, outcome}: {readonly side: SidePlan; readonly outcome: PlanOutcome},
@@ -112,7 +113,7 @@ export function restoringEnded(
   if (isDone) removals.failed = 0;
   else if (!side.aborted) removals.failed += outcome.refusedBy === undefined ? 1 : triesMax;
   const why = cause(isDone ? 'address-removed' : 'part-failed', outcome.detail);
-  endSide(engine, service, {side, outcome, why});
+  endSidePlan(engine, service, {side, outcome, why});
   if (!isDone) notice(engine, 'warning', service, why);
 }
 

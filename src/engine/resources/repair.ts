@@ -19,27 +19,27 @@ import {resourceId, type ResourceId} from '../../base/common/ids.ts';
 import type {ReasonCode} from '../../base/common/reasons.ts';
 import type {Cause} from '../../base/common/words.ts';
 import {cause, notice, persistChanged} from '../../state/emit.ts';
-import {Reading} from '../../ownership/evidence.ts';
+import {TurnEvidence} from '../../ownership/evidence.ts';
 import {sendEvent} from '../service/machine.ts';
 import {askPermit} from '../service/permits.ts';
 import {isCandidate} from '../placement/candidates.ts';
 import {isRunning} from '../service/check-times.ts';
 import {awaitOtherProbes} from '../service/moved-by-hand.ts';
-import {withdrawStart} from '../service/orders.ts';
+import {withdrawStart} from '../service/commands-in-progress.ts';
 import {startPlan} from '../service/plans.ts';
 import {dateOf, type Engine} from '../../state/state.ts';
 import {resetThisNode} from '../proof/watchdog.ts';
 import {isAlive, type PeerRuntime} from '../../state/peer.ts';
 import type {Ailing, ServiceRuntime} from '../../state/service.ts';
-import {nextRestartMs, noteAiling, reasonToStay} from '../service/ailing.ts';
+import {nextRestartMs, noteAiling, decideToStay} from '../service/ailing.ts';
 import {isNew, isUnfit, failedResourceProbes, policyFor} from './dead-resources.ts';
 import {setFreeze} from '../../ownership/epoch.ts';
 import {StartRequest} from '../../ownership/start-request.ts';
 import {no} from '../../ownership/refusal.ts';
 import {hasRoles} from '../../base/common/roles.ts';
-import {lacksCopy} from '../service/copy-record.ts';
+import {lacksCurrentReplica} from '../service/replication-record.ts';
 import {readyOn} from '../placement/ready-nodes.ts';
-import {refuseIfResourceHeld} from '../../ownership/things-free.ts';
+import {refuseIfResourceHeld} from '../../ownership/held-resources.ts';
 import {idleTexts, type RepairPolicy} from '../../config/service/repair-policy.ts';
 import {followersOf} from '../../failover/plan.ts';
 
@@ -122,7 +122,7 @@ export function onResourceDown(engine: Engine, service: ServiceRuntime, probe: S
   }
   // Leave the service as it is while another service still holds one of its resources, because it
   // could not be started again, either here or on another node.
-  const held = refuseIfResourceHeld({engine, service, reading: new Reading(engine)});
+  const held = refuseIfResourceHeld({engine, service, reading: new TurnEvidence(engine)});
   if (held !== null) {
     service.probes.planBy(engine.nowMs + blockedProbeMs);
     return noteWaiting(engine, service, cause('thing-held', `${detail}; ${held.cause.detail}`));
@@ -166,22 +166,25 @@ function handleAiling(
 ): void {
   const {dead, detail} = failure;
   const rids = ailing.map(({rid}) => rid);
-  const stay = reasonToStay(engine, service, rids);
+  const stay = decideToStay(engine, service, rids);
   if (stay === null) {
     if (!ailing.some(hasRestartFailed)) return handleFailure(engine, service, failure);
     const text = `the restart on this node failed: ${detail}`;
     return runMonitorAction(engine, service, {action: 'switch', fallback: null, detail: text});
   }
   // The service stays here. Grant one more restart to each ailing resource whose pause is over,
-  // unless we are still asking the other nodes whether they could do better (`isAsking`).
+  // unless we are still asking the other nodes whether they could do better (`isProvisional`).
   service.probes.planBy(engine.nowMs + stay.probeMs);
   const due = ailing
-    .filter(({rid}) => !stay.isAsking && nextRestartMs(service, rid) <= engine.nowMs)
+    .filter(({rid}) => !stay.isProvisional && nextRestartMs(service, rid) <= engine.nowMs)
     .map((one) => ({...one, left: 1}));
   const others = dead.filter(
     (one) => !ailing.includes(one) && (one.left > 0 || one.policy.idleBy === null),
   );
-  const why = cause(stay.isAsking ? 'waiting-for-probe' : 'check-fails', `${detail}; ${stay.why}`);
+  const why = cause(
+    stay.isProvisional ? 'waiting-for-probe' : 'check-fails',
+    `${detail}; ${stay.why}`,
+  );
   if (due.length + others.length === 0) noteWaiting(engine, service, why);
   else handleFailure(engine, service, {...failure, dead: [...others, ...due]});
 }
@@ -238,14 +241,14 @@ function restart(engine: Engine, service: ServiceRuntime, failure: Failure): voi
     'restarting-resource',
     'waiting for restart_delay to pass before the restart on this node',
   );
-  const request = new StartRequest(engine, service, new Reading(engine), {
+  const request = new StartRequest(engine, service, new TurnEvidence(engine), {
     due: () => (waitMs > 0 ? {...early, waitMs} : null),
   });
   const answered = askPermit('repair', request);
   // For a service that was found running, the start rule `vouched` refuses if an unreachable node
   // may also run it. The request also lists the absent nodes for which the start relies on a proof.
   const mayRunElsewhere = request.refusal?.rule === 'vouched';
-  if (isUnproven && (mayRunElsewhere || request.over.length > 0)) {
+  if (isUnproven && (mayRunElsewhere || request.stoppedPeers.length > 0)) {
     const why = cause('resource-failed', `${detail}; ${foundRunningText}`);
     sendEvent(engine, service, {type: 'stop', failed: false, cause: why});
   } else if (isTakenByRival(engine, request) && toRestart.some(({policy}) => isRequired(policy))) {
@@ -303,7 +306,7 @@ function restartScopeOf(
     rids.filter((rid) => !isNew(service, rid)),
   )
     .map(({rid}) => rid)
-    .filter((rid) => !service.held.has(rid));
+    .filter((rid) => !service.stoppedByOperator.has(rid));
   const spared = (service.probe?.resources ?? []).filter(({rid, code}) => {
     if (rids.includes(rid) || followers.includes(rid)) return false;
     const {failures = 0, isPending = false} = service.checks.get(rid) ?? {};
@@ -412,7 +415,7 @@ function freezeAndStop(engine: Engine, service: ServiceRuntime, why: Cause): voi
 function failoverTargetOf(engine: Engine, service: ServiceRuntime): PeerRuntime | undefined {
   const hasCopy = ({name}: PeerRuntime): boolean =>
     !hasRoles(service.config) ||
-    (!lacksCopy(service) && readyOn(engine, service, name)?.word !== 'not-ready');
+    (!lacksCurrentReplica(service) && readyOn(engine, service, name)?.word !== 'not-ready');
   return [...engine.peers.values()].find(
     (peer) => isAlive(peer) && isCandidate(engine, service, peer) && hasCopy(peer),
   );
@@ -449,7 +452,7 @@ function resetOwnNode(
  * fallback, for the case that its first action fails to stop the service. If that fallback is
  * `reboot` or `crash`, this function runs it, which resets this node.
  */
-export function fallBack(engine: Engine, service: ServiceRuntime): void {
+export function runFallbackAction(engine: Engine, service: ServiceRuntime): void {
   const {fallback} = service;
   service.fallback = null;
   if (fallback !== 'reboot' && fallback !== 'crash') return;

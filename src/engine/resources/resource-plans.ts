@@ -13,14 +13,14 @@ import type {Cause} from '../../base/common/words.ts';
 import {persistChanged, record, reply} from '../../state/emit.ts';
 import {wasStartedHere} from '../service/owed-stop.ts';
 import {recoveryGrounds} from '../service/permits.ts';
-import {failedIn, probeAnew, runPlan} from '../service/plans.ts';
+import {brokenAndHungResources, probeDiscardingRunning, runPlan} from '../service/plans.ts';
 import type {ServiceRuntime, SidePlan} from '../../state/service.ts';
 import {markDirty, type Engine} from '../../state/state.ts';
 import type {Answer} from '../../state/types.ts';
 import type {Permit} from '../../ownership/permit.ts';
 import {rolesToSend} from '../../state/roles.ts';
 import {notePlan, prepareItems} from '../inventory/items.ts';
-import {spareShared} from '../inventory/shared.ts';
+import {withoutSharedStops} from '../inventory/shared.ts';
 
 /**
  * A request for a side action. `kind` is `start` or `stop`, and `rids` are the resources. `order`
@@ -51,7 +51,7 @@ export interface SideOrder extends Pick<SidePlan, 'kind' | 'purpose' | 'rids' | 
  * built. A service tracks only one such action (`service.sidePlan`), so if an earlier one is still
  * running, its result will be ignored.
  */
-export function beginSide(
+export function beginSidePlan(
   engine: Engine,
   service: ServiceRuntime,
   order: SideOrder,
@@ -68,7 +68,7 @@ export function beginSide(
     force: true,
     stale,
     followers,
-    ...failedIn(service),
+    ...brokenAndHungResources(service),
     resumes: side.purpose === 'resume',
     patient: side.purpose === 'address',
     ...rolesToSend(engine, service),
@@ -78,7 +78,7 @@ export function beginSide(
   });
   if (!built.ok) return built.error;
   // Adjust the plan so that it does not stop anything that another service also uses.
-  const plan = spareShared(engine, service, built.value);
+  const plan = withoutSharedStops(engine, service, built.value);
   const {id, budgetMs} = plan;
   const running = {id, startedMs: engine.nowMs, budgetMs, repair: false, aborted: false};
   service.sidePlan = {...side, ...running};
@@ -92,7 +92,7 @@ export function beginSide(
  * Sends the final response to the command that requested the action, unless one was already sent.
  */
 export function closeOrder(engine: Engine, order: SidePlan['order'], final: Answer): void {
-  if (order === null || !engine.orders.delete(order.id)) return;
+  if (order === null || !engine.commandsInProgress.delete(order.id)) return;
   reply(engine, order.id, final);
 }
 
@@ -101,7 +101,7 @@ export function closeOrder(engine: Engine, order: SidePlan['order'], final: Answ
  * successfully or not. Records the outcome, and requests a new probe to learn the state of the
  * resources.
  */
-export function endSide(engine: Engine, service: ServiceRuntime, ended: SideEnd): void {
+export function endSidePlan(engine: Engine, service: ServiceRuntime, ended: SideEnd): void {
   const {side, outcome, why} = ended;
   service.sidePlan = null;
   service.progress = null;
@@ -112,7 +112,7 @@ export function endSide(engine: Engine, service: ServiceRuntime, ended: SideEnd)
     data: {plan: side.id, ...outcome},
   });
   persistChanged(engine, service);
-  probeAnew(engine, service);
+  probeDiscardingRunning(engine, service);
   markDirty(engine, service);
 }
 

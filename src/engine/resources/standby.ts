@@ -9,7 +9,7 @@
  * primary.
  *
  * `service.plan` is a running action on the whole service, and `service.sidePlan` one on individual
- * resources. `service.held` lists the resources that an operator has stopped.
+ * resources. `service.stoppedByOperator` lists the resources that an operator has stopped.
  */
 
 import type {PlanOutcome} from '../../failover/types.ts';
@@ -18,17 +18,17 @@ import {hasRoles} from '../../base/common/roles.ts';
 import {retryDefaults} from '../../config/declare/deadlines.ts';
 import type {ResourceId} from '../../base/common/ids.ts';
 import {answer, cause, notice} from '../../state/emit.ts';
-import {runnerOf} from '../service/orders.ts';
-import {abortSide} from '../service/plans.ts';
+import {peerRunningService} from '../service/commands-in-progress.ts';
+import {abortSidePlan} from '../service/plans.ts';
 import type {ServiceRuntime, SidePlan} from '../../state/service.ts';
 import {countRestart, restartsOf} from './repair.ts';
-import {beginSide, closeOrder, endSide, standbyOf} from './resource-plans.ts';
+import {beginSidePlan, closeOrder, endSidePlan, standbyOf} from './resource-plans.ts';
 import type {Engine} from '../../state/state.ts';
 import {isAlive} from '../../state/peer.ts';
 import {isDead, isFailureTolerated, isWanted, policyFor} from './dead-resources.ts';
 import {forbidden} from '../../ownership/own-conditions.ts';
 import {StartRequest} from '../../ownership/start-request.ts';
-import {Reading} from '../../ownership/evidence.ts';
+import {TurnEvidence} from '../../ownership/evidence.ts';
 import {askPermit} from '../service/permits.ts';
 import {followersOf} from '../../failover/plan.ts';
 import {pauseAfter} from '../service/retry-pace.ts';
@@ -37,10 +37,16 @@ import {pauseAfter} from '../service/retry-pace.ts';
  * Starts the standby resources that are down, for a service that does not run here. After an action
  * on the service, nothing is started until a new probe has shown the state of the resources.
  */
-export function keepStandby(engine: Engine, service: ServiceRuntime): void {
+export function startStandbyResources(engine: Engine, service: ServiceRuntime): void {
   const standby = standbyOf(service);
-  const {probe, plan, sidePlan: side, probes} = service;
-  if (standby.length === 0 || probe === null || probes.isRunning || plan !== null || side !== null)
+  const {probe, plan, sidePlan, probes} = service;
+  if (
+    standby.length === 0 ||
+    probe === null ||
+    probes.isRunning ||
+    plan !== null ||
+    sidePlan !== null
+  )
     return;
   // Start nothing if, for example, the service is frozen or this node is drained.
   if (forbidden(engine, service) !== null) return;
@@ -97,7 +103,7 @@ function resetAttemptsOnNewStart(
   service: ServiceRuntime,
   standby: readonly ResourceId[],
 ): void {
-  const name = runnerOf(engine, service, ['STARTED', 'FROZEN_START']);
+  const name = peerRunningService(engine, service, ['STARTED', 'FROZEN_START']);
   const last = service.activePeer === null ? undefined : engine.peers.get(service.activePeer);
   // If the node that ran the service is unreachable, it may still be running it. Keep `activePeer`,
   // so that the node's return is not mistaken for a new start of the service.
@@ -114,7 +120,7 @@ function resetAttemptsOnNewStart(
 function startStandby(engine: Engine, service: ServiceRuntime, due: readonly ResourceId[]): void {
   const answered = askPermit(
     'start.standby',
-    new StartRequest(engine, service, new Reading(engine)),
+    new StartRequest(engine, service, new TurnEvidence(engine)),
   );
   if (!answered.ok) return;
   const followers = followersOf(
@@ -129,7 +135,7 @@ function startStandby(engine: Engine, service: ServiceRuntime, due: readonly Res
   const why = cause('standby-started', text);
   notice(engine, 'info', service, why);
   const order = {kind: 'start', purpose: 'standby', rids, order: null, next: null, why} as const;
-  const error = beginSide(engine, service, {...order, followers, permit: answered.permit});
+  const error = beginSidePlan(engine, service, {...order, followers, permit: answered.permit});
   if (error !== null) notice(engine, 'alarm', service, cause('standby-failed', error.message));
 }
 
@@ -142,7 +148,7 @@ export function stopStandby(engine: Engine, service: ServiceRuntime): void {
   if (rids.length === 0 || service.plan !== null) return;
   settleRunningAction(engine, service, rids);
   const why = cause('operator-order', `${rids.join(', ')}: stopped together with the service`);
-  beginSide(engine, service, {
+  beginSidePlan(engine, service, {
     kind: 'stop',
     purpose: 'standby',
     rids,
@@ -163,15 +169,15 @@ function settleRunningAction(
   service: ServiceRuntime,
   standby: readonly ResourceId[],
 ): void {
-  const {sidePlan: side, config} = service;
-  if (side === null) return;
-  const [part, follows] = [side.rids.join(', '), `${standby.join(', ')} will be stopped next`];
-  if (side.kind === 'start') abortSide(engine, service);
-  const isStartCancelled = side.kind === 'start' || side.next === 'start';
+  const {sidePlan, config} = service;
+  if (sidePlan === null) return;
+  const [part, follows] = [sidePlan.rids.join(', '), `${standby.join(', ')} will be stopped next`];
+  if (sidePlan.kind === 'start') abortSidePlan(engine, service);
+  const isStartCancelled = sidePlan.kind === 'start' || sidePlan.next === 'start';
   const final = isStartCancelled
     ? answer(exitCodes.failed, `the start of ${part} was cancelled, because ${follows}`)
     : answer(exitCodes.running, `the stop of ${part} has not finished yet; ${follows}`);
-  closeOrder(engine, side.order, {...final, text: `${config.name}: ${final.text}`});
+  closeOrder(engine, sidePlan.order, {...final, text: `${config.name}: ${final.text}`});
 }
 
 /**
@@ -180,12 +186,12 @@ function settleRunningAction(
  * both cases they stay down until an operator starts them.
  */
 export function forceStandby(engine: Engine, service: ServiceRuntime): void {
-  for (const rid of standbyOf(service)) service.held.add(rid);
+  for (const rid of standbyOf(service)) service.stoppedByOperator.add(rid);
   // A promotable instance is not marked as stopped by the operator, because the freeze already
   // keeps it down. It then starts again on every node when the service does.
   for (const {rid, part} of service.config.resources) {
     if (part !== 'instance' || service.freeze === null) continue;
-    service.held.delete(rid);
+    service.stoppedByOperator.delete(rid);
     service.restarts.delete(rid);
   }
   const {state} = service;
@@ -205,7 +211,7 @@ export function standbyEnded(
 ): void {
   const isDone = outcome.kind === 'done';
   const why = cause(isDone ? 'standby-started' : 'standby-failed', outcome.detail);
-  endSide(engine, service, {side, outcome, why});
+  endSidePlan(engine, service, {side, outcome, why});
   if (isDone || side.aborted) return;
   const isOver = side.rids.every((rid) => restartsOf(engine, service, rid).left === 0);
   const rids = side.rids.join(',');

@@ -13,7 +13,7 @@ import type {Cause} from '../../base/common/words.ts';
 import type {ResourceProbe} from '../../failover/types.ts';
 import {sendEvent} from '../service/machine.ts';
 import {isUnderFreeze} from '../service/moved-by-hand.ts';
-import {runnerOf} from '../service/orders.ts';
+import {peerRunningService} from '../service/commands-in-progress.ts';
 import {wasStartedHere} from '../service/owed-stop.ts';
 import {cause, notice} from '../../state/emit.ts';
 import type {ServiceRuntime} from '../../state/service.ts';
@@ -57,7 +57,7 @@ export function handleStrayPrimaryAtStartup(engine: Engine, service: ServiceRunt
   if (stray === null || wasStartedHere(engine, service)) return false;
   // If no other node runs the service, wait for peers that have not reported yet (`joining`). Then
   // leave the primary alone if the service has never been started (epoch 0), or is completely up.
-  if (runnerOf(engine, service, ['STARTING', 'STARTED', 'FROZEN_START']) === null) {
+  if (peerRunningService(engine, service, ['STARTING', 'STARTED', 'FROZEN_START']) === null) {
     if (service.config.nodes.some((node) => engine.peers.get(node)?.state === 'joining'))
       return true;
     if (service.epoch === 0 || service.probe?.state === 'up') return false;

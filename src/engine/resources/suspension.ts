@@ -9,23 +9,23 @@
  *
  * In `lease.suspension`, `givenUpBy` is set once this daemon has asked the guard to kill the
  * processes, and `endedBy` once the guard has killed them. Both hold the reason. Like
- * `tendSuspension`, the helper functions return true if the service is still suspended.
+ * `resumeOrEndSuspended`, the helper functions return true if the service is still suspended.
  * `service.sidePlan` is a running action on individual resources.
  */
 
 import type {Cause, ServiceState} from '../../base/common/words.ts';
 import type {PlanOutcome, ServiceProbe} from '../../failover/types.ts';
-import type {Reading} from '../../ownership/evidence.ts';
+import type {TurnEvidence} from '../../ownership/evidence.ts';
 import type {Permit} from '../../ownership/permit.ts';
 import {StartRequest} from '../../ownership/start-request.ts';
-import {beginSide, endSide} from './resource-plans.ts';
+import {beginSidePlan, endSidePlan} from './resource-plans.ts';
 import {cause, notice, persistChanged} from '../../state/emit.ts';
 import type {ServiceRuntime, SidePlan} from '../../state/service.ts';
 import type {Engine} from '../../state/state.ts';
 import {sendEvent, sendResume} from '../service/machine.ts';
 import {isLeased} from '../../ownership/node-lease.ts';
 import {isUnderFreeze} from '../service/moved-by-hand.ts';
-import {abortPlan, abortSide, probeAnew} from '../service/plans.ts';
+import {abortPlan, abortSidePlan, probeDiscardingRunning} from '../service/plans.ts';
 
 const suspendable: readonly ServiceState[] = ['STARTING', 'STARTED', 'FROZEN_START', 'UNKNOWN'];
 const resumed = cause('guard-resumed', 'the same processes run again');
@@ -34,7 +34,11 @@ const resumed = cause('guard-resumed', 'the same processes run again');
  * Resumes or ends a suspended service when that is possible. Returns true if the service is still
  * suspended. Called before any other decision about the service.
  */
-export function tendSuspension(engine: Engine, service: ServiceRuntime, reading: Reading): boolean {
+export function resumeOrEndSuspended(
+  engine: Engine,
+  service: ServiceRuntime,
+  reading: TurnEvidence,
+): boolean {
   const {lease, state, plan, failed, interrupted} = service;
   const {suspension} = lease;
   if (suspension !== null && state === 'STOP_FAILED') return endAfterFailedStop(engine, service);
@@ -47,7 +51,7 @@ export function tendSuspension(engine: Engine, service: ServiceRuntime, reading:
     const why = cause('lease-lost', 'the lease has ended in the middle of an action');
     return plan?.aborted !== true && stop(engine, service, why);
   }
-  abortSide(engine, service);
+  abortSidePlan(engine, service);
   const why = cause('guard-suspended', 'its lease has ended');
   if (state !== 'UNKNOWN') sendEvent(engine, service, {type: 'suspend', cause: why});
   persistChanged(engine, service);
@@ -117,7 +121,7 @@ function endAfterFailedStop(engine: Engine, service: ServiceRuntime): false {
   if (endedBy !== null) {
     service.lease.endSuspension();
     persistChanged(engine, service);
-    probeAnew(engine, service);
+    probeDiscardingRunning(engine, service);
   } else if (givenUpBy === undefined) {
     const why = cause('stop-failed', 'its stop has failed; the suspended processes are killed');
     killOnly(engine, service, why);
@@ -134,13 +138,18 @@ function resume(engine: Engine, service: ServiceRuntime, permit: Permit): false 
   engine.guard.resumed.add(service.config.name);
   notice(engine, 'info', service, resumed);
   // Add the addresses that the guard has removed, except those that an operator has stopped
-  // (`held`).
+  // (`stoppedByOperator`).
   const {removed} = engine.guard.measured.get(service.config.name)!;
   const rids = service.config.resources
-    .filter(({rid, neutral}) => removed.includes(rid) && !neutral && !service.held.has(rid))
+    .filter(
+      ({rid, neutral}) => removed.includes(rid) && !neutral && !service.stoppedByOperator.has(rid),
+    )
     .map(({rid}) => rid);
   const order = {kind: 'start', purpose: 'resume', rids, order: null, next: null} as const;
-  if (rids.length === 0 || beginSide(engine, service, {...order, why: resumed, permit}) !== null) {
+  if (
+    rids.length === 0 ||
+    beginSidePlan(engine, service, {...order, why: resumed, permit}) !== null
+  ) {
     persistChanged(engine, service);
     service.probes.planAt(engine.nowMs + engine.config.timing.beatMs);
   }
@@ -151,13 +160,13 @@ function resume(engine: Engine, service: ServiceRuntime, permit: Permit): false 
  * Handles the result of adding the addresses. An address that is still missing is later repaired
  * like any other failed resource.
  */
-export function resumeEnded(
+export function onResumeResult(
   engine: Engine,
   service: ServiceRuntime,
   {side, outcome}: {readonly side: SidePlan; readonly outcome: PlanOutcome},
 ): void {
   const why = cause(outcome.kind === 'done' ? 'guard-resumed' : 'part-failed', outcome.detail);
-  endSide(engine, service, {side, outcome, why});
+  endSidePlan(engine, service, {side, outcome, why});
   if (outcome.kind !== 'done') notice(engine, 'warning', service, why);
 }
 
@@ -168,7 +177,7 @@ export function resumeEnded(
 function cleanUpAfterKill(engine: Engine, service: ServiceRuntime, why: Cause): false {
   service.lease.endSuspension();
   persistChanged(engine, service);
-  if (service.freeze !== null) probeAnew(engine, service);
+  if (service.freeze !== null) probeDiscardingRunning(engine, service);
   else if (service.plan?.aborted !== true) stop(engine, service, why);
   return false;
 }

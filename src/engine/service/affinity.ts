@@ -9,9 +9,14 @@
 
 import {isPlain} from '../../config/options/placement.ts';
 import type {NodeName, ServiceName} from '../../base/common/ids.ts';
-import {reachOn} from '../placement/reach.ts';
+import {reachOn} from '../placement/client-reach.ts';
 import {readyOn} from '../placement/ready-nodes.ts';
-import {isUpState, parentElsewhere, stateOn, softAffinityPenalty} from '../placement/relations.ts';
+import {
+  isUpState,
+  whyParentForbidsNode,
+  stateOn,
+  softAffinityPenalty,
+} from '../placement/relations.ts';
 import {hasStandby, readerRank, whyStandbyUnusable} from '../placement/standbys.ts';
 import {cause, notice} from '../../state/emit.ts';
 import {isAlive} from '../../state/peer.ts';
@@ -19,7 +24,7 @@ import type {ServiceRuntime} from '../../state/service.ts';
 import {markDirty, type Engine} from '../../state/state.ts';
 import {moveAway} from './companions.ts';
 import {chooseTarget, targetsOf} from './hand-over.ts';
-import {whyNoAutomaticMove, isBusy} from './held.ts';
+import {whyNoAutomaticMove, isBusy} from './automatic-move.ts';
 import {sendEvent} from './machine.ts';
 import {isUnderFreeze} from './moved-by-hand.ts';
 import {no, type Refusal} from '../../ownership/refusal.ts';
@@ -28,7 +33,7 @@ import {no, type Refusal} from '../../ownership/refusal.ts';
  * Stops a running service whose hard constraints are violated on this node. If they are all met, it
  * checks whether a soft constraint makes another node preferable.
  */
-export function keepAffinity(engine: Engine, service: ServiceRuntime): void {
+export function enforceAffinity(engine: Engine, service: ServiceRuntime): void {
   const {state, plan, config} = service;
   if (state !== 'STARTED' || plan !== null || isPlain(config.placement)) return;
   if (config.removed === true || engine.leaving !== 'no' || isUnderFreeze(engine, service)) return;
@@ -37,7 +42,7 @@ export function keepAffinity(engine: Engine, service: ServiceRuntime): void {
     missingStandby(engine, service) ??
     forbiddenServiceHere(engine, service);
   if (broken === null) return moveTowardsStandby(engine, service);
-  if (broken.mayMend || hasPeerWithOtherConfig(engine)) return probeLater(engine, service);
+  if (broken.endsWithoutStop || hasPeerWithOtherConfig(engine)) return probeLater(engine, service);
   const why = cause('affinity', broken.detail);
   // If a required service will be restarted by the daemon (`resumes`), this service returns with
   // it.
@@ -80,7 +85,7 @@ function moveTowardsStandby(engine: Engine, service: ServiceRuntime): void {
     (node) =>
       readyOn(engine, service, node)?.hasFailed !== true &&
       reachOn(engine, service, node) !== 'unreachable' &&
-      parentElsewhere(placement, node) === null &&
+      whyParentForbidsNode(placement, node) === null &&
       typeof chooseTarget(engine, service, node, 'unknown') === 'number',
   );
   if (to === undefined) return;
@@ -118,7 +123,7 @@ interface BrokenRule {
    * True if the violation will end without a stop of this service, because the required service is
    * about to start or the forbidden service will stop.
    */
-  readonly mayMend: boolean;
+  readonly endsWithoutStop: boolean;
 }
 
 /**
@@ -134,7 +139,7 @@ function missingRequiredService(engine: Engine, {config}: ServiceRuntime): Broke
   const name = gone.find((one) => !hasPendingStart(one)) ?? gone[0];
   if (name === undefined) return null;
   const detail = `hard_affinity requires ${name} on the same node, but ${isNow(engine, name)}`;
-  return {detail, mayMend: hasPendingStart(name)};
+  return {detail, endsWithoutStop: hasPendingStart(name)};
 }
 
 /** Returns the violation if `hard_affinity` requires a standby that this node no longer has. */
@@ -144,7 +149,7 @@ function missingStandby(engine: Engine, {config}: ServiceRuntime): BrokenRule | 
   );
   if (name === undefined) return null;
   const rule = `hard_affinity requires a standby of ${name} on the same node`;
-  return {detail: `${rule}, but ${whyStandbyUnusable(engine, name)}`, mayMend: false};
+  return {detail: `${rule}, but ${whyStandbyUnusable(engine, name)}`, endsWithoutStop: false};
 }
 
 /**
@@ -158,7 +163,7 @@ function forbiddenServiceHere(engine: Engine, service: ServiceRuntime): BrokenRu
   if (other === undefined) return null;
   const {name} = other.config;
   const detail = `hard_anti_affinity forbids ${name} on the same node, but ${isNow(engine, name)}`;
-  return {detail, mayMend: mustLeave(other, service)};
+  return {detail, endsWithoutStop: mustLeave(other, service)};
 }
 
 /** Returns true if the service is starting, or only waits for `makeRoom` to clear this node. */

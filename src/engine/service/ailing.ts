@@ -31,7 +31,7 @@ const probeMsWhileStaying = 5_000;
  * Returns true if the coming start should count as successful even if it leaves a program ailing.
  * `isRepair` is true if the start only restarts the failed resources of a running service.
  */
-export function toleratesAiling(
+export function mayStartLeaveAiling(
   engine: Engine,
   service: ServiceRuntime,
   isRepair: boolean,
@@ -74,7 +74,7 @@ export function noteAiling(engine: Engine, service: ServiceRuntime, rid: Resourc
 }
 
 /** Returns true while this node is asking the peers to check their own instances again. */
-export function asksOthers({nowMs}: Engine, {state, ailing}: ServiceRuntime): boolean {
+export function asksPeersToRecheck({nowMs}: Engine, {state, ailing}: ServiceRuntime): boolean {
   return state === 'STARTED' && [...ailing.values()].some(({asksUntilMs}) => nowMs < asksUntilMs);
 }
 
@@ -90,14 +90,14 @@ interface DecisionToStay {
   /**
    * True if the decision is provisional, because the peers' new check results are still awaited.
    */
-  readonly isAsking: boolean;
+  readonly isProvisional: boolean;
 }
 
 /**
  * Decides whether the service stays on this node although the resources `rids` are ailing. Returns
  * the decision to stay, or null if a failover might help.
  */
-export function reasonToStay(
+export function decideToStay(
   engine: Engine,
   service: ServiceRuntime,
   rids: readonly ResourceId[],
@@ -113,12 +113,12 @@ export function reasonToStay(
   if (targets.length > 0) {
     // A peer might do better, so allow the failover. Delay it only while this node is asking for
     // new checks and every target's report is still from before that request.
-    if (!asksOthers(engine, service) || targets.some((report) => report?.isFresh !== false))
+    if (!asksPeersToRecheck(engine, service) || targets.some((report) => report?.isFresh !== false))
       return null;
     return {
       why: 'the other nodes check whether they do better',
       probeMs: probeMsWhileAwaitingPeers,
-      isAsking: true,
+      isProvisional: true,
     };
   }
   // No peer would do better, so stop asking for new checks.
@@ -126,7 +126,7 @@ export function reasonToStay(
   const why =
     'it keeps running, because no other node would do better. Look at what it depends on, and ' +
     'at the check itself';
-  return {why, probeMs: probeMsWhileStaying, isAsking: false};
+  return {why, probeMs: probeMsWhileStaying, isProvisional: false};
 }
 
 /**

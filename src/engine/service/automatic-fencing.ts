@@ -18,7 +18,7 @@ import {isAcross} from '../../config/times/sites.ts';
 import type {FenceConfig} from '../../config/types.ts';
 import type {ReasonCode} from '../../base/common/reasons.ts';
 import {cause, notice} from '../../state/emit.ts';
-import {noteJudged, type Reading} from '../../ownership/evidence.ts';
+import {noteJudged, type TurnEvidence} from '../../ownership/evidence.ts';
 import {
   beginFence,
   recheckPeer,
@@ -34,7 +34,7 @@ import {checkPower, powerDueMs} from '../proof/power-check.ts';
 import {isAlive, type PeerRuntime} from '../../state/peer.ts';
 import type {ServiceRuntime} from '../../state/service.ts';
 import {fencesOf, isInFenceCooldown} from '../../state/fences.ts';
-import {isFrozenPeer} from '../../ownership/orders-rule.ts';
+import {isFrozenPeer} from '../../ownership/directives-rule.ts';
 import {requestTakeoverClaim} from '../../ownership/arbiter.ts';
 import {isBooting, switchOn} from '../proof/switch-on.ts';
 import {
@@ -56,7 +56,7 @@ const retryMsMax = 300_000;
  * passed. It also runs the due tests and power checks of the fence devices. The engine calls it
  * once per step if fencing is configured.
  */
-export function driveFencing(engine: Engine, reading: () => Reading): void {
+export function driveFencing(engine: Engine, reading: () => TurnEvidence): void {
   const isAllowedToFence = mayThisNodeFence(engine);
   for (const peer of engine.peers.values()) {
     // Forget the last automatic fencing once `damping` no longer applies to it.
@@ -65,10 +65,10 @@ export function driveFencing(engine: Engine, reading: () => Reading): void {
     enforceTurnDeadline(engine, peer);
     recheckPeer(engine, peer);
     const why = isAllowedToFence ? whyFence(engine, peer, reading) : null;
-    // `dark` is the fence device that has just found the peer powered off, if any.
-    if (isAllowedToFence && peer.fence.power.dark !== null)
-      powerOnAgain(engine, peer, peer.fence.power.dark);
-    peer.fence.power.dark = null;
+    // `deviceThatFoundOff` is the fence device that has just found the peer powered off, if any.
+    if (isAllowedToFence && peer.fence.power.deviceThatFoundOff !== null)
+      powerOnAgain(engine, peer, peer.fence.power.deviceThatFoundOff);
+    peer.fence.power.deviceThatFoundOff = null;
     scheduleFencing(engine, peer, why);
     if (engine.nowMs >= peer.fence.dueMs) beginAutomaticFencing(engine, peer, why ?? '');
     testDevices(engine, peer);
@@ -105,7 +105,7 @@ function mayThisNodeFence(engine: Engine): boolean {
 }
 
 /** Returns the reason why some service requires `peer` to be fenced, or null if none does. */
-function whyFence(engine: Engine, peer: PeerRuntime, reading: () => Reading): string | null {
+function whyFence(engine: Engine, peer: PeerRuntime, reading: () => TurnEvidence): string | null {
   const {fence} = peer;
   if (peer.state !== 'silent' && !isAlive(peer)) return null;
   // Do not begin an attempt while another is running, or after one has succeeded.
@@ -137,9 +137,9 @@ function whyFence(engine: Engine, peer: PeerRuntime, reading: () => Reading): st
 function isFenceable(engine: Engine, peer: PeerRuntime): boolean {
   if (fencesOf(engine, peer.name).length === 0 || isFrozenPeer(engine, peer)) return false;
   // Either startup fencing applies to the peer (`isMissing`), or this daemon has been in contact
-  // with it (`heardThisLife`) and has no reason to think that its configuration differs
+  // with it (`wasEverConnected`) and has no reason to think that its configuration differs
   // (`isSkewed`).
-  const isKnown = isMissing(engine, peer) || (peer.heardThisLife && !peer.isSkewed);
+  const isKnown = isMissing(engine, peer) || (peer.wasEverConnected && !peer.isSkewed);
   return (
     isKnown && !peer.fence.lied && !isInFenceCooldown(engine, peer) && !isBooting(engine, peer)
   );
@@ -178,7 +178,7 @@ function powerOnAgain(engine: Engine, peer: PeerRuntime, device: FenceConfig): v
 interface FencingCase {
   readonly service: ServiceRuntime;
   readonly peer: PeerRuntime;
-  readonly reading: () => Reading;
+  readonly reading: () => TurnEvidence;
 }
 
 /** Returns the reason why `service` requires an unreachable peer to be fenced, or null. */
@@ -186,10 +186,10 @@ function whyFenceUnreachable(engine: Engine, {service, peer, reading}: FencingCa
   const {name, serviceClass} = service.config;
   // Ask the takeover rules (src/judge) what is needed before the service may be taken from the
   // peer.
-  const judged = reading().judged(peer, name, serviceClass);
+  const judged = reading().judgePeer(peer, name, serviceClass);
   noteJudged(engine, peer, judged);
   const {decision, cause: found} = judged.verdict;
-  if (!peer.heardThisLife) return whyFenceNeverSeen(engine, {service, peer, found});
+  if (!peer.wasEverConnected) return whyFenceNeverSeen(engine, {service, peer, found});
   // If the verdict is to wait for the peer's lease in the etcd witness, write a takeover claim
   // there. The witness accepts the claim as soon as that lease has expired, so this node learns of
   // the expiry sooner than at its own next lease renewal.
@@ -296,7 +296,7 @@ function scheduleFencing(engine: Engine, peer: PeerRuntime, why: string | null):
   const next =
     leasesOf(engine.config).length > 0 &&
     delayEndMs > fence.sinceMs + backoffMs &&
-    peer.heardThisLife
+    peer.wasEverConnected
       ? `will be fenced once its lease has run out, and at the latest in ${seconds} s`
       : `will be fenced in ${seconds} s if nothing changes`;
   notice(engine, 'warning', null, cause('fencing', `${peer.name} ${why}; ${peer.name} ${next}`));

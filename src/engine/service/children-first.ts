@@ -24,15 +24,15 @@ import {
   withAncestors,
   type Tie,
 } from '../../config/service/order.ts';
-import type {Reading} from '../../ownership/evidence.ts';
+import type {TurnEvidence} from '../../ownership/evidence.ts';
 import {findRival} from '../../ownership/rival.ts';
 import {parentState} from '../placement/parent-state.ts';
 import {stopsChild} from '../placement/parents-down.ts';
-import {isUpState, presentState} from '../placement/relations.ts';
+import {isUpState, stateIfReachable} from '../placement/relations.ts';
 import {cause, notice, persistChanged} from '../../state/emit.ts';
 import type {ServiceRuntime} from '../../state/service.ts';
 import type {Engine} from '../../state/state.ts';
-import {abortSide, requestProbe, startPlan} from './plans.ts';
+import {abortSidePlan, requestProbe, startPlan} from './plans.ts';
 
 /** The reasons for a stop that is required for safety, and so never waits for the children. */
 const safetyReasons: ReadonlySet<ReasonCode> = new Set([
@@ -64,10 +64,10 @@ export function beginStop(
     startPlan(engine, service, {type: 'stop', cause: why});
     return;
   }
-  // Defer the stop, by storing a placeholder plan with `isHeld`, and cancel any action on
+  // Defer the stop, by storing a placeholder plan with `awaitsDependents`, and cancel any action on
   // individual resources. `awaitChildren` later decides which children to wait for, because that is
   // known only after the current command has been applied to all services.
-  abortSide(engine, service);
+  abortSidePlan(engine, service);
   service.plan = {
     id: '',
     kind: 'stop',
@@ -75,7 +75,7 @@ export function beginStop(
     budgetMs: waitMs,
     repair: false,
     aborted: false,
-    isHeld: true,
+    awaitsDependents: true,
   };
   service.progress = null;
   persistChanged(engine, service);
@@ -97,7 +97,7 @@ export function orderingDelayMs({config: {services}}: Engine, {config}: ServiceR
  */
 export interface Review {
   readonly leaseLost: boolean;
-  readonly reading: Reading;
+  readonly reading: TurnEvidence;
 }
 
 /**
@@ -106,7 +106,7 @@ export interface Review {
  */
 export function awaitChildren(engine: Engine, service: ServiceRuntime, review: Review): void {
   const {plan, config} = service;
-  if (plan?.isHeld !== true) return;
+  if (plan?.awaitsDependents !== true) return;
   const {nowMs} = engine;
   // If the guard has suspended the processes but has not killed them yet, wait briefly for that.
   if (service.lease.suspension?.endedBy === null && nowMs < plan.startedMs + killMsMax) {
@@ -174,7 +174,7 @@ interface Child {
 function awaitedChildren(
   engine: Engine,
   {config}: ServiceRuntime,
-  reading: Reading,
+  reading: TurnEvidence,
 ): readonly Child[] {
   // A dry run simulates only this node, so it must not wait for children on other nodes.
   const isDryRun = engine.preparing === null;
@@ -202,7 +202,7 @@ function awaitedChildren(
  * STOPPING.
  */
 function childState(engine: Engine, {child}: Tie, node: NodeName): ServiceState {
-  const state = presentState(engine, child.name, node);
+  const state = stateIfReachable(engine, child.name, node);
   const isAboutToMove =
     state === 'STARTED' && node === engine.node && isQueuedInGroupMove(engine, child);
   return isAboutToMove ? 'STOPPING' : state;

@@ -16,9 +16,9 @@ import type {NodeName, ServiceName} from '../../base/common/ids.ts';
 import type {Cause} from '../../base/common/words.ts';
 import {announceService} from '../../state/claims.ts';
 import {answer, cause, reply} from '../../state/emit.ts';
-import {endHandOver, handOver, withdrawHandOver} from './hand-over.ts';
+import {endHandOver, beginHandOver, cancelHandOverAndRestart} from './hand-over.ts';
 import {sendEvent} from './machine.ts';
-import {isOnItsWay, orderBudgetMs, runnerOf} from './orders.ts';
+import {isServiceInTransit, moveBudgetMs, peerRunningService} from './commands-in-progress.ts';
 import {companionsOf} from '../placement/relations.ts';
 import type {ServiceRuntime} from '../../state/service.ts';
 import {markDirty, type Engine, type GroupMove} from '../../state/state.ts';
@@ -63,8 +63,8 @@ function continueMove(engine: Engine, move: GroupMove): boolean {
   // In the second phase, wait until the main service runs on a peer (`runner`) or its move has
   // failed.
   if (first.handTo !== 0) return true;
-  const runner = runnerOf(engine, first);
-  const isInTransit = first.pendingStart.kind !== null || isOnItsWay(engine, first);
+  const runner = peerRunningService(engine, first);
+  const isInTransit = first.pendingStart.kind !== null || isServiceInTransit(engine, first);
   if (runner === null && isInTransit) return true;
   if (runner !== move.to) {
     for (const one of along) {
@@ -95,12 +95,12 @@ function isStuck(one: ServiceRuntime, first: ServiceRuntime): boolean {
  */
 function stopNextMembers(engine: Engine, move: GroupMove): void {
   const members = membersOf(engine, move);
-  const budgetMs = members.reduce((sum, one) => sum + orderBudgetMs(one), 0);
+  const budgetMs = members.reduce((sum, one) => sum + moveBudgetMs(one), 0);
   for (const service of members) {
     const {state, handTo, config, takenOverAtMs} = service;
     if (state !== 'STARTED' || handTo !== 0 || companionsOf(engine, service).length > 0) continue;
-    handOver(engine, service, config.nodes.indexOf(move.to));
-    // Automatic takeovers are rate-limited, counted from `takenOverAtMs`. `handOver` has just
+    beginHandOver(engine, service, config.nodes.indexOf(move.to));
+    // Automatic takeovers are rate-limited, counted from `takenOverAtMs`. `beginHandOver` has just
     // cleared that field, because an operator's move resets the limit. But `clients-elsewhere` is
     // an automatic move, made because clients cannot reach this node, so restore the field.
     if (move.why.reason === 'clients-elsewhere') service.takenOverAtMs = takenOverAtMs;
@@ -129,7 +129,7 @@ function abortMove(engine: Engine, move: GroupMove, stuck: ServiceRuntime): void
     const one = engine.byName.get(name);
     if (one !== undefined) cancelHandOver(engine, one);
   }
-  if (order === null || !engine.orders.delete(order)) return;
+  if (order === null || !engine.commandsInProgress.delete(order)) return;
   const {name} = stuck.config;
   const text =
     `${first} was not moved, because ${name} is ${stuck.state} here. To see why: ha explain ` +
@@ -148,7 +148,7 @@ function redirectHandOver(engine: Engine, service: ServiceRuntime, runner: NodeN
   if (runner === engine.node || index === -1 || service.handTo === 0) return false;
   if (service.handTo !== index + 1) {
     service.handTo = index + 1;
-    service.handUntilMs = engine.nowMs + orderBudgetMs(service);
+    service.handUntilMs = engine.nowMs + moveBudgetMs(service);
     announceService(engine, service);
   }
   return true;
@@ -159,10 +159,11 @@ function cancelHandOver(engine: Engine, service: ServiceRuntime): void {
   if (service.handTo === 0) return;
   const {config} = service;
   // `endHandOver` is enough if this node starts the service automatically. If it does not, for
-  // example at a disaster recovery site, use `withdrawHandOver`, which also requests the start.
+  // example at a disaster recovery site, use `cancelHandOverAndRestart`, which also requests the
+  // start.
   const startsByRule = config.orchestrate === 'ha' && !isDisasterNode(config, engine.node);
   if (startsByRule) endHandOver(engine, service);
-  else withdrawHandOver(engine, service);
+  else cancelHandOverAndRestart(engine, service);
   markDirty(engine, service);
 }
 

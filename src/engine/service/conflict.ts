@@ -5,8 +5,8 @@
  * have diverged and only an operator can choose between them.
  *
  * An instance is *senior* if it ran first and has served clients throughout a partition. It then
- * raises its epoch in order to win (seniority.ts). `service.dual` is true while a conflict that has
- * been reported lasts.
+ * raises its epoch in order to win (seniority.ts). `service.isSplitBrain` is true while a conflict
+ * that has been reported lasts.
  */
 
 import {announceService} from '../../state/claims.ts';
@@ -19,7 +19,7 @@ import {abortPlan} from './plans.ts';
 import {dateOf, type Engine} from '../../state/state.ts';
 import {remainingProbeWaitMs} from '../../ownership/fresh-probe.ts';
 import {cedeOwnership, setFreeze, takeOwnership} from '../../ownership/epoch.ts';
-import type {Reading} from '../../ownership/evidence.ts';
+import type {TurnEvidence} from '../../ownership/evidence.ts';
 import {endAbsence, forgiveTakeover, isSenior, noteAbsence} from './seniority.ts';
 import {findRival, outranks} from '../../ownership/rival.ts';
 
@@ -30,7 +30,7 @@ import {findRival, outranks} from '../../ownership/rival.ts';
 export function resolveConflict(
   engine: Engine,
   service: ServiceRuntime,
-  reading: Reading,
+  reading: TurnEvidence,
 ): boolean {
   noteAbsence(engine, service, reading);
   if (service.state !== 'STARTED' && service.state !== 'STARTING') return false;
@@ -42,7 +42,7 @@ export function resolveConflict(
   if (awaitsProbe && remainingProbeWaitMs(engine, service) > 0) return false;
   const rival = findRival(engine, service);
   if (rival === null) {
-    service.dual = service.hasOutbid = false;
+    service.isSplitBrain = service.hasOutbid = false;
     endAbsence(engine, service, reading);
     return false;
   }
@@ -50,7 +50,7 @@ export function resolveConflict(
   const {peer, claim} = rival;
   // During a freeze, an operator may be moving the service by hand. So if one of the two instances
   // was started by hand, leave both running until the freeze ends.
-  const isByHand = service.byHand || !claim.owner;
+  const isByHand = service.isStartedByHand || !claim.owner;
   if (isByHand && isUnderFreeze(engine, service)) return false;
   // A service of class `data` that runs on two nodes is frozen on both. The peer may have frozen
   // its instance already (FROZEN_START), so the test is "not STARTING" rather than "STARTED".
@@ -65,7 +65,7 @@ export function resolveConflict(
   // This instance would lose by its epoch. If it is senior, it takes a higher epoch instead.
   if (!outranks(engine, service, rival) && isSenior(engine, service, rival)) {
     takeOwnership(service);
-    [service.hasOutbid, service.dual] = [true, false];
+    [service.hasOutbid, service.isSplitBrain] = [true, false];
     persistChanged(engine, service);
   }
   if (outranks(engine, service, rival)) {
@@ -81,7 +81,7 @@ export function resolveConflict(
   );
   notice(engine, 'alarm', service, why);
   cedeOwnership(service, claim.epoch);
-  service.dual = service.hasOutbid = false;
+  service.isSplitBrain = service.hasOutbid = false;
   forgiveTakeover(engine, service);
   announceService(engine, service);
   abortPlan(engine, service);
@@ -104,8 +104,8 @@ export function conflictDueMs(engine: Engine, service: ServiceRuntime): number {
 
 /** Raises the split-brain alarm on the node that keeps the service, once per conflict. */
 function reportSplitBrainOnce(engine: Engine, service: ServiceRuntime, peer: PeerRuntime): void {
-  if (service.dual) return;
-  service.dual = true;
+  if (service.isSplitBrain) return;
+  service.isSplitBrain = true;
   const why = cause(
     'dual-active',
     `the service also runs on ${peer.name}. This node keeps running the service. ` +
@@ -128,7 +128,7 @@ function freezeSplitBrain(engine: Engine, service: ServiceRuntime, peer: PeerRun
     `the service runs both here and on ${peer.name}; it is now frozen on this node, ` +
       'and an operator must choose which node keeps it',
   );
-  service.dual = true;
+  service.isSplitBrain = true;
   setFreeze(service, {
     by: 'understudy',
     why: `DUAL_ACTIVE with ${peer.name}`,

@@ -16,18 +16,18 @@ import {plural} from '../../base/common/plural.ts';
 import {nextRun} from '../../base/common/schedule/next-run.ts';
 import type {WallClock} from '../../base/common/schedule/types.ts';
 import type {Cause} from '../../base/common/words.ts';
-import {lacksCopy} from './copy-record.ts';
+import {lacksCurrentReplica} from './replication-record.ts';
 import {handedBy} from '../../ownership/epoch.ts';
 import {preferredPeers, whyUnfit, whyUnready} from '../placement/preferred.ts';
-import {reachOn} from '../placement/reach.ts';
-import {companionsOf, isUpState, parentElsewhere, stateOn} from '../placement/relations.ts';
+import {reachOn} from '../placement/client-reach.ts';
+import {companionsOf, isUpState, whyParentForbidsNode, stateOn} from '../placement/relations.ts';
 import {cause, notice, persistChanged, record} from '../../state/emit.ts';
-import {createFailback, type FailbackWord} from '../../state/failback.ts';
+import {createFailback, type FailbackStatus} from '../../state/failback.ts';
 import {isAlive, acceptsNoServices, type PeerRuntime} from '../../state/peer.ts';
 import type {ServiceRuntime} from '../../state/service.ts';
 import {claimOf, type Engine, writable} from '../../state/state.ts';
 import {firstObstacle} from './hand-over.ts';
-import {whyNoAutomaticMove, isBusy} from './held.ts';
+import {whyNoAutomaticMove, isBusy} from './automatic-move.ts';
 
 /** After this many consecutive failbacks that did not last, the service stays where it is. */
 export const failbackTriesMax = 3;
@@ -46,51 +46,51 @@ const recordsMax = 16;
  * Decides whether and when the service fails back, and stores that decision in
  * `service.failback.status`. Call this whenever the service is evaluated.
  */
-export function tendFailback(engine: Engine, service: ServiceRuntime): void {
+export function decideFailback(engine: Engine, service: ServiceRuntime): void {
   const {config, state} = service;
   const failback = writable(service.failback);
   // Failback is not configured, so discard any state that an earlier configuration has left.
   if (config.failback === undefined) {
-    if (failback.word === null && failback.tries === 0 && !failback.isChosen) return;
+    if (failback.status === null && failback.tries === 0 && !failback.isChosen) return;
     Object.assign(failback, createFailback());
     return persistChanged(engine, service);
   }
   // Decide afresh. Only `candidate` is carried over: the previous target, and since when it has
   // been ready without interruption.
-  const {fit} = failback;
-  failback.fit = failback.word = failback.reviewMs = null;
+  const {candidate} = failback;
+  failback.candidate = failback.status = failback.reviewMs = null;
   // Note since when the service has been away, so that `noteArrival` can tell whether a failback
   // has lasted.
   if (!isUpState(state)) {
-    if (state === 'STOPPED') failback.awayMs ??= engine.nowMs;
+    if (state === 'STOPPED') failback.stoppedSinceMs ??= engine.nowMs;
     return;
   }
-  failback.awayMs = null;
+  failback.stoppedSinceMs = null;
   // A start by hand counts as an operator's choice of this node.
-  if (service.byHand) chooseHere(engine, service);
+  if (service.isStartedByHand) noteOperatorChoseThisNode(engine, service);
   const peers = preferredPeers(engine, service);
   const isMoving = engine.moves.some(({first}) => first === config.name);
   if (peers.length === 0 || isMoving) return;
   const targetOrReason =
     blockUntilOperatorActs(service, peers[0]!.name) ?? targetAmong(engine, service, peers);
-  if ('cause' in targetOrReason) failback.word = targetOrReason;
+  if ('cause' in targetOrReason) failback.status = targetOrReason;
   else {
     // The delay starts over if the target has changed, or if its daemon has restarted.
-    const sinceMs = fit?.node === targetOrReason.name ? fit.sinceMs : engine.nowMs;
-    failback.fit = {
+    const sinceMs = candidate?.node === targetOrReason.name ? candidate.sinceMs : engine.nowMs;
+    failback.candidate = {
       node: targetOrReason.name,
       sinceMs: Math.max(sinceMs, targetOrReason.daemonSinceMs),
     };
-    failback.word = scheduleFailback(engine, service, targetOrReason);
+    failback.status = scheduleFailback(engine, service, targetOrReason);
   }
   // Set a timer, because some conditions for a failback can change without any event that would
   // trigger a new evaluation of this service.
-  const {cause: why, dueMs} = failback.word;
+  const {cause: why, dueMs} = failback.status;
   if (why.reason === 'failback-due' || (why.reason === 'failback-waits' && peers.some(isAlive))) {
     const againMs = engine.nowMs + engine.config.timing.deadMs;
     failback.reviewMs = dueMs !== null && dueMs > engine.nowMs ? Math.min(dueMs, againMs) : againMs;
   }
-  logDecision(engine, service, failback.word);
+  logDecision(engine, service, failback.status);
 }
 
 /**
@@ -99,9 +99,9 @@ export function tendFailback(engine: Engine, service: ServiceRuntime): void {
 function blockUntilOperatorActs(
   {failback, config}: ServiceRuntime,
   to: NodeName,
-): FailbackWord | null {
+): FailbackStatus | null {
   const {name} = config;
-  const blockedBy = (why: Cause): FailbackWord => ({cause: why, to, dueMs: null});
+  const blockedBy = (why: Cause): FailbackStatus => ({cause: why, to, dueMs: null});
   if (failback.isChosen) {
     return blockedBy(cause('failback-off', `${name} stays, because an operator has put it here`));
   }
@@ -111,7 +111,7 @@ function blockUntilOperatorActs(
 }
 
 /** Builds the decision that the failback to `to` is postponed for the reason `why`. */
-function postponed({config}: ServiceRuntime, to: NodeName, why: string): FailbackWord {
+function postponed({config}: ServiceRuntime, to: NodeName, why: string): FailbackStatus {
   const detail = `${config.name} does not return to ${to} now: ${why}`;
   return {cause: cause('failback-waits', detail), to, dueMs: null};
 }
@@ -124,7 +124,7 @@ function targetAmong(
   engine: Engine,
   service: ServiceRuntime,
   peers: readonly PeerRuntime[],
-): PeerRuntime | FailbackWord {
+): PeerRuntime | FailbackStatus {
   const reasons = peers.map((peer) => whyUnfit(engine, service, peer));
   const peer = peers[reasons.indexOf(null)];
   if (peer === undefined) return postponed(service, peers[0]!.name, reasons.join('; '));
@@ -148,13 +148,13 @@ function whyGroupMustStay(
   if (peer.fence.autoAtMs !== null) {
     return `${peer.name} was fenced, and damping forbids to fence it again so soon`;
   }
-  if (lacksCopy(service)) return `the copy on ${peer.name} is catching up`;
+  if (lacksCurrentReplica(service)) return `the copy on ${peer.name} is catching up`;
   const group = [service, ...companionsOf(engine, service)];
   for (const one of group) {
     const why =
       whyNoAutomaticMove(engine, one) ??
       whyUnready(engine, one, peer.name) ??
-      parentElsewhere(one.config.placement, peer.name) ??
+      whyParentForbidsNode(one.config.placement, peer.name) ??
       whyWouldEvict(engine, one, peer.name);
     if (why !== null) return one === service ? why : `for ${one.config.name}, ${why}`;
   }
@@ -178,10 +178,10 @@ function scheduleFailback(
   engine: Engine,
   service: ServiceRuntime,
   {name: to}: PeerRuntime,
-): FailbackWord {
+): FailbackStatus {
   const {nowMs} = engine;
   const {failback, config} = service;
-  const {tries, refused, fit} = failback;
+  const {tries, refused, candidate} = failback;
   // The target must have been ready for the whole delay. The delay doubles with each failback that
   // has not lasted (`tries`), and with each one that the target's final readiness check has
   // `refused`. The move then waits for `failback_window`.
@@ -190,7 +190,7 @@ function scheduleFailback(
     baseDelayMs,
     backoff(baseDelayMs, tries + (refused?.count ?? 0), backoffMsMax),
   );
-  const readyMs = Math.max(nowMs, fit!.sinceMs + delayMs);
+  const readyMs = Math.max(nowMs, candidate!.sinceMs + delayMs);
   const dueMs = windowOpensMs(engine, config.failback!, readyMs);
   if (dueMs === null) return postponed(service, to, 'its failback_window never opens');
   const isActive = (one: ServiceRuntime): boolean => one.plan !== null || isBusy(engine, one);
@@ -233,13 +233,13 @@ function windowOpensMs(
 }
 
 /** Writes the failback decision to the journal and the log, if its reason has changed. */
-function logDecision(engine: Engine, service: ServiceRuntime, decision: FailbackWord): void {
+function logDecision(engine: Engine, service: ServiceRuntime, decision: FailbackStatus): void {
   const {failback, config} = service;
   const {cause: why, to, dueMs} = decision;
   // `lastRecorded` holds the reason in the last journal record, and the number of records so far.
-  const count = failback.sent?.count ?? 0;
-  if (failback.sent?.reason === why.reason || count >= recordsMax) return;
-  writable(failback).sent = {reason: why.reason, count: count + 1};
+  const count = failback.lastRecorded?.count ?? 0;
+  if (failback.lastRecorded?.reason === why.reason || count >= recordsMax) return;
+  writable(failback).lastRecorded = {reason: why.reason, count: count + 1};
   const leftMs = dueMs === null ? null : Math.round(dueMs - engine.nowMs);
   const data = {to, leftMs, tries: failback.tries};
   record(engine, {kind: 'failback', service: config.name, cause: why, data});
@@ -255,14 +255,14 @@ export function noteFailback(service: ServiceRuntime, refusal: string | null): v
   const failback = writable(service.failback);
   if (refusal === null) failback.tries += 1;
   else failback.refused = {count: (failback.refused?.count ?? 0) + 1, why: refusal};
-  failback.fit = failback.word = null;
+  failback.candidate = failback.status = null;
 }
 
 /**
  * Records that an operator has chosen this node for the service, which disables failback. A service
  * with `hard_affinity` is skipped, because it only ever moves with the service that it needs.
  */
-export function chooseHere(engine: Engine, service: ServiceRuntime): void {
+export function noteOperatorChoseThisNode(engine: Engine, service: ServiceRuntime): void {
   const {failback, config} = service;
   if (failback.isChosen || config.placement.hardAffinity.length > 0) return;
   writable(failback).isChosen = preferredPeers(engine, service).length > 0;
@@ -275,7 +275,7 @@ export function chooseHere(engine: Engine, service: ServiceRuntime): void {
  */
 export function forgetFailbacks(service: ServiceRuntime): void {
   const failback = writable(service.failback);
-  if (failback.tries > 0) failback.fit = null;
+  if (failback.tries > 0) failback.candidate = null;
   failback.tries = 0;
   failback.refused = null;
 }
@@ -288,15 +288,15 @@ export function noteArrival(engine: Engine, service: ServiceRuntime, from: NodeN
   const failback = writable(service.failback);
   const last = from === null ? undefined : engine.peers.get(from);
   const isChosen = isOperatorsChoice(engine, service);
-  const hasLasted = engine.nowMs - (failback.awayMs ?? engine.nowMs) >= lastingMs;
+  const hasLasted = engine.nowMs - (failback.stoppedSinceMs ?? engine.nowMs) >= lastingMs;
   // The service's return says nothing against the preferred node if an operator caused it, if the
   // last failback has lasted, or if that node was drained or shut down.
   if (isChosen || hasLasted || (last !== undefined && hasLeftOnPurpose(service, last))) {
     forgetFailbacks(service);
   }
   failback.isChosen = false;
-  failback.refused = failback.sent = null;
-  if (isChosen) chooseHere(engine, service);
+  failback.refused = failback.lastRecorded = null;
+  if (isChosen) noteOperatorChoseThisNode(engine, service);
   persistChanged(engine, service);
 }
 

@@ -36,7 +36,7 @@ const automaticRetryReasons: readonly ReasonCode[] = [
  * Counts the service's nodes that are known to be off. When the count grows, a failed start is
  * worth retrying, because the node that is now off may have been holding a resource.
  */
-export function countOff(engine: Engine, {config}: ServiceRuntime): number {
+export function countNodesOff(engine: Engine, {config}: ServiceRuntime): number {
   const peers = config.nodes.flatMap((node) => engine.peers.get(node) ?? []);
   return peers.filter(isOff).length;
 }
@@ -55,14 +55,14 @@ export function noteRetry(
   if (to === 'START_FAILED') noteFailedStart(engine, service, from);
   else if (from === 'START_FAILED' && !automaticRetryReasons.includes(cause.reason)) {
     // An operator or a probe has cleared START_FAILED, so the earlier failures are forgotten.
-    retry.failures = retry.obstacle = retry.mark = null;
+    retry.failures = retry.obstacle = retry.failureMark = null;
   }
   retry.stop = to === 'STOP_FAILED' ? failedStop(service) : null;
-  if (to === 'STARTED') retry.obstacle = retry.mark = null;
-  if (cause.reason === 'failure-forgotten') retry.mark = null;
+  if (to === 'STARTED') retry.obstacle = retry.failureMark = null;
+  if (cause.reason === 'failure-forgotten') retry.failureMark = null;
   // The result of the last action (see `noteActionResult`) has now been used.
   if (to !== 'STARTING') retry.lastActionResult = null;
-  else retry.offCount = countOff(engine, service);
+  else retry.offCount = countNodesOff(engine, service);
   // `hasLostDisks` means that another node has taken the reservation of the service's disks.
   if (to !== 'START_FAILED') retry.hasLostDisks = cause.reason === 'reservation-lost';
 }
@@ -83,8 +83,8 @@ export function noteActionResult(
  * Sets or clears the failure mark, which says that the service has failed on this node and that
  * nothing has shown the cause to be gone. While it is set, this node reports itself as not ready.
  */
-export function setFailureMark({retry}: ServiceRuntime, mark: RetryRuntime['mark']): void {
-  writable(retry).mark = mark;
+export function setFailureMark({retry}: ServiceRuntime, mark: RetryRuntime['failureMark']): void {
+  writable(retry).failureMark = mark;
 }
 
 /**
@@ -104,20 +104,20 @@ function noteFailedStart(engine: Engine, service: ServiceRuntime, from: ServiceS
   const {config, pendingStart} = service;
   const retry = writable(service.retry);
   const {nowMs} = engine;
-  const {lastActionResult: ended, failures, obstacle} = retry;
+  const {lastActionResult, failures, obstacle} = retry;
   // First case: resources refused the start. Record the obstacle, but count no failure.
-  const refusedBy = ended?.refusedBy ?? [];
+  const refusedBy = lastActionResult?.refusedBy ?? [];
   if (refusedBy.length > 0) {
     const longestMs = (config.retry ?? retryDefaults).retryDelayMaxMs;
     const isRepeated = obstacle !== null && nowMs - obstacle.sinceMs < longestMs;
     const refusals = isRepeated ? obstacle.refusals + 1 : 1;
     const {detail} = service.cause;
-    // No check for the obstacle has run yet, so none has found it (`isSeen`), found it gone
-    // (`isGone`) or is in progress (`isAsked`).
+    // No check for the obstacle has run yet, so none has found it (`wasDetected`), found it
+    // gone (`isGone`) or is in progress (`isAsked`).
     const checks = {
-      isSeen: false,
+      wasDetected: false,
       isGone: false,
-      isAsked: false,
+      isCheckPending: false,
       nextCheckMs: nowMs,
       probeAtMs: null,
     };
@@ -134,17 +134,22 @@ function noteFailedStart(engine: Engine, service: ServiceRuntime, from: ServiceS
     // - if the service was being moved here, so that the previous node can take it back.
     const mayStay =
       from === 'STARTING' && pendingStart.kind === null && handedBy(engine, service) === null;
-    // The mark's `isSeen` says that the regular checks can detect this fault, so a later successful
-    // check may clear the mark. That is true for a crashed primary, because it is restarted as a
-    // standby and its program is still checked.
+    // The mark's `isDetectedByChecks` says that the regular checks can detect this fault, so a
+    // later successful check may clear the mark. That is true for a crashed primary, because it is
+    // restarted as a standby and its program is still checked.
     const isSeen = hasRoles(config) && service.cause.reason === 'resource-failed';
-    // The mark's `hasEnded` is true for a hard failure, such as a crash. It is false if a program
-    // kept running and only failed its health check (ailing.ts), which may not be this node's
-    // fault.
+    // The mark's `isHardFailure` is true for a hard failure, such as a crash. It is false if a
+    // program kept running and only failed its health check (ailing.ts), which may not be this
+    // node's fault.
     const hasEnded = service.ailing.size === 0;
     if (!retry.hasLostDisks)
-      retry.mark = {detail: service.cause.detail, sinceMs: nowMs, isSeen, hasEnded};
-    const sinceMs = ended?.beganMs ?? nowMs;
+      retry.failureMark = {
+        detail: service.cause.detail,
+        sinceMs: nowMs,
+        isDetectedByChecks: isSeen,
+        isHardFailure: hasEnded,
+      };
+    const sinceMs = lastActionResult?.beganMs ?? nowMs;
     const counted = afterFailure(failures, {nowMs, sinceMs, mayStay}, config);
     // In two cases there is no automatic retry, and an operator must act:
     // - The service was in STOP_FAILED, and the configuration says `stop_failed = latch`.
@@ -175,9 +180,9 @@ export function makeRetryDue({nowMs}: Engine, service: ServiceRuntime, before: P
 /** Restores a service's retry state from the data that the previous daemon saved. */
 export function createRetry({tries, marked}: ServiceFacts, nowMs: number): RetryRuntime {
   const detail = 'before this daemon started';
-  const mark = marked === true ? {detail, sinceMs: nowMs, isSeen: false} : null;
+  const mark = marked === true ? {detail, sinceMs: nowMs, isDetectedByChecks: false} : null;
   const common = {
-    mark,
+    failureMark: mark,
     stop: null,
     obstacle: null,
     lastActionResult: null,

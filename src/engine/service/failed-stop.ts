@@ -13,7 +13,7 @@ import type {ServiceProbe} from '../../failover/types.ts';
 import {cause} from '../../state/emit.ts';
 import type {FailedStop, ServiceRuntime} from '../../state/service.ts';
 import type {Engine} from '../../state/state.ts';
-import {firstObstacle, handOver} from './hand-over.ts';
+import {firstObstacle, beginHandOver} from './hand-over.ts';
 import {sendEvent} from './machine.ts';
 import {isUnderFreeze} from './moved-by-hand.ts';
 import {isStopUnconfirmed} from './owed-stop.ts';
@@ -84,7 +84,7 @@ function continueOperation(
   const peer = successor === null || flex !== undefined ? undefined : engine.peers.get(successor);
   const canTakeService = peer !== undefined && firstObstacle(engine, [service], peer) === null;
   if (canTakeService && nodes.includes(peer.name))
-    handOver(engine, service, nodes.indexOf(peer.name));
+    beginHandOver(engine, service, nodes.indexOf(peer.name));
   // Start the service here again if this was a restart, or if the switchover has become impossible
   // and no node would start the service automatically.
   else if (isRestart || (peer !== undefined && orchestrate !== 'ha'))

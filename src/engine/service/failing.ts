@@ -13,14 +13,19 @@ import type {Engine} from '../../state/state.ts';
  * check counts as a failure too.
  */
 export function isUnwell(service: ServiceRuntime): boolean {
-  const {state, lease, probe, faults, held, config, plan, progress} = service;
+  const {state, lease, probe, faults, stoppedByOperator, config, plan, progress} = service;
   const isNeeded = (rid: string): boolean =>
     config.resources.some((one) => one.rid === rid && !one.optional && !one.disabled);
   if (state === 'STARTED' || state === 'FROZEN_START') {
-    // A required resource has a fault, is being restarted, or was stopped by an operator (`held`).
+    // A required resource has a fault, is being restarted, or was stopped by an operator
+    // (`stoppedByOperator`).
     const failed = faults.some(({rid, kind}) => kind !== 'impaired' && isNeeded(rid));
     const isBeingRepaired = plan?.repair === true && (progress === null || isNeeded(progress.rid));
-    return failed || isBeingRepaired || (held.size > 0 && [...held].some(isNeeded));
+    return (
+      failed ||
+      isBeingRepaired ||
+      (stoppedByOperator.size > 0 && [...stoppedByOperator].some(isNeeded))
+    );
   }
   if (state !== 'UNKNOWN' && state !== 'STOP_FAILED') return false;
   // In these two states, only a suspension or a resource that is certainly down counts.

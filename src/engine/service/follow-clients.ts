@@ -16,11 +16,17 @@ import {cause, notice, record} from '../../state/emit.ts';
 import {moveAway} from './companions.ts';
 import {chooseTarget} from './hand-over.ts';
 import {abortPlan} from './plans.ts';
-import {movesKept, noteMove, reachOn, awaitClients, noteLeaving} from '../placement/reach.ts';
-import {parentElsewhere, placedNodes} from '../placement/relations.ts';
+import {
+  recentMoveCount,
+  noteMove,
+  reachOn,
+  noteWhyUnreachableStays,
+  noteLeaving,
+} from '../placement/client-reach.ts';
+import {whyParentForbidsNode, placedNodes} from '../placement/relations.ts';
 import type {ServiceRuntime} from '../../state/service.ts';
 import type {Engine} from '../../state/state.ts';
-import {whyNoAutomaticMove, isBusy} from './held.ts';
+import {whyNoAutomaticMove, isBusy} from './automatic-move.ts';
 import {trackFault} from '../../state/tracking.ts';
 
 /** The longest wait before a move, in ms. */
@@ -38,7 +44,7 @@ export function followClients(engine: Engine, service: ServiceRuntime): void {
   const target = whyStay === null ? betterNode(engine, service) : whyStay;
   if (typeof target === 'string') {
     const detail = `${reach.detail}; the service stays on this node: ${target}`;
-    return awaitClients(service, cause('clients-cut-off', detail));
+    return noteWhyUnreachableStays(service, cause('clients-cut-off', detail));
   }
   const next = service.config.nodes[target]!;
   // The service moves after a delay. The delay counts from the latest of these three times:
@@ -53,7 +59,7 @@ export function followClients(engine: Engine, service: ServiceRuntime): void {
   if (engine.nowMs < dueMs) {
     const plan = `the service will move to ${next}, where clients can reach it`;
     const detail = `${reach.detail}; if this lasts, ${plan}`;
-    return awaitClients(service, cause('clients-cut-off', detail), dueMs);
+    return noteWhyUnreachableStays(service, cause('clients-cut-off', detail), dueMs);
   }
   // The move is due. But if the clients' connection to this node comes and goes, move only at a
   // moment when it is down, so that the move interrupts no client.
@@ -72,7 +78,7 @@ function moveDelayMs({nowMs, config}: Engine, service: ServiceRuntime): number {
   const {deadMs, holdDownMsMax} = config.timing;
   const leastMs = Math.max(service.config.track?.delayMs ?? 0, deadMs);
   const mostMs = trackFault(service, 'any') === null ? moveDelayMsMax : holdDownMsMax;
-  return Math.max(leastMs, backoff(leastMs, movesKept(nowMs, reach), mostMs));
+  return Math.max(leastMs, backoff(leastMs, recentMoveCount(nowMs, reach), mostMs));
 }
 
 /** Records and begins the switchover to the node with the index `target` in `nodes`. */
@@ -95,7 +101,7 @@ function move(engine: Engine, service: ServiceRuntime, target: number): void {
       actor: 'understudy',
       reach: Object.fromEntries(words),
       lastedMs,
-      moves: movesKept(engine.nowMs, reach),
+      moves: recentMoveCount(engine.nowMs, reach),
     },
   });
   notice(engine, 'warning', service, why);
@@ -117,7 +123,7 @@ function betterNode(engine: Engine, service: ServiceRuntime): number | string {
     const word = reachOn(engine, service, node);
     const unmet =
       word === 'reachable'
-        ? parentElsewhere(service.config.placement, node)
+        ? whyParentForbidsNode(service.config.placement, node)
         : reachText(node, word);
     const target = unmet ?? chooseTarget(engine, service, node, 'unknown');
     if (typeof target === 'number') return target;

@@ -8,7 +8,7 @@
 
 import {tiesToParents} from '../../config/service/order.ts';
 import {isDisasterNode} from '../../config/times/sites.ts';
-import type {Reading} from '../../ownership/evidence.ts';
+import type {TurnEvidence} from '../../ownership/evidence.ts';
 import {forbidden} from '../../ownership/own-conditions.ts';
 import {passOthers} from '../../ownership/instance.ts';
 import {parentState} from '../placement/parent-state.ts';
@@ -25,7 +25,11 @@ import {abortPlan} from './plans.ts';
  * Stops a running or starting service if one of its parents is down or stopping. A parent whose
  * state is unknown does not cause a stop.
  */
-export function followParents(engine: Engine, service: ServiceRuntime, reading: Reading): void {
+export function followParents(
+  engine: Engine,
+  service: ServiceRuntime,
+  reading: TurnEvidence,
+): void {
   const {state, plan, config, freeze} = service;
   if ((state !== 'STARTED' && state !== 'STARTING') || plan?.aborted === true) return;
   service.resumes = false;
@@ -61,7 +65,7 @@ export function followParents(engine: Engine, service: ServiceRuntime, reading: 
  * went down. This is needed only if the normal start rules would not start the service, as with
  * `orchestrate = no`. The restart is justified because no operator asked for the stop.
  */
-export function resumeChild(engine: Engine, service: ServiceRuntime, reading: Reading): void {
+export function resumeChild(engine: Engine, service: ServiceRuntime, reading: TurnEvidence): void {
   if (service.resumes !== true) return;
   const {config} = service;
   const startsByRule = config.orchestrate === 'ha' && !isDisasterNode(config, engine.node);

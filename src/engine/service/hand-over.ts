@@ -11,16 +11,16 @@ import {exitCodes} from '../../base/common/exit-codes.ts';
 import {siteNodes} from '../../config/times/sites.ts';
 import type {NodeName} from '../../base/common/ids.ts';
 import {announceService} from '../../state/claims.ts';
-import {lacksCopy} from './copy-record.ts';
-import {Reading} from '../../ownership/evidence.ts';
+import {lacksCurrentReplica} from './replication-record.ts';
+import {TurnEvidence} from '../../ownership/evidence.ts';
 import {isAble} from '../placement/candidates.ts';
-import {unprovenPeers} from '../../ownership/pass-peers.ts';
+import {unprovenPeers} from '../../ownership/peers-stopped.ts';
 import {
   companionsOf,
   isUpState,
   whyDependentBlocksStop,
   placedNodes,
-  rivalFor,
+  whyRivalBlocksStart,
   stateOn,
   whyAffinityForbids,
 } from '../placement/relations.ts';
@@ -34,13 +34,13 @@ import type {ReadyWord} from '../../base/common/readiness.ts';
 import {plainStates} from '../../base/common/words.ts';
 import {passOthers} from '../../ownership/instance.ts';
 import {byScore, unreadyText} from '../placement/ready-nodes.ts';
-import {refuseIfResourceHeld} from '../../ownership/things-free.ts';
+import {refuseIfResourceHeld} from '../../ownership/held-resources.ts';
 
 /**
  * Records the target and the deadline of a switchover. `target` is the target node's index in
  * `nodes`. The caller must then stop the service.
  */
-export function handOver(engine: Engine, service: ServiceRuntime, target: number): void {
+export function beginHandOver(engine: Engine, service: ServiceRuntime, target: number): void {
   const budgetMs = service.config.resources.reduce((sum, r) => sum + r.stopMs + r.startMs, 30_000);
   // A switchover resets the rate limit on automatic takeovers.
   service.takenOverAtMs = null;
@@ -52,7 +52,7 @@ export function handOver(engine: Engine, service: ServiceRuntime, target: number
  * Cancels a switchover because the target node cannot take the service. The service is started here
  * again, even if it does not normally start automatically.
  */
-export function withdrawHandOver(engine: Engine, service: ServiceRuntime): void {
+export function cancelHandOverAndRestart(engine: Engine, service: ServiceRuntime): void {
   if (service.handTo === 0) return;
   service.pendingStart.give('restart');
   endHandOver(engine, service);
@@ -92,7 +92,7 @@ export function chooseTarget(
       `${to} is not configured to run ${name}; the configured nodes are: ${nodes.join(' ')}`,
     );
   }
-  if (lacksCopy(service, to)) {
+  if (lacksCurrentReplica(service, to)) {
     const way =
       'To move the service anyway, you must accept ' +
       `the loss of data: ha stop ${name}; ha start ${name} --node NODE --force`;
@@ -187,7 +187,8 @@ export function firstObstacle(
       if (!nodes.includes(peer.name)) return `${beside} is not configured for ${peer.name}`;
       const needed = whyDependentBlocksStop(engine, service, {moves: true});
       if (needed !== null) return needed;
-      if (lacksCopy(service, peer.name)) return `${beside} has data here that ${peer.name} lacks`;
+      if (lacksCurrentReplica(service, peer.name))
+        return `${beside} has data here that ${peer.name} lacks`;
     }
     const why =
       whyAffinityForbids(engine, service.config, peer.name, coming) ??
@@ -229,19 +230,20 @@ function whyConfigDiffers(
  */
 function whyStartRefused(engine: Engine, service: ServiceRuntime, target: NodeName): string | null {
   const why =
-    whyConfigDiffers(engine, service, target) ?? rivalFor(engine, service.config.name, target);
+    whyConfigDiffers(engine, service, target) ??
+    whyRivalBlocksStart(engine, service.config.name, target);
   if (why !== null) return why;
   // Another service may still hold one of this service's resources.
   const held = refuseIfResourceHeld({
     engine,
     service,
-    reading: new Reading(engine),
+    reading: new TurnEvidence(engine),
     isElsewhere: true,
   });
   if (held !== null) return `${target} would refuse to start it: ${held.cause.detail}`;
   // A clone (`flex`) has its own rule about the other nodes, which replaces the checks below.
   if (service.config.flex !== undefined) {
-    const passed = passOthers({engine, service, reading: new Reading(engine)});
+    const passed = passOthers({engine, service, reading: new TurnEvidence(engine)});
     return passed.ok ? null : `${target} would refuse to start it: ${passed.cause.detail}`;
   }
   // A node that was shut down with `--keep` may have left the service running.
@@ -256,7 +258,7 @@ function whyStartRefused(engine: Engine, service: ServiceRuntime, target: NodeNa
     );
   }
   // Every unreachable third node needs a proof that it does not run the service.
-  const reading = new Reading(engine);
+  const reading = new TurnEvidence(engine);
   const unproven = unprovenPeers(engine, service, {reading, target});
   const third = unproven.find(({peer}) => peer.name !== target);
   return third === undefined

@@ -18,7 +18,7 @@ import {cause, notice, persistChanged, recordTransition} from '../../state/emit.
 import {nextCheckMs} from './check-times.ts';
 import {beginStop} from './children-first.ts';
 import {noteRetry} from './failed-start.ts';
-import {withdrawStart} from './orders.ts';
+import {withdrawStart} from './commands-in-progress.ts';
 import {abortPlan, startPlan} from './plans.ts';
 import {wasStartedHere} from './owed-stop.ts';
 import {wakeRelated} from '../placement/relations.ts';
@@ -183,10 +183,10 @@ function noteFound(engine: Engine, service: ServiceRuntime, from: ServiceState):
   // started the service. A direct change from STOPPED skips STARTING, so somebody else started it.
   if (from === 'UNKNOWN') {
     service.announcement.noteFound(!ranHere(engine, service));
-    service.byHand = !wasStartedHere(engine, service);
+    service.isStartedByHand = !wasStartedHere(engine, service);
   } else if (from !== 'FROZEN_START') {
-    service.byHand = from === 'STOPPED';
-    service.announcement.noteFound(service.byHand);
+    service.isStartedByHand = from === 'STOPPED';
+    service.announcement.noteFound(service.isStartedByHand);
   }
 }
 
@@ -195,9 +195,9 @@ function noteFound(engine: Engine, service: ServiceRuntime, from: ServiceState):
  * starts them again. Standby resources stay in the list, because they are not started with the
  * service.
  */
-function forgetOperatorStops({held, config}: ServiceRuntime): void {
+function forgetOperatorStops({stoppedByOperator, config}: ServiceRuntime): void {
   const standby = new Set(config.resources.filter((one) => one.standby).map(({rid}) => rid));
-  for (const rid of held) if (!standby.has(rid)) held.delete(rid);
+  for (const rid of stoppedByOperator) if (!standby.has(rid)) stoppedByOperator.delete(rid);
 }
 
 /**

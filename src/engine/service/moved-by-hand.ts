@@ -15,7 +15,7 @@ import {cause, notice} from '../../state/emit.ts';
 import {isRunning} from './check-times.ts';
 import {askAllToProbe} from './probe-freshness.ts';
 import {sendEvent} from './machine.ts';
-import {runnerOf} from './orders.ts';
+import {peerRunningService} from './commands-in-progress.ts';
 import {owesStop, wasStartedHere} from './owed-stop.ts';
 import {isAlive} from '../../state/peer.ts';
 import type {ServiceRuntime} from '../../state/service.ts';
@@ -146,11 +146,15 @@ export function askWhereItIs(engine: Engine, service: ServiceRuntime): void {
 /**
  * Stops the resources that a manual move has left running here. Returns true if a stop has begun.
  */
-export function stopRemains(engine: Engine, service: ServiceRuntime, probe: ServiceProbe): boolean {
+export function stopRemainingResources(
+  engine: Engine,
+  service: ServiceRuntime,
+  probe: ServiceProbe,
+): boolean {
   if (!probe.partial || isUnderFreeze(engine, service) || service.failed !== null) return false;
   // If the service has data, only an operator can decide which node keeps it (see conflict.ts).
   if (service.config.serviceClass === 'data') return false;
-  const runner = runnerOf(engine, service, ['STARTED', 'FROZEN_START']);
+  const runner = peerRunningService(engine, service, ['STARTED', 'FROZEN_START']);
   if (runner === null || !wasStartedHere(engine, service)) return false;
   const why = cause('dual-active', `the service runs on ${runner}; stopping what is left here`);
   notice(engine, 'alarm', service, why);

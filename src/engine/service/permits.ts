@@ -6,7 +6,7 @@
 
 import type {Grounds} from '../../failover/grounds.ts';
 import type {Proposal} from '../../fsm/types.ts';
-import {Reading} from '../../ownership/evidence.ts';
+import {TurnEvidence} from '../../ownership/evidence.ts';
 import {issuePermit, type Permit} from '../../ownership/permit.ts';
 import {no, type Refusal} from '../../ownership/refusal.ts';
 import {StartRequest} from '../../ownership/start-request.ts';
@@ -52,6 +52,6 @@ export function recoveryGrounds(
   service: ServiceRuntime,
 ): Pick<Grounds, 'mayRecover'> {
   if (service.replica.copyingOf(service.config)?.kind !== 'agent') return {};
-  const {ok} = askPermit('recover', new StartRequest(engine, service, new Reading(engine)));
+  const {ok} = askPermit('recover', new StartRequest(engine, service, new TurnEvidence(engine)));
   return ok ? {mayRecover: true} : {};
 }

@@ -19,14 +19,14 @@ import type {Engine} from '../../state/state.ts';
 import {recoveryGrounds} from './permits.ts';
 import {wasStartedHere} from './owed-stop.ts';
 import type {ServiceRuntime} from '../../state/service.ts';
-import {beginRecord, firstRecord, recordToSend} from './copy-record.ts';
+import {beginRecord, firstRecord, recordForDriver} from './replication-record.ts';
 import {whyWatchdogMissing} from '../../ownership/watchdog-rule.ts';
 import {assert} from '../../base/common/assert.ts';
 import type {Permit} from '../../ownership/permit.ts';
 import {rolesToSend} from '../../state/roles.ts';
-import {toleratesAiling} from './ailing.ts';
+import {mayStartLeaveAiling} from './ailing.ts';
 import {notePlan, prepareItems} from '../inventory/items.ts';
-import {spareShared} from '../inventory/shared.ts';
+import {withoutSharedStops} from '../inventory/shared.ts';
 
 /** A request to start, repair or stop a service. A repair has the type `start`. */
 type Action =
@@ -74,7 +74,7 @@ export function startPlan(engine: Engine, service: ServiceRuntime, intent: Actio
     });
     return;
   }
-  abortSide(engine, service);
+  abortSidePlan(engine, service);
   prepareItems(engine, service);
   // In the plan, `whole` means that it covers the whole service. `endures` leaves a program running
   // although it fails its health check (ailing.ts). `ranHere` makes the stop commands run even for
@@ -84,15 +84,15 @@ export function startPlan(engine: Engine, service: ServiceRuntime, intent: Actio
     epoch: service.epoch,
     count: service.planCount,
     ...grounds,
-    ...(isStart ? firstRecord(engine, service) : repair && recordToSend(engine, service)),
+    ...(isStart ? firstRecord(engine, service) : repair && recordForDriver(engine, service)),
     ...rolesToSend(engine, service),
     ...(isForced(service, intent, repair) ? {forced: true} : {}),
     ...(intent.type === 'start' && intent.patient === true ? {patient: true} : {}),
     ...(!isStart && recoveryGrounds(engine, service)),
     whole: !repair,
-    endures: intent.type === 'start' && toleratesAiling(engine, service, repair),
+    endures: intent.type === 'start' && mayStartLeaveAiling(engine, service, repair),
     ranHere: (repair || intent.type === 'stop') && wasStartedHere(engine, service),
-    ...failedIn(service),
+    ...brokenAndHungResources(service),
     ...resourcesToActOn(engine, service, intent),
   });
   if (!built.ok) {
@@ -105,7 +105,7 @@ export function startPlan(engine: Engine, service: ServiceRuntime, intent: Actio
     return;
   }
   // Leave out the stops of resources that another service still uses.
-  const plan = spareShared(engine, service, built.value);
+  const plan = withoutSharedStops(engine, service, built.value);
   service.plan = {
     id: plan.id,
     kind: plan.kind,
@@ -136,8 +136,8 @@ function isForced(service: ServiceRuntime, {type}: Action, repair: boolean): boo
 
 /**
  * Returns which resources the start or stop includes. If an operator starts only a part of the
- * service, this also adds the other resources to `service.held`. They then count as stopped by the
- * operator, and a repair does not start them.
+ * service, this also adds the other resources to `service.stoppedByOperator`. They then count as
+ * stopped by the operator, and a repair does not start them.
  */
 function resourcesToActOn(
   engine: Engine,
@@ -146,23 +146,26 @@ function resourcesToActOn(
 ): Pick<PlanIntent, 'rids' | 'force' | 'followers'> {
   if (intent.type === 'stop') return resourcesToStop(engine, service);
   const {followers = [], spared = []} = intent;
-  const {held, config} = service;
+  const {stoppedByOperator, config} = service;
   const all = config.resources.filter(({starts}) => starts).map(({rid}) => rid);
   if (intent.permit.scope !== 'repair') {
-    held.clear();
+    stoppedByOperator.clear();
     const {part} = service.pendingStart;
     const omitted = part === null ? [] : all.filter((rid) => !part.has(rid));
-    for (const rid of omitted) held.add(rid);
+    for (const rid of omitted) stoppedByOperator.add(rid);
   }
-  const rids = new Set(all.filter((rid) => !held.has(rid) && !spared.includes(rid)));
-  return held.size + spared.length === 0 ? {followers} : {followers, rids};
+  const rids = new Set(all.filter((rid) => !stoppedByOperator.has(rid) && !spared.includes(rid)));
+  return stoppedByOperator.size + spared.length === 0 ? {followers} : {followers, rids};
 }
 
 /**
  * Returns the resources that failed their checks but may still be running (`broken`), and those
  * among them whose checks timed out (`hung`).
  */
-export function failedIn({probe, checks}: ServiceRuntime): Pick<PlanIntent, 'broken' | 'hung'> {
+export function brokenAndHungResources({
+  probe,
+  checks,
+}: ServiceRuntime): Pick<PlanIntent, 'broken' | 'hung'> {
   const failed = (probe?.resources ?? []).filter(({rid, broken}) => broken && checks.has(rid));
   const hung = failed.filter(({late}) => late);
   return {broken: failed.map(({rid}) => rid), hung: hung.map(({rid}) => rid)};
@@ -240,7 +243,7 @@ export function runPlan(
  * must make way for an action on the whole service, which begins once the cancelled action has
  * ended.
  */
-export function abortSide(engine: Engine, service: ServiceRuntime): void {
+export function abortSidePlan(engine: Engine, service: ServiceRuntime): void {
   const {sidePlan} = service;
   if (sidePlan === null || sidePlan.aborted) return;
   service.sidePlan = {...sidePlan, aborted: true};
@@ -273,7 +276,7 @@ export function requestProbe(engine: Engine, service: ServiceRuntime, round?: Ro
     type: 'probe',
     service: service.config.name,
     ...(round && {round}),
-    ...recordToSend(engine, service),
+    ...recordForDriver(engine, service),
     ...rolesToSend(engine, service),
   });
 }
@@ -283,14 +286,15 @@ export function requestProbe(engine: Engine, service: ServiceRuntime, round?: Ro
  * probe is already running, its result may show the old state. That result is discarded, and a new
  * probe follows.
  */
-export function probeAnew(engine: Engine, service: ServiceRuntime): void {
+export function probeDiscardingRunning(engine: Engine, service: ServiceRuntime): void {
   if (!service.probes.follow('discard')) requestProbe(engine, service);
 }
 
 /**
  * Probes the service after a change. If a probe is already running, it may have begun before the
- * change, so a second probe follows. Unlike with `probeAnew`, the first result is still used.
+ * change, so a second probe follows. Unlike with `probeDiscardingRunning`, the first result is
+ * still used.
  */
-export function probeAgain(engine: Engine, service: ServiceRuntime): void {
+export function probeAfterRunning(engine: Engine, service: ServiceRuntime): void {
   if (!service.probes.follow('repeat')) requestProbe(engine, service);
 }

@@ -12,13 +12,13 @@ import {proofRank, type ProofClass, type Verdict} from '../../judge/types.ts';
 import type {Cause} from '../../base/common/words.ts';
 import {exitCodes} from '../../base/common/exit-codes.ts';
 import {cause} from '../../state/emit.ts';
-import type {Reading} from '../../ownership/evidence.ts';
+import type {TurnEvidence} from '../../ownership/evidence.ts';
 import {placementText, whyConstraintsBlockStart, upNode} from '../placement/relations.ts';
 import {claimOf, type Engine} from '../../state/state.ts';
 import type {ServiceRuntime} from '../../state/service.ts';
 import {refuseAutomaticSiteStart} from '../../ownership/other-site.ts';
 import {refuseIfOtherNodeFirst, orderNow} from './rank.ts';
-import {no, type Over, type Refusal, ours} from '../../ownership/refusal.ts';
+import {no, type StoppedPeer, type Refusal, asLocalRefusal} from '../../ownership/refusal.ts';
 import {lastOwner, handedBy} from '../../ownership/epoch.ts';
 import {StartRequest, type Preferences, livingPeers} from '../../ownership/start-request.ts';
 import {isCandidate} from '../placement/candidates.ts';
@@ -50,7 +50,7 @@ export const preferences: Preferences = {
     if (why === null) return trackRefusal(service) ?? roleRefusal(service);
     return {ok: false, cause: why, waitMs: null, exit: exitCodes.unsafe};
   },
-  undamped: ({engine, service, over}) => refuseIfDamped(engine, service, over),
+  undamped: ({engine, service, stoppedPeers}) => refuseIfDamped(engine, service, stoppedPeers),
   first: ({engine, service}) =>
     awaitPromotionScores(engine, service) ??
     refuseIfOtherNodeFirst(engine, service) ??
@@ -65,7 +65,7 @@ export const preferences: Preferences = {
 export function proposeStart(
   engine: Engine,
   service: ServiceRuntime,
-  reading: Reading,
+  reading: TurnEvidence,
   preferred = preferences,
 ): Refusal | null {
   const request = new StartRequest(engine, service, reading, preferred);
@@ -74,12 +74,13 @@ export function proposeStart(
   const tracksArrival = service.config.failback !== undefined && !service.owner;
   const from = tracksArrival ? lastOwner(engine, service) : null;
   sendProposal(request, (to) => {
-    // `over` holds the verdicts on the unreachable peers that the start relies on.
-    const {over} = request;
-    const isAgreed = to === 'STARTING' && over.length === 0 && service.pendingStart.kind === null;
+    // `stoppedPeers` holds the verdicts on the unreachable peers that the start relies on.
+    const {stoppedPeers} = request;
+    const isAgreed =
+      to === 'STARTING' && stoppedPeers.length === 0 && service.pendingStart.kind === null;
     return isAgreed
       ? reasonForAgreedStart(engine, service)
-      : reasonToStart(engine, service, weakest(over));
+      : reasonToStart(engine, service, weakest(stoppedPeers));
   });
   if (tracksArrival && service.state === 'STARTING') noteArrival(engine, service, from);
   return request.refusal;
@@ -129,7 +130,7 @@ function refuseIfManualOnly(engine: Engine, service: ServiceRuntime): Refusal | 
  */
 function awaitNewConfig({change: {proposal}, config, nowMs}: Engine): Refusal | null {
   const waitMs =
-    proposal?.isFromStart === true ? proposal.newsMs + config.timing.deadMs - nowMs : 0;
+    proposal?.isFromStart === true ? proposal.reportsValidFromMs + config.timing.deadMs - nowMs : 0;
   if (waitMs <= 0) return null;
   return {...no('listening', 'this daemon has started with new files, and proposes them'), waitMs};
 }
@@ -153,7 +154,7 @@ export function isDamped({config}: Engine, proof: ProofClass): boolean {
 function refuseIfDamped(
   engine: Engine,
   service: ServiceRuntime,
-  verdicts: readonly Over[],
+  verdicts: readonly StoppedPeer[],
 ): Refusal | null {
   const windowMs = engine.config.timing.dampingMs;
   if (service.pendingStart.kind !== null || service.takenOverAtMs === null || windowMs === 0)
@@ -220,7 +221,7 @@ function awaitPromotionScores(engine: Engine, service: ServiceRuntime): Refusal 
     return no('waiting-for-probe', 'the instance on this node is being started or checked');
   }
   // `bar` is the reason why the local instance must not be promoted.
-  if (election.bar !== null) return ours(no('not-promotable', election.bar));
+  if (election.bar !== null) return asLocalRefusal(no('not-promotable', election.bar));
   // Other nodes' scores do not matter if this node has already been chosen.
   const isChosen =
     pendingStart.kind !== null || state === 'START_READY' || handedBy(engine, service) !== null;

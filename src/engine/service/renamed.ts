@@ -1,7 +1,8 @@
 /**
  * Renames a service. It remains the same service, and keeps its state, its epoch and any operation
  * in progress. Scripts, containers and the like on this host still know it by its old name
- * (`startedAs`), so that name is used for them until the service is down. See state/host-names.ts.
+ * (`startedAs`), so that name is used for them until the service is down. See
+ * state/renamed-services.ts.
  */
 
 import {
@@ -13,15 +14,15 @@ import {
 import type {ClusterConfig, ServiceConfig} from '../../config/types.ts';
 import {hashName} from '../../base/common/hash.ts';
 import {serviceName, type ServiceName} from '../../base/common/ids.ts';
-import {announceService, forgetClaim, isDown, keepClaim} from '../../state/claims.ts';
+import {announceService, forgetClaim, isDown, storePeerClaim} from '../../state/claims.ts';
 import {cause, notice, persistChanged, record} from '../../state/emit.ts';
-import {hostConfigOf} from '../../state/host-names.ts';
+import {hostConfigOf} from '../../state/renamed-services.ts';
 import {isAlive} from '../../state/peer.ts';
 import type {ServiceRuntime, StartedAs} from '../../state/service.ts';
 import type {Engine} from '../../state/state.ts';
 import {noFacts} from '../../state/facts.ts';
 import {setInventory} from '../inventory/items.ts';
-import {renameInventory} from '../inventory/new-files.ts';
+import {renameInventory} from '../inventory/on-reload.ts';
 
 /**
  * Gives `service` the name and configuration `next`, and saves the change. The caller must also
@@ -42,10 +43,10 @@ export function renameService(engine: Engine, service: ServiceRuntime, next: Ser
   renameInventory(engine, service, {from, next});
   service.hash = hashName(to);
   service.listed = next.nodes;
-  service.sent = null;
+  service.lastReport = null;
   engine.byName.set(to, service);
   engine.byHash.set(service.hash, service);
-  for (const [peer, claim] of claims) if (claim !== undefined) keepClaim(peer, service, claim);
+  for (const [peer, claim] of claims) if (claim !== undefined) storePeerClaim(peer, service, claim);
   renameInMaps(engine, {from, to});
   renameInPendingWork(engine, {from, to});
   const why = cause('service-renamed', `${from} is now called ${to}`);
@@ -76,7 +77,7 @@ type Names = Pick<Rename, 'from' | 'to'>;
 function renameInMaps({guard, peers, standing}: Engine, {from, to}: Names): void {
   const maps: readonly Map<ServiceName, unknown>[] = [
     guard.deadlines,
-    guard.spent,
+    guard.expiredDeadlines,
     guard.measured,
     standing.applied,
     standing.stopsMs,
@@ -96,9 +97,9 @@ function renameInMaps({guard, peers, standing}: Engine, {from, to}: Names): void
  */
 function renameInPendingWork(engine: Engine, {from, to}: Names): void {
   const newNameOf = (name: ServiceName): ServiceName => (name === from ? to : name);
-  const {orders, moves, drains, deferred} = engine;
-  for (const [id, order] of orders) {
-    orders.set(id, {
+  const {commandsInProgress, moves, drains, deferred} = engine;
+  for (const [id, order] of commandsInProgress) {
+    commandsInProgress.set(id, {
       ...order,
       service: newNameOf(order.service),
       along: order.along.map(newNameOf),
@@ -135,7 +136,7 @@ export function followFolders(engine: Engine, proposed: ClusterConfig): void {
 const foundByName = /^(?:script|app|container)\b/;
 
 /** Switches this host to the service's current name, once nothing runs under the old name. */
-export function settleName(engine: Engine, service: ServiceRuntime): void {
+export function adoptNewNameIfDown(engine: Engine, service: ServiceRuntime): void {
   if (service.startedAs === null) return;
   const {state, config, probe} = service;
   if (!isDown(state) && state !== 'START_READY') return;
@@ -148,7 +149,7 @@ export function settleName(engine: Engine, service: ServiceRuntime): void {
   if (serviceUsingName(engine, service) !== undefined) return;
   service.startedAs = null;
   // The guard, the process that enforces the lease, must be told the new name.
-  engine.guard.isStale = true;
+  engine.guard.needsFullUpdate = true;
   persistChanged(engine, service);
 }
 

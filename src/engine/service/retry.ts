@@ -13,9 +13,9 @@ import type {Check} from '../../base/common/readiness.ts';
 import type {Cause} from '../../base/common/words.ts';
 import {cause} from '../../state/emit.ts';
 import type {Obstacle, ServiceRuntime} from '../../state/service.ts';
-import {countOff} from './failed-start.ts';
+import {countNodesOff} from './failed-start.ts';
 import {sendEvent} from './machine.ts';
-import {runnerOf} from './orders.ts';
+import {peerRunningService} from './commands-in-progress.ts';
 import {pauseAfter} from './retry-pace.ts';
 import {isUntilCleared} from '../../state/facts.ts';
 import {countInstances} from '../../state/instances.ts';
@@ -30,7 +30,7 @@ const checkMs = 5_000;
  * waiting for. If a known obstacle prevented the start, the retry waits until a check finds it
  * gone. After a real failure, the retry waits for its pause.
  */
-export function tendRetry(engine: Engine, service: ServiceRuntime): void {
+export function retryFailedStartIfDue(engine: Engine, service: ServiceRuntime): void {
   const {retry} = service;
   const {obstacle, failures} = retry;
   // A node that has just been powered off may have freed a resource, so that news ends any pause.
@@ -43,7 +43,7 @@ export function tendRetry(engine: Engine, service: ServiceRuntime): void {
   else if (!isClearedAutomatically(service) && !runsElsewhere(engine, service))
     setWaitReason(service, null, null);
   else if (obstacle !== null) awaitObstacleGone(engine, service, {obstacle, hasNews});
-  else if (hasLostDisks(engine, service) && runnerOf(engine, service) !== null) {
+  else if (hasLostDisks(engine, service) && peerRunningService(engine, service) !== null) {
     clear(
       engine,
       service,
@@ -63,8 +63,8 @@ export function tendRetry(engine: Engine, service: ServiceRuntime): void {
 /** Updates the obstacle from new readiness checks of the resources that refused the last start. */
 export function onObstacle(service: ServiceRuntime, checks: readonly Check[]): void {
   const {obstacle} = service.retry;
-  // `isAsked` is true while the result of a check for the obstacle is awaited.
-  if (obstacle?.isAsked !== true) return;
+  // `isCheckPending` is true while the result of a check for the obstacle is awaited.
+  if (obstacle?.isCheckPending !== true) return;
   // Ignore a check that only reports an outdated replica. Whether such a replica may be used
   // depends on the proof for the takeover, so only an actual start can tell.
   const found = checks.find(({word, copy}) => word === 'not-ready' && copy === undefined);
@@ -72,7 +72,7 @@ export function onObstacle(service: ServiceRuntime, checks: readonly Check[]): v
     found === undefined
       ? {isGone: true}
       : {isGone: false, isSeen: true, detail: `${found.about}: ${found.detail}`};
-  writable(service.retry).obstacle = {...obstacle, ...seen, isAsked: false};
+  writable(service.retry).obstacle = {...obstacle, ...seen, isCheckPending: false};
 }
 
 /** Clears START_FAILED if the obstacle is gone, and otherwise schedules its next check. */
@@ -83,13 +83,13 @@ function awaitObstacleGone(
 ): void {
   const {nowMs} = engine;
   const {retry, probeAtMs, config} = service;
-  const {refusals, isSeen, sinceMs, isAsked, isGone, detail} = obstacle;
+  const {refusals, wasDetected, sinceMs, isCheckPending, isGone, detail} = obstacle;
   const waits = cause('not-possible-now', detail);
   if (isGone) {
     // The last check found no obstacle, but the check may be unable to detect this one. So pause
     // before the start is retried. Skip the pause only if the check has proven reliable: it
-    // detected this obstacle earlier (`isSeen`), and the start has been refused only once.
-    const isCertain = isSeen && refusals === 1;
+    // detected this obstacle earlier (`wasDetected`), and the start has been refused only once.
+    const isCertain = wasDetected && refusals === 1;
     const pauseMs = isCertain ? 0 : pauseAfter(refusals - 1, config.retry);
     if (hasNews || nowMs >= sinceMs + pauseMs) {
       clear(
@@ -102,13 +102,13 @@ function awaitObstacleGone(
   }
   // The obstacle is still there. Check again if the interval has passed or a probe has run since.
   const isDue = hasNews || nowMs >= obstacle.nextCheckMs || obstacle.probeAtMs !== probeAtMs;
-  if (!isDue || isAsked) {
-    // If a check for the obstacle is still running (`isAsked`), do not begin a second one. This
-    // cannot block forever, because even a check that fails returns a result.
-    return setWaitReason(service, waits, isAsked ? nowMs + checkMs : obstacle.nextCheckMs);
+  if (!isDue || isCheckPending) {
+    // If a check for the obstacle is still running (`isCheckPending`), do not begin a second one.
+    // This cannot block forever, because even a check that fails returns a result.
+    return setWaitReason(service, waits, isCheckPending ? nowMs + checkMs : obstacle.nextCheckMs);
   }
   const nextCheckMs = nowMs + checkMs;
-  writable(retry).obstacle = {...obstacle, isAsked: true, nextCheckMs, probeAtMs};
+  writable(retry).obstacle = {...obstacle, isCheckPending: true, nextCheckMs, probeAtMs};
   setWaitReason(service, waits, nextCheckMs);
 }
 
@@ -149,14 +149,14 @@ function isClearedAutomatically({config, autostarted}: ServiceRuntime): boolean 
 function runsElsewhere(engine: Engine, service: ServiceRuntime): boolean {
   const {flex} = service.config;
   const isMet = flex !== undefined && countInstances(engine, service).up.length >= flex.target;
-  return isMet || runnerOf(engine, service) !== null;
+  return isMet || peerRunningService(engine, service) !== null;
 }
 
 /** Returns true if another node has been powered off since the last start or check. */
 function hasAnotherNodeGoneOff(engine: Engine, service: ServiceRuntime): boolean {
   const {retry} = service;
   const known = retry.offCount;
-  writable(retry).offCount = countOff(engine, service);
+  writable(retry).offCount = countNodesOff(engine, service);
   return retry.offCount > known;
 }
 

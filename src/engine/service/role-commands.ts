@@ -6,7 +6,7 @@
 
 import type {Role} from '../../config/options/role-commands.ts';
 import {frozenBy} from '../../ownership/own-conditions.ts';
-import {refuseIfDirectivesMissing} from '../../ownership/orders-rule.ts';
+import {refuseIfDirectivesMissing} from '../../ownership/directives-rule.ts';
 import {no, type Refusal} from '../../ownership/refusal.ts';
 import {cause, notice} from '../../state/emit.ts';
 import type {ServiceRuntime} from '../../state/service.ts';

@@ -13,7 +13,7 @@ import {proofNeeded, proofRank} from '../../base/common/proof.ts';
 import {hasRoles} from '../../base/common/roles.ts';
 import {leasesOf} from '../../config/times/inequalities.ts';
 import {traitsOf} from '../../drivers/traits.ts';
-import type {Reading} from '../../ownership/evidence.ts';
+import type {TurnEvidence} from '../../ownership/evidence.ts';
 import {isAlive, type PeerClaim, type PeerRuntime} from '../../state/peer.ts';
 import type {ServiceRuntime} from '../../state/service.ts';
 import type {Engine} from '../../state/state.ts';
@@ -22,7 +22,7 @@ import type {Engine} from '../../state/state.ts';
  * Sets `wasAway` if clients may have lost access to the service on this node, which forfeits this
  * node's seniority. The flag stays set until `endAbsence` clears it.
  */
-export function noteAbsence(engine: Engine, service: ServiceRuntime, reading: Reading): void {
+export function noteAbsence(engine: Engine, service: ServiceRuntime, reading: TurnEvidence): void {
   if (service.state !== 'STARTED' || !toleratesSplitBrain(service)) service.wasAway = false;
   else if (mayHaveLostClients(engine, service, reading)) service.wasAway = true;
 }
@@ -31,7 +31,7 @@ export function noteAbsence(engine: Engine, service: ServiceRuntime, reading: Re
  * Clears `wasAway` once this node is healthy and has current reports from all peers. Call this only
  * if no other node runs the service.
  */
-export function endAbsence(engine: Engine, service: ServiceRuntime, reading: Reading): void {
+export function endAbsence(engine: Engine, service: ServiceRuntime, reading: TurnEvidence): void {
   const {peers, stall} = engine;
   const isCurrent = (peer: PeerRuntime): boolean =>
     isAlive(peer) && peer.complete && stall.isBefore(peer.ackSequence);
@@ -46,7 +46,7 @@ export function endAbsence(engine: Engine, service: ServiceRuntime, reading: Rea
 function mayHaveLostClients(
   engine: Engine,
   service: ServiceRuntime,
-  {own, nodeLease}: Reading,
+  {own, nodeLease}: TurnEvidence,
 ): boolean {
   const {config, nowMs, peers} = engine;
   const {sinceMs, lastMs} = engine.stall.history;
@@ -84,10 +84,11 @@ export function isSenior(
   service: ServiceRuntime,
   {peer, claim}: {readonly peer: PeerRuntime; readonly claim: PeerClaim},
 ): boolean {
-  const {state, wasAway, byHand, config, sinceMs} = service;
+  const {state, wasAway, isStartedByHand, config, sinceMs} = service;
   // Raise the epoch only once per conflict (`hasOutbid`). Otherwise two nodes that both consider
   // themselves senior would outbid each other forever.
-  if (state !== 'STARTED' || wasAway === true || byHand || service.hasOutbid === true) return false;
+  if (state !== 'STARTED' || wasAway === true || isStartedByHand || service.hasOutbid === true)
+    return false;
   // A peer whose instance is frozen would not stop it, so outbidding that peer is pointless.
   if (!toleratesSplitBrain(service) || claim.state === 'FROZEN_START') return false;
   // Storage and replication resources record the epoch of their start, so it must not change.

@@ -1,8 +1,8 @@
 /**
  * Runs a service's `[track#N]` checks on this node, which are like keepalived's `track_script`.
- * While a check fails, this node counts as unreachable for clients (placement/reach.ts), so the
- * service prefers another node. If the check has `required = yes`, the service is also stopped here
- * and cannot start.
+ * While a check fails, this node counts as unreachable for clients (placement/client-reach.ts), so
+ * the service prefers another node. If the check has `required = yes`, the service is also stopped
+ * here and cannot start.
  *
  * A check's *verdict* is stored in `fault`: a text if the check counts as failed, null if it counts
  * as passed, and undefined before the first verdict. The verdict changes only after several
@@ -13,7 +13,7 @@ import type {TrackCheck} from '../../config/options/track-checks.ts';
 import {actionMsMax} from '../../base/common/ending.ts';
 import {frozenBy} from '../../ownership/own-conditions.ts';
 import {no, type Refusal} from '../../ownership/refusal.ts';
-import {tendReachOf} from '../placement/reach.ts';
+import {updateClientReachOf} from '../placement/client-reach.ts';
 import {announceService} from '../../state/claims.ts';
 import {cause, notice} from '../../state/emit.ts';
 import type {ServiceRuntime} from '../../state/service.ts';
@@ -93,7 +93,7 @@ export function onCheckResult(
     const isNews = known.fault !== undefined || fault !== null;
     Object.assign(known, {fault, against: 0, sinceMs: engine.nowMs});
     announceService(engine, service);
-    tendReachOf(engine, service);
+    updateClientReachOf(engine, service);
     if (!isNews) return;
     const why =
       fault === null

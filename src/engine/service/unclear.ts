@@ -15,7 +15,7 @@ import type {ServiceRuntime} from '../../state/service.ts';
 import {claimOf, type Engine} from '../../state/state.ts';
 import {ranHere, sendEvent} from './machine.ts';
 import {isUnderFreeze} from './moved-by-hand.ts';
-import {runnerOf} from './orders.ts';
+import {peerRunningService} from './commands-in-progress.ts';
 
 /**
  * How long a check may stay inconclusive, in ms. This is long enough for a service manager such as
@@ -61,7 +61,7 @@ function isPeerWaitingToStart(engine: Engine, service: ServiceRuntime): boolean 
   if (orchestrate !== 'ha' || flex !== undefined || engine.config.takeover === 'manual')
     return false;
   return (
-    runnerOf(engine, service) === null &&
+    peerRunningService(engine, service) === null &&
     [...engine.peers.values()].some(
       (peer) =>
         isAlive(peer) && !acceptsNoServices(peer) && claimOf(service, peer)?.state === 'STOPPED',

@@ -55,7 +55,7 @@ export function refreshAlarms(engine: Engine): void {
 }
 
 /** Returns the current alarms with their ages, for the status. */
-export function standingViews(engine: Engine): readonly AlarmView[] {
+export function alarmViews(engine: Engine): readonly AlarmView[] {
   return [...engine.alarms]
     .filter(([key, alarm]) => !hasCauseEnded(engine, key, alarm))
     .map(([, {sinceMs, ...alarm}]) => ({...alarm, ageMs: engine.nowMs - sinceMs}));
@@ -235,8 +235,8 @@ function duplicateAlarm(text: string): Alarm {
 }
 
 /**
- * Adds the alarms for a removed service that still runs, for a split brain (`dual`), and for a
- * failed stop.
+ * Adds the alarms for a removed service that still runs, for a split brain (`isSplitBrain`), and
+ * for a failed stop.
  */
 function addServiceAlarms(
   current: Map<string, Alarm>,
@@ -258,7 +258,7 @@ function addServiceAlarms(
     const remedies = [`ha stop ${name} --node ${node}${force}`, 'ha config rollback'];
     current.set(`removed/${name}`, {...alarmOf('NOT_CONFIGURED', text, remedies), service: name});
   }
-  if (service.dual) {
+  if (service.isSplitBrain) {
     const text =
       service.freeze === null
         ? `${name} runs here and on another node. This node keeps running ${name}. ` +
@@ -410,7 +410,7 @@ function addFenceTestAlarms(current: Map<string, Alarm>, {name, fence}: PeerRunt
  * so, because other nodes show a copy of its text, which would be wrong if the move were cancelled.
  */
 function reachAlarm({node}: Engine, {state, reach, config}: ServiceRuntime): Alarm | null {
-  if (reach.word !== 'unreachable' || !isUpState(state)) return null;
+  if (reach.reported !== 'unreachable' || !isUpState(state)) return null;
   const {name} = config;
   const held = reach.dueMs === null ? reach.waiting : null;
   const text = `clients can not reach ${name} on ${node}: ${held?.detail ?? reach.detail}`;

@@ -7,7 +7,7 @@
 import {isRival} from '../../base/common/copy-record.ts';
 import type {NodeName} from '../../base/common/ids.ts';
 import type {AgedCheck} from '../../base/common/readiness.ts';
-import {refuseIfNewerDataMayExist, type Question} from '../../ownership/doubts.ts';
+import {refuseIfNewerDataMayExist, type PromotionCheck} from '../../ownership/doubts.ts';
 import {lastOwner} from '../../ownership/epoch.ts';
 import {isAlive, isOff, type PeerRuntime} from '../../state/peer.ts';
 import {heardChecks} from '../../state/readiness.ts';
@@ -74,7 +74,7 @@ export function copyStates(
  * Returns why one of the `unreachable` nodes may have created a newer record, or may yet create
  * one. Returns null if none can.
  */
-function newerRecord(question: Question, unreachable: readonly PeerRuntime[]): string | null {
+function newerRecord(question: PromotionCheck, unreachable: readonly PeerRuntime[]): string | null {
   const {replica, verdicts} = question.service;
   const writer = unreachable.find(({name}) => name === replica.record?.writer);
   // The last primary may still write, unless it is known to be off or a takeover from it is

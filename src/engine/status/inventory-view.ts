@@ -86,9 +86,10 @@ export function heldByView(
 export function restartAlarm(engine: Engine, service: ServiceRuntime): Alarm | null {
   // `plan` is a running start or stop of the whole service, and `sidePlan` one of individual
   // resources.
-  const {config, probe, plan, sidePlan: side} = service;
+  const {config, probe, plan, sidePlan} = service;
   const rids = differingRids(service);
-  if (rids.length === 0 || config.removed === true || (plan ?? side)?.kind === 'stop') return null;
+  if (rids.length === 0 || config.removed === true || (plan ?? sidePlan)?.kind === 'stop')
+    return null;
   const {name} = config;
   const edited = olderViews(engine, service).filter(
     ({rid, why}) => rids.includes(rid) && why !== 'renamed',

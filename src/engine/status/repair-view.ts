@@ -18,9 +18,9 @@ export function repairViews(engine: Engine, service: ServiceRuntime): readonly R
     const {failures = 0, wasUp = false} = service.checks.get(rid) ?? {};
     const known = service.restarts.get(rid);
     const hasFailed = known?.hasFailed === true || (failures > 0 && (runs || wasUp));
-    // Skip a resource that is not meant to run now, or that an operator has stopped (`held`). A
-    // `standby` resource is meant to run on passive nodes too.
-    if (!hasFailed || !(runs || standby) || service.held.has(rid)) return [];
+    // Skip a resource that is not meant to run now, or that an operator has stopped
+    // (`stoppedByOperator`). A `standby` resource is meant to run on passive nodes too.
+    if (!hasFailed || !(runs || standby) || service.stoppedByOperator.has(rid)) return [];
     const {policy, count, left} = restartsOf(engine, service, rid);
     // Two cases are restarted without limit: a program that runs but fails its check and has no
     // better node, and a standby resource on a passive node.

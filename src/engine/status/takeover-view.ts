@@ -12,11 +12,11 @@
 
 import {proofRank} from '../../judge/types.ts';
 import {isDisasterNode, mainNodes} from '../../config/times/sites.ts';
-import {isUnawaited, lacksCopy} from '../service/copy-record.ts';
-import {Reading} from '../../ownership/evidence.ts';
-import {unprovenPeers} from '../../ownership/pass-peers.ts';
+import {isOffSiteAsyncReplica, lacksCurrentReplica} from '../service/replication-record.ts';
+import {TurnEvidence} from '../../ownership/evidence.ts';
+import {unprovenPeers} from '../../ownership/peers-stopped.ts';
 import {lastOwner} from '../../ownership/epoch.ts';
-import {isUnguarded, meansAgainst, takeoverWith} from '../readiness/proofs.ts';
+import {isUnguarded, meansAgainst, forecastTakeover} from '../readiness/proofs.ts';
 import {isActiveHere, isOnlyTakeoverHindered} from '../readiness/report.ts';
 import {isDamped} from '../service/propose-start.ts';
 import {claimsToRun} from '../../state/claims.ts';
@@ -46,7 +46,7 @@ export function takeoverView(engine: Engine): TakeoverView {
     [...engine.peers.values()].map((peer) => [peer, fencingWith(engine, peer)]),
   );
   const wanted = engine.services.filter((service) => movesByItself(engine, service));
-  const reading = new Reading(engine);
+  const reading = new TurnEvidence(engine);
   const means = new Map(
     [...engine.peers.values()].map((peer) => [peer, meansAgainst(engine, peer)]),
   );
@@ -93,7 +93,9 @@ export function noTakeoverView(
  * whose own replica is never synchronous, the answer is about the replicas at the primary's site.
  */
 function lacksSuccessor({node}: Engine, service: ServiceRuntime): boolean {
-  return isUnawaited(service, node) ? service.replica.record!.acks === 0 : lacksCopy(service);
+  return isOffSiteAsyncReplica(service, node)
+    ? service.replica.record!.acks === 0
+    : lacksCurrentReplica(service);
 }
 
 /** Returns the forecast with the largest `size`. */
@@ -145,7 +147,11 @@ function needsOrder({config}: ServiceRuntime): boolean {
  * Returns true if a takeover is blocked by an unreachable third node, and waiting will not produce
  * a proof that this third node does not run the service.
  */
-function isBlockedByThirdNode(engine: Engine, service: ServiceRuntime, reading: Reading): boolean {
+function isBlockedByThirdNode(
+  engine: Engine,
+  service: ServiceRuntime,
+  reading: TurnEvidence,
+): boolean {
   const {nodes} = service.config;
   if (nodes.length < 3) return false;
   return unprovenPeers(engine, service, {reading, target: engine.node}).some(
@@ -179,7 +185,7 @@ function forecastOf(engine: Engine, service: ServiceRuntime, known: Known): Fore
   const isShort = owner === undefined ? engine.ownLease.isShort : owner.lease === 'short';
   const own = isFrozenOrDrained
     ? null
-    : takeoverWith(engine, config, {means, unguarded, unwatched, fencing, isShort});
+    : forecastTakeover(engine, config, {means, unguarded, unwatched, fencing, isShort});
   const reported = reportedUnproved(service, peers);
   // If every passive peer reports that it lacks a proof, no takeover is possible. The active node's
   // own means do not help, because it is the one that would have failed.
@@ -187,7 +193,12 @@ function forecastOf(engine: Engine, service: ServiceRuntime, known: Known): Fore
   // If this node could not take over, assume working means, provided that some passive peer reports
   // that it could.
   if (own === null || (owner !== undefined && isOnlyTakeoverHindered(engine, service))) {
-    const takeover = takeoverWith(engine, config, {means: allMeans, unguarded, fencing, isShort});
+    const takeover = forecastTakeover(engine, config, {
+      means: allMeans,
+      unguarded,
+      fencing,
+      isShort,
+    });
     return takeover !== null && reported.includes(false) ? {takeover, damping: null} : null;
   }
   if (owner === undefined) return {takeover: own, damping: null};
@@ -197,7 +208,7 @@ function forecastOf(engine: Engine, service: ServiceRuntime, known: Known): Fore
     takeover: own,
     damping: dampingOf('fencing', owner.name, fenceCooldownMs(engine, owner)),
   };
-  const lease = takeoverWith(engine, config, {
+  const lease = forecastTakeover(engine, config, {
     means: {...means, hasFence: false},
     unguarded,
     unwatched,

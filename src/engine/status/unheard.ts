@@ -5,7 +5,7 @@
 
 import {proofRank} from '../../base/common/proof.ts';
 import {lastOwner} from '../../ownership/epoch.ts';
-import {Reading} from '../../ownership/evidence.ts';
+import {TurnEvidence} from '../../ownership/evidence.ts';
 import type {PeerRuntime} from '../../state/peer.ts';
 import type {ServiceRuntime} from '../../state/service.ts';
 import {claimOf, heardAgeMs, type Engine} from '../../state/state.ts';
@@ -23,7 +23,11 @@ export function isOut(engine: Engine, service: ServiceRuntime, peer: PeerRuntime
   // service.
   if (isLeftHere || (peer.keepingUntilMs !== null && (owner ?? peer.name) !== peer.name))
     return true;
-  const {decision, cause, proof} = new Reading(engine).judged(peer, name, serviceClass).verdict;
+  const {decision, cause, proof} = new TurnEvidence(engine).judgePeer(
+    peer,
+    name,
+    serviceClass,
+  ).verdict;
   // A verdict that permits a takeover is not enough by itself. Some classes are taken over merely
   // because heartbeats are missing, while clients may still reach the peer, so the proof is checked
   // too.

@@ -10,7 +10,7 @@
 
 import {repairViews} from './repair-view.ts';
 import {isUpState, needsOf, placementSummary} from '../placement/relations.ts';
-import {standingViews} from './alarms.ts';
+import {alarmViews} from './alarms.ts';
 import {pingView} from '../proof/ping.ts';
 import type {NodeName, ServiceName} from '../../base/common/ids.ts';
 import type {Cause} from '../../base/common/words.ts';
@@ -20,13 +20,13 @@ import {
   guardKeepRisk,
   guardFlags,
   unkillableResources,
-  noResetWhy,
+  whyGuardCannotReset,
   suspendMsOf,
   willSuspend,
 } from '../proof/guard.ts';
 import {leaseFlags} from '../proof/own-lease.ts';
 import {unguardedOn} from '../../state/guard.ts';
-import {keepRisk} from '../proof/watchdog.ts';
+import {watchdogKeepRisk} from '../proof/watchdog.ts';
 import {isAlive, type PeerRuntime, isTooOld} from '../../state/peer.ts';
 import type {ServiceRuntime} from '../../state/service.ts';
 import {claimOf, heardAgeMs, type Engine, type MediumRuntime} from '../../state/state.ts';
@@ -83,7 +83,7 @@ export function buildView(engine: Engine, about?: ServiceName): EngineView {
     nodes: engine.config.nodes.map((name) => nodeView(engine, name)),
     media: engine.media.map((medium) => mediumView(engine, medium)),
     services: asked.map((service) => serviceView(engine, service, about !== undefined)),
-    alarms: [...standingViews(engine), ...pendingAlarms(engine)],
+    alarms: [...alarmViews(engine), ...pendingAlarms(engine)],
     drops: {...engine.peerView.drops},
     stalls: {
       count: engine.stall.history.count,
@@ -121,7 +121,7 @@ function guardView(engine: Engine): Pick<EngineView, 'guard'> {
   const {state, detail, pid, replacedCount, resetFault, last: latest} = engine.guard;
   if (state === 'off') return {};
   const last = latest && {...latest.news, ageMs: Math.max(0, engine.nowMs - latest.atMs)};
-  const risks = {noReset: noResetWhy(engine), keepRisk: guardKeepRisk(engine)};
+  const risks = {noReset: whyGuardCannotReset(engine), keepRisk: guardKeepRisk(engine)};
   return {guard: {state, detail, pid, replacedCount, resetFault, ...risks, last}};
 }
 
@@ -152,7 +152,7 @@ function watchdogView(engine: Engine): WatchdogView {
     detail: watchdog.detail,
     fedAgeMs: watchdog.fedMs === null ? null : nowMs - watchdog.fedMs,
     selfFence: configured?.selfFence ?? null,
-    keepRisk: keepRisk(engine),
+    keepRisk: watchdogKeepRisk(engine),
   };
 }
 
@@ -401,7 +401,7 @@ function localView(engine: Engine, service: ServiceRuntime): LocalInstanceView {
     ...(service.faults.length === 0 ? {} : {faults: faultViews(engine, service)}),
     ...(repairs.length > 0 && {repairs}),
     ...triesView(service),
-    held: [...service.held],
+    held: [...service.stoppedByOperator],
     ...(older.length > 0 && {older}),
     ...holdView(engine, service),
     planAgeMs: plan === null ? null : nowMs - plan.startedMs,
@@ -500,14 +500,14 @@ function failbackView(
 ): Pick<ServiceView, 'failback'> {
   if (runner === undefined) return {};
   // Only the node that runs the service knows why the failback waits, and for how long
-  // (`failback.word`). Other nodes show only the target.
+  // (`failback.status`). Other nodes show only the target.
   if (runner !== node) {
     const [to] = preferredTo(service, runner);
     return to === undefined ? {} : {failback: {to, cause: null, leftMs: null}};
   }
-  const {word} = service.failback;
-  if (word === null) return {};
-  const {to, dueMs} = word;
+  const {status} = service.failback;
+  if (status === null) return {};
+  const {to, dueMs} = status;
   const leftMs = dueMs === null ? null : Math.max(0, dueMs - nowMs);
-  return {failback: {to, cause: word.cause, leftMs}};
+  return {failback: {to, cause: status.cause, leftMs}};
 }

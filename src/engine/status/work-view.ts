@@ -4,17 +4,19 @@ import type {Engine} from '../../state/state.ts';
 import type {Work} from '../../state/work.ts';
 
 /**
- * Lists the running commands (`orders`), then the switchovers that are still waiting for their
- * target (`preparing`).
+ * Lists the running commands (`commandsInProgress`), then the switchovers that are still waiting
+ * for their target (`preparing`).
  */
-export function workOf({orders, preparing, node, nowMs}: Engine): readonly Work[] {
-  const running = [...orders.values()].map(({service, verb, typed = verb, actor, startedMs}) => ({
-    service,
-    verb: typed,
-    by: actor,
-    node,
-    ageMs: nowMs - startedMs,
-  }));
+export function workOf({commandsInProgress, preparing, node, nowMs}: Engine): readonly Work[] {
+  const running = [...commandsInProgress.values()].map(
+    ({service, verb, typed = verb, actor, startedMs}) => ({
+      service,
+      verb: typed,
+      by: actor,
+      node,
+      ageMs: nowMs - startedMs,
+    }),
+  );
   const waiting = (preparing ?? []).flatMap(({id, command, actor, sinceMs}) =>
     id !== null && 'service' in command
       ? {service: command.service, verb: command.verb, by: actor, node, ageMs: nowMs - sinceMs}

@@ -10,56 +10,60 @@
 
 import {isAcross} from '../../config/times/sites.ts';
 import type {ServiceState} from '../../base/common/words.ts';
-import {keepAffinity} from '../service/affinity.ts';
+import {enforceAffinity} from '../service/affinity.ts';
 import {awaitChildren, type Review} from '../service/children-first.ts';
 import {followParents, resumeChild} from '../service/follow-parents.ts';
 import {conflictDueMs, resolveConflict} from '../service/conflict.ts';
 import {cause, notice} from '../../state/emit.ts';
-import type {Reading} from '../../ownership/evidence.ts';
+import type {TurnEvidence} from '../../ownership/evidence.ts';
 import {whyLeftoverBlocksProbe} from '../service/leftovers.ts';
-import {tendFailback} from '../service/failback.ts';
+import {decideFailback} from '../service/failback.ts';
 import {followClients} from '../service/follow-clients.ts';
-import {endHandOver, withdrawHandOver} from '../service/hand-over.ts';
+import {endHandOver, cancelHandOverAndRestart} from '../service/hand-over.ts';
 import {keepFormerNodes} from '../service/former-nodes.ts';
 import {reprobeDueMs, tendReprobe} from '../service/probe-freshness.ts';
 import {tendTakeoverCheck} from '../service/takeover-check.ts';
 import {sendEvent} from '../service/machine.ts';
-import {runnerOf, settleOrders} from '../service/orders.ts';
+import {peerRunningService, replyToFinishedCommands} from '../service/commands-in-progress.ts';
 import {handleMovedAway} from '../service/moved-by-hand.ts';
-import {abortPlan, probeAgain, requestProbe} from '../service/plans.ts';
-import {tendRetry, setWaitReason} from '../service/retry.ts';
-import {probeDue, unclearDetail} from './probes.ts';
-import {fallBack} from '../resources/repair.ts';
-import {claimElected} from '../resources/elected.ts';
-import {tendPassiveReplicas} from '../resources/passive-copies.ts';
-import {refuseIfResourceHeld} from '../../ownership/things-free.ts';
-import {isAwaitingThing} from '../inventory/items.ts';
-import {settleName} from '../service/renamed.ts';
+import {abortPlan, probeAfterRunning, requestProbe} from '../service/plans.ts';
+import {retryFailedStartIfDue, setWaitReason} from '../service/retry.ts';
+import {requestProbeIfDue, unclearDetail} from './probes.ts';
+import {runFallbackAction} from '../resources/repair.ts';
+import {startElectedAddresses} from '../resources/elected.ts';
+import {maintainPassiveReplicas} from '../resources/passive-copies.ts';
+import {refuseIfResourceHeld} from '../../ownership/held-resources.ts';
+import {mustStayUnknownWhileHeld} from '../inventory/items.ts';
+import {adoptNewNameIfDown} from '../service/renamed.ts';
 import {tendRole} from '../service/role-commands.ts';
 import {stopIfUnfit, tendChecks, trackingDueMs} from '../service/track-checks.ts';
-import {tendSuspension} from '../resources/suspension.ts';
+import {resumeOrEndSuspended} from '../resources/suspension.ts';
 import {willSuspend} from '../proof/guard.ts';
 import type {NodeLease} from '../../ownership/node-lease.ts';
 import {claimOf, markDirty, type Engine} from '../../state/state.ts';
-import {keepStandby} from '../resources/standby.ts';
+import {startStandbyResources} from '../resources/standby.ts';
 import {isAlive, acceptsNoServices} from '../../state/peer.ts';
 import type {ServiceRuntime} from '../../state/service.ts';
 import {setFreeze} from '../../ownership/epoch.ts';
-import {proposeHere} from '../clones/number.ts';
-import {tendInstance} from '../clones/retire.ts';
+import {proposeHere} from '../clones/instance-count.ts';
+import {advanceInstanceRemoval} from '../clones/retire.ts';
 import {obeyOrders} from '../orders/obey-service.ts';
-import {noteSpared} from '../proof/spared.ts';
-import {readyDueMs} from '../readiness/ask.ts';
-import {tendRestoring} from '../resources/removed-addresses.ts';
-import {tendBid} from '../readiness/bid.ts';
+import {updateLeaseExemption} from '../proof/spared.ts';
+import {readyDueMs} from '../readiness/rounds.ts';
+import {cancelObsoleteAddressRestore} from '../resources/removed-addresses.ts';
+import {updateOwnBid} from '../readiness/bid.ts';
 import {isBarredOn} from '../placement/ready-nodes.ts';
-import {awaitClients} from '../placement/reach.ts';
+import {noteWhyUnreachableStays} from '../placement/client-reach.ts';
 import {nextCheckMs} from '../service/check-times.ts';
 import {requestStoreRead} from '../proof/copy-reports.ts';
-import {tendRecord} from '../service/copy-record.ts';
+import {maintainReplicationRecord} from '../service/replication-record.ts';
 
 /** Evaluates the service once. `reading` caches this step's view of the leases and the peers. */
-export function reviewService(engine: Engine, service: ServiceRuntime, reading: Reading): void {
+export function reviewService(
+  engine: Engine,
+  service: ServiceRuntime,
+  reading: TurnEvidence,
+): void {
   // `leaseLost` is true if the lease ran out before the daemon could react, typically during a
   // stall. Another node may have taken over in that gap, so the service must stop even if the lease
   // has been renewed since.
@@ -68,9 +72,9 @@ export function reviewService(engine: Engine, service: ServiceRuntime, reading: 
   // First apply what operators have changed: a rename, directives such as a freeze, and the removal
   // of nodes. Under a freeze of this node, the service may become exempt from the lease.
   clearWaitTimers(engine, service);
-  settleName(engine, service);
+  adoptNewNameIfDown(engine, service);
   obeyOrders(engine, service);
-  noteSpared(engine, service);
+  updateLeaseExemption(engine, service);
   keepFormerNodes(engine, service);
   // Start the probes, checks and role hooks that are due, and notice a move that was made by hand.
   tendTakeoverCheck(engine, service);
@@ -80,15 +84,16 @@ export function reviewService(engine: Engine, service: ServiceRuntime, reading: 
   tendRole(engine, service);
   // For a replicated service, update the record of which replicas are up to date. If the primary
   // may now wait for fewer replicas, a probe passes that on to its driver.
-  if (tendRecord(engine, service) && service.plan === null) probeAgain(engine, service);
+  if (maintainReplicationRecord(engine, service) && service.plan === null)
+    probeAfterRunning(engine, service);
   // Update this node's candidacy in the election of a primary, before any start is proposed.
-  tendBid(engine, service);
+  updateOwnBid(engine, service);
   // A service that the guard has suspended is either resumed or ended before anything else happens.
-  if (tendSuspension(engine, service, reading)) return reviewSuspended(engine, service);
+  if (resumeOrEndSuspended(engine, service, reading)) return reviewSuspended(engine, service);
   // Stop putting back the addresses that the guard removed, if the service was stopped or frozen.
-  tendRestoring(engine, service);
+  cancelObsoleteAddressRestore(engine, service);
   // If another node also runs the service (split brain) and this node gives way, skip the rest.
-  if (resolveConflict(engine, service, reading)) return tendFailback(engine, service);
+  if (resolveConflict(engine, service, reading)) return decideFailback(engine, service);
 
   endSwitchoverIfOver(engine, service);
   switch (service.state) {
@@ -98,8 +103,8 @@ export function reviewService(engine: Engine, service: ServiceRuntime, reading: 
     case 'STOPPED':
       resumeChild(engine, service, reading);
       reviewStopped(engine, service, reading);
-      if (isDownAndIdle(service)) keepStandby(engine, service);
-      if (isDownAndIdle(service)) tendPassiveReplicas(engine, service);
+      if (isDownAndIdle(service)) startStandbyResources(engine, service);
+      if (isDownAndIdle(service)) maintainPassiveReplicas(engine, service);
       break;
     case 'START_READY':
       reviewStartReady(engine, service, reading);
@@ -120,19 +125,19 @@ export function reviewService(engine: Engine, service: ServiceRuntime, reading: 
       // violated, or clients cannot reach it here.
       stopIfUnfit(engine, service);
       followParents(engine, service, reading);
-      keepAffinity(engine, service);
+      enforceAffinity(engine, service);
       followClients(engine, service);
       // Remove a clone instance that is no longer wanted, and finish adopting a CARP address.
-      tendInstance(engine, service, reading);
-      claimElected(engine, service);
+      advanceInstanceRemoval(engine, service, reading);
+      startElectedAddresses(engine, service);
       break;
     case 'START_FAILED':
-      tendRetry(engine, service);
-      keepStandby(engine, service);
-      if (isDownAndIdle(service)) tendPassiveReplicas(engine, service);
+      retryFailedStartIfDue(engine, service);
+      startStandbyResources(engine, service);
+      if (isDownAndIdle(service)) maintainPassiveReplicas(engine, service);
       break;
     case 'STOP_FAILED':
-      fallBack(engine, service);
+      runFallbackAction(engine, service);
       break;
     case 'STOPPING':
     case 'FROZEN_STOP':
@@ -142,16 +147,16 @@ export function reviewService(engine: Engine, service: ServiceRuntime, reading: 
   // In every state: begin a stop that was waiting for dependent services, plan a failback, run a
   // probe that is due, and reply to the commands that have finished.
   awaitChildren(engine, service, {leaseLost, reading});
-  tendFailback(engine, service);
-  if (service.state !== 'UNKNOWN') probeDue(engine, service);
-  settleOrders(engine, service);
+  decideFailback(engine, service);
+  if (service.state !== 'UNKNOWN') requestProbeIfDue(engine, service);
+  replyToFinishedCommands(engine, service);
 }
 
 /** Does the little that remains for a suspended service, such as answering the waiting commands. */
 function reviewSuspended(engine: Engine, service: ServiceRuntime): void {
   // Update the failback state, because an expired failback timer would keep waking the engine.
-  tendFailback(engine, service);
-  settleOrders(engine, service);
+  decideFailback(engine, service);
+  replyToFinishedCommands(engine, service);
 }
 
 /** Clears the timers of the previous evaluation. Those that still apply are set again. */
@@ -161,7 +166,7 @@ function clearWaitTimers(engine: Engine, service: ServiceRuntime): void {
   const isPast = (service.waitUntilMs ?? Infinity) <= engine.nowMs;
   if (isPast && service.state !== 'STOPPED') service.waitUntilMs = null;
   // `followClients` sets this wait again if clients still cannot reach the service.
-  awaitClients(service, null);
+  noteWhyUnreachableStays(service, null);
   service.relativesDueMs = Infinity;
 }
 
@@ -171,13 +176,13 @@ function isDownAndIdle({state}: ServiceRuntime): boolean {
 }
 
 /** Probes a service whose state is UNKNOWN, and records what it is waiting for. */
-function reviewUnknown(engine: Engine, service: ServiceRuntime, reading: Reading): void {
+function reviewUnknown(engine: Engine, service: ServiceRuntime, reading: TurnEvidence): void {
   if (service.probe === null) requestProbe(engine, service);
-  probeDue(engine, service);
+  requestProbeIfDue(engine, service);
   const {interrupted, probe} = service;
   // Two obstacles can keep the state unknown: another service still holds one of the resources, or
   // processes that the previous daemon started (leftovers) are still running.
-  const isResourceHeld = probe !== null && isAwaitingThing(engine, service, probe);
+  const isResourceHeld = probe !== null && mustStayUnknownWhileHeld(engine, service, probe);
   const heldCause = isResourceHeld ? refuseIfResourceHeld({engine, service, reading})!.cause : null;
   const obstacle = whyLeftoverBlocksProbe(service) ?? heldCause;
   if (obstacle !== null) return setWaitReason(service, obstacle, null);
@@ -191,10 +196,10 @@ function reviewUnknown(engine: Engine, service: ServiceRuntime, reading: Reading
 }
 
 /** Proposes the start of a stopped service, and records the reason if it has to wait. */
-function reviewStopped(engine: Engine, service: ServiceRuntime, reading: Reading): void {
+function reviewStopped(engine: Engine, service: ServiceRuntime, reading: TurnEvidence): void {
   // With `orchestrate = start`, a service is started automatically only once. That one start is
   // used up if another node already runs the service.
-  if (!service.autostarted) service.autostarted = runnerOf(engine, service) !== null;
+  if (!service.autostarted) service.autostarted = peerRunningService(engine, service) !== null;
   // Do not start while the guard (the process that enforces the lease) is still ending the previous
   // instance. It releases the service at the end of this step, and would kill an earlier start.
   if (engine.guard.doomed.has(service.config.name)) return;
@@ -220,7 +225,7 @@ function reviewStopped(engine: Engine, service: ServiceRuntime, reading: Reading
  * Tries to advance a service from START_READY, the state in which this node has announced a start
  * and waits for the peers to acknowledge it.
  */
-function reviewStartReady(engine: Engine, service: ServiceRuntime, reading: Reading): void {
+function reviewStartReady(engine: Engine, service: ServiceRuntime, reading: TurnEvidence): void {
   const refusal = proposeHere(engine, service, reading);
   if (refusal !== null && service.state === 'START_READY')
     setWaitReason(service, refusal.cause, null);
@@ -256,7 +261,7 @@ function stopForLostLease(
   service: ServiceRuntime,
   {leaseLost: lapsedDuringStall, reading}: Review,
 ): void {
-  const leftMs = Math.round(reading.nodeLease.untilMs(service) - engine.nowMs);
+  const leftMs = Math.round(reading.nodeLease.mustBeStoppedMs(service) - engine.nowMs);
   const why = cause(
     'lease-lost',
     'stopping the service, because this node has no valid lease and the other nodes do not ' +
@@ -288,7 +293,8 @@ function endSwitchoverIfOver(engine: Engine, service: ServiceRuntime): void {
   const peer = node === undefined ? undefined : engine.peers.get(node);
   const claim = peer === undefined ? undefined : claimOf(service, peer);
   const notStartedStates: readonly (ServiceState | undefined)[] = ['START_FAILED', 'FROZEN_STOP'];
-  const hasOutcome = notStartedStates.includes(claim?.state) || runnerOf(engine, service) !== null;
+  const hasOutcome =
+    notStartedStates.includes(claim?.state) || peerRunningService(engine, service) !== null;
   const isTargetGone =
     peer === undefined || !isAlive(peer) || (claim?.state === 'STOPPED' && acceptsNoServices(peer));
   const hasTimedOut = service.handUntilMs !== null && engine.nowMs >= service.handUntilMs;
@@ -297,13 +303,13 @@ function endSwitchoverIfOver(engine: Engine, service: ServiceRuntime): void {
   if (!isTargetUnable && !hasOutcome && !isTargetGone && !hasTimedOut && !hasStopFailed) return;
   // If the start failed on the target, the usual rules normally bring the service back. They do not
   // if the target is at the other site, or if the service is a clone (`flex`) that only an operator
-  // starts. In those two cases, `withdrawHandOver` requests a start on this node.
+  // starts. In those two cases, `cancelHandOverAndRestart` requests a start on this node.
   const {config} = service;
   const isManualClone =
     config.flex !== undefined && config.orchestrate !== 'ha' && service.state === 'STOPPED';
   const needsLocalRestart =
     claim?.state === 'START_FAILED' && (isManualClone || isAcross(config, engine.node, node!));
-  if (needsLocalRestart && !hasStopFailed) withdrawHandOver(engine, service);
+  if (needsLocalRestart && !hasStopFailed) cancelHandOverAndRestart(engine, service);
   else endHandOver(engine, service);
   markDirty(engine, service);
 }

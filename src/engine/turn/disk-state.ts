@@ -9,7 +9,7 @@ import {markAllDirty, markDirty, type Engine} from '../../state/state.ts';
 import type {DiskAccess} from '../../state/medium-trust.ts';
 import {checkDiskAccess} from '../media/disk-access.ts';
 import {expirePeerOnDisks} from '../proof/check-for-request.ts';
-import {wakeCopies} from '../proof/copy-reports.ts';
+import {wakeServicesAwaitingRecords} from '../proof/copy-reports.ts';
 import {noteSlotWritten} from '../proof/last-node.ts';
 import {refreshPeer} from './peers.ts';
 
@@ -39,7 +39,7 @@ export function onDiskState(engine: Engine, input: DiskAccess): void {
       noteSlotsRead(engine, input.disk, input.issuedMs);
       wakeServicesAwaitingDisk(engine);
     }
-    wakeCopies(engine);
+    wakeServicesAwaitingRecords(engine);
   }
   medium.faults[input.action] = accessFault;
   // A disk that can be read but not written is faulty, whichever result came last.
@@ -60,8 +60,9 @@ export function onDiskState(engine: Engine, input: DiskAccess): void {
 function wakeServicesAwaitingDisk(engine: Engine): void {
   for (const peer of engine.peers.values()) {
     // Update the peer's state if this read may end its dead time early. That is so if its short
-    // lease is over, or if a fence device has reported it as off (`isUnheard`).
-    if (expirePeerOnDisks(engine, peer) || peer.fence.isUnheard) refreshPeer(engine, peer);
+    // lease is over, or if a fence device has reported it as off (`isSilentSincePowerOff`).
+    if (expirePeerOnDisks(engine, peer) || peer.fence.isSilentSincePowerOff)
+      refreshPeer(engine, peer);
   }
   for (const service of engine.services) {
     const reason = service.waiting?.reason;

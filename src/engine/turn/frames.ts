@@ -7,9 +7,9 @@
  * all services, those that have changed come first.
  *
  * Other modules request heartbeats through flags on the engine. `announce` means that a change
- * (*news*) must be sent, and `wanted` that a peer has asked for all our service states. `burst`
- * holds the times at which the last change is repeated. `isPartial` is set once a heartbeat has had
- * no room for all services.
+ * (*news*) must be sent, and `isResendRequested` that a peer has asked for all our service states.
+ * `burst` holds the times at which the last change is repeated. `isPartial` is set once a heartbeat
+ * has had no room for all services.
  */
 
 import {encodeFrame} from '../../heartbeat/encode-frame.ts';
@@ -28,7 +28,7 @@ import {leaseFlags} from '../proof/own-lease.ts';
 import {requestBlocks, requestBytes} from '../../base/common/lease-request.ts';
 import {hasShortLease} from '../../config/times/short-lease.ts';
 import {offReports} from '../proof/reported-off.ts';
-import {attestedMs} from '../proof/watchdog.ts';
+import {announcedWatchdogMs} from '../proof/watchdog.ts';
 import type {ServiceRuntime} from '../../state/service.ts';
 import {isDiskless} from '../../ownership/slot-trust.ts';
 import {proposalReport} from '../change/change.ts';
@@ -72,9 +72,9 @@ export function sendDue(engine: Engine): boolean {
   const {nowMs} = engine;
   const beat = nowMs >= engine.nextBeatMs;
   const isRepeatDue = engine.burst.length > 0 && nowMs >= engine.burst[0]!;
-  const isFullReportDue = engine.wanted && nowMs >= engine.answerFromMs;
+  const isFullReportDue = engine.isResendRequested && nowMs >= engine.answerFromMs;
   if (isFullReportDue) {
-    engine.wanted = false;
+    engine.isResendRequested = false;
     engine.answerFromMs = nowMs + fullReportGapMs;
   }
   const hasChanges = takePendingChanges(engine);
@@ -142,8 +142,8 @@ function nextBeat(engine: Engine): number {
  * activated that configuration receives them as ordinary heartbeats.
  */
 function sendOnProposedLinks(engine: Engine): void {
-  // `beside` lists those links.
-  for (const link of engine.change.beside) {
+  // `extraLinks` lists those links.
+  for (const link of engine.change.extraLinks) {
     const services = selectServices(engine, claimsMax(frameBytesMax));
     const claims = services.map((service) => ownClaim(engine, service));
     const frame = nextFrame(engine, {hash: hashName(link.id)}, claims);
@@ -285,7 +285,7 @@ function nextFrame(
     // When the daemon exits for maintenance (`keeping`), it has no lease to announce. The field
     // then carries the duration of the maintenance instead.
     leaseMs: engine.leaving === 'keeping' ? engine.keepMs : announcedLeaseMs(engine),
-    watchdogMs: attestedMs(engine),
+    watchdogMs: announcedWatchdogMs(engine),
     storesClaims: true,
     receipts: disqualifiedMedia(engine),
     orders: ordersReport(engine, null),

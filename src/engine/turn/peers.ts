@@ -17,19 +17,25 @@ import type {DiskId, LinkId, NodeName} from '../../base/common/ids.ts';
 import {mayHoldRequest} from '../../base/common/lease-request.ts';
 import type {ReasonCode} from '../../base/common/reasons.ts';
 import {activeStates} from '../../base/common/words.ts';
-import {noteArbiterSign} from '../proof/arbiter.ts';
-import {digestPart, forgetClaim, forgetClaims, isSameSent, keepClaim} from '../../state/claims.ts';
-import {hearCopies} from '../proof/copy-reports.ts';
+import {discardTakeoverClaim} from '../proof/arbiter.ts';
+import {
+  digestPart,
+  forgetClaim,
+  forgetClaims,
+  isSameReport,
+  storePeerClaim,
+} from '../../state/claims.ts';
+import {onPeerReplicaReport} from '../proof/copy-reports.ts';
 import {cause, notice, persistChanged, record} from '../../state/emit.ts';
-import {doubtFence, forgetFence} from '../proof/fencing.ts';
+import {checkFenceAgainstHeartbeat, forgetFence} from '../proof/fencing.ts';
 import {hearOff} from '../proof/reported-off.ts';
 import {forgetJudged} from '../proof/verdict-log.ts';
 import {hearProbeRequests} from '../service/probe-freshness.ts';
 import {keepingMsMax, keptUntilMs, rememberPeer} from './peer-memory.ts';
-import {forgetReach, hearReach} from '../placement/reach.ts';
+import {forgetReach, storePeerReach} from '../placement/client-reach.ts';
 import {wakeRelated} from '../placement/relations.ts';
 import {digestOf, isAlive, type PeerRuntime} from '../../state/peer.ts';
-import {wentOff} from '../../state/fences.ts';
+import {isReportedOffAndSilent} from '../../state/fences.ts';
 import {countInstances} from '../../state/instances.ts';
 import {unguardedOn} from '../../state/guard.ts';
 import {hearKeeps} from '../placement/parents-down.ts';
@@ -44,10 +50,10 @@ import {
   noteCleanShutdown,
   noteHeartbeat,
 } from '../../ownership/endings.ts';
-import {hearConfig, noteGreeting} from '../change/change.ts';
+import {hearConfig, notePeerConfigMatch} from '../change/change.ts';
 import {hearOrders} from '../orders/exchange.ts';
 import {hearReady} from '../readiness/report.ts';
-import {hearBid} from '../readiness/bid.ts';
+import {storePeerBid} from '../readiness/bid.ts';
 import {outSince} from '../../ownership/late-write.ts';
 import {noteSlotVersion} from '../media/disk-access.ts';
 import {hearReceipts} from '../media/receipts.ts';
@@ -151,8 +157,8 @@ function noteSignOfLife(
   sign: {readonly frame: Frame; readonly pathMs: number},
 ): void {
   noteHeartbeat(engine, peer);
-  noteArbiterSign(engine, peer.name);
-  doubtFence(engine, peer, sign.pathMs);
+  discardTakeoverClaim(engine, peer.name);
+  checkFenceAgainstHeartbeat(engine, peer, sign.pathMs);
   noteAcknowledgement(engine, peer, sign.frame);
   noteThirdNodeReports(engine, peer, sign.frame.heard);
 }
@@ -170,7 +176,7 @@ function slotDelayMs(engine: Engine, disk: DiskId): number {
 function applyFrame(engine: Engine, peer: PeerRuntime, received: ReceivedFrame): void {
   const {frame} = received;
   if (!isNewest(peer, frame)) return;
-  if (frame.sequence > peer.appliedSequence) peer.signMs = engine.nowMs;
+  if (frame.sequence > peer.appliedSequence) peer.lastSignOfLifeMs = engine.nowMs;
   peer.appliedSequence = frame.sequence;
   rememberPeer(engine, peer, {frame, isCurrent: isCurrentFrame(received)});
   hearOrders(engine, peer, {frame, isCurrent: isCurrentFrame(received)});
@@ -214,7 +220,7 @@ function beginIncarnation(engine: Engine, peer: PeerRuntime, incarnation: number
   peer.complete = false;
   forgetClaims(peer);
   forgetReach(engine, peer.name);
-  peer.witness.clear();
+  peer.thirdNodeReports.clear();
   peer.guarded.clear();
   peer.daemonSinceMs = engine.nowMs;
   for (const {verdicts, reprobe} of engine.services) {
@@ -242,7 +248,7 @@ function noteThirdNodeReports(engine: Engine, peer: PeerRuntime, heard: readonly
   for (const {peer: hash, incarnation, sequence} of heard) {
     const third = engine.peersByHash.get(hash);
     if (third === undefined || third === peer) continue;
-    const known = peer.witness.get(third.name);
+    const known = peer.thirdNodeReports.get(third.name);
     const isFirst = known === undefined || incarnation > known.incarnation;
     if (!isFirst && (incarnation < known.incarnation || sequence <= known.sequence)) continue;
     // The first report about a daemon may be of any age, so it is no sign of life. A heartbeat has
@@ -250,7 +256,7 @@ function noteThirdNodeReports(engine: Engine, peer: PeerRuntime, heard: readonly
     // report.
     const isHeard = !isFirst && (known.heardMs !== null || known.advancedMs < nowMs);
     const heardMs = isHeard ? nowMs : null;
-    peer.witness.set(third.name, {incarnation, sequence, advancedMs: nowMs, heardMs});
+    peer.thirdNodeReports.set(third.name, {incarnation, sequence, advancedMs: nowMs, heardMs});
     noteIncarnation(engine, third, incarnation);
     noteHeardByOther(engine, third);
   }
@@ -292,7 +298,7 @@ function applyNodeFlags(engine: Engine, peer: PeerRuntime, received: ReceivedFra
   peer.unfit = flags.unfit;
   peer.leaving = leaving;
   // `wantAll` asks us to send the states of all our services at once.
-  engine.wanted ||= flags.wantAll;
+  engine.isResendRequested ||= flags.wantAll;
   if (peer.lacksClaims && !flags.wantAll && engine.isPartial) markAllDirty(engine);
   peer.lacksClaims = flags.wantAll;
   peer.decisionAgeMs = frame.decisionAgeMs;
@@ -352,11 +358,11 @@ function applyServiceReports(engine: Engine, peer: PeerRuntime, received: Receiv
     // Pass on the other parts of the report: probe requests, replication, dependent services,
     // client reachability, readiness, and the peer's candidacy for primary.
     hearProbeRequests(engine, service, {peer, claim, heard});
-    hearCopies(engine, service, {peer, claim, isCurrent});
+    onPeerReplicaReport(engine, service, {peer, claim, isCurrent});
     if (isCurrent) hearKeeps(engine, service, {peer, claim});
-    hearReach(engine, service, {peer, word: claim.reach});
+    storePeerReach(engine, service, {peer, word: claim.reach});
     hearReady(engine, service, {node: peer.name, claim: claim.ready});
-    if (claim.bid !== undefined) hearBid(engine, service, peer.name, claim.bid);
+    if (claim.bid !== undefined) storePeerBid(engine, service, peer.name, claim.bid);
     // Track whether the service would keep running on the peer after the peer's lease has expired
     // (`outlives`), because it is frozen there or the peer's guard process cannot end it.
     if (claim.unguarded === true) peer.guarded.delete(service.config.name);
@@ -375,13 +381,13 @@ function applyServiceReports(engine: Engine, peer: PeerRuntime, received: Receiv
     const known = peer.claims.get(service.config.name);
     engine.areHoldsStale ||= isNewHolder && engine.holds.length > 0;
     const hasSameFlags = known?.unable === claim.unable && known.unseen === claim.unseen;
-    if (hasSameFlags && isSameSent(known, claim)) {
+    if (hasSameFlags && isSameReport(known, claim)) {
       if (mustSave) persistChanged(engine, service);
       continue;
     }
     const {state, epoch, owner, handTo, unable, unseen} = claim;
     const sinceMs = known?.state === state ? known.sinceMs : engine.nowMs;
-    keepClaim(peer, service, {
+    storePeerClaim(peer, service, {
       state,
       epoch,
       owner,
@@ -443,8 +449,8 @@ export function refreshPeer(engine: Engine, peer: PeerRuntime): void {
   discardStaleShutdown(engine, peer);
   const wasProven = peer.proven;
   const next = nodeStateOf(engine, peer);
-  if (peer.proven && !peer.heardThisLife) peer.heardThisLife = true;
-  if (next === 'alive' || next === 'degraded') noteGreeting(engine, peer);
+  if (peer.proven && !peer.wasEverConnected) peer.wasEverConnected = true;
+  if (next === 'alive' || next === 'degraded') notePeerConfigMatch(engine, peer);
   if (wasProven !== peer.proven) markAllDirty(engine);
   const isYoung = engine.peerView.youngMs(peer.name, engine.nowMs) > 0;
   // `isYoung` means that the peer's daemon has just restarted, and the old daemon could still be
@@ -488,7 +494,7 @@ function nodeStateOf(engine: Engine, peer: PeerRuntime): NodeState {
   let allUp = true;
   let allSilent = true;
   peer.proven = false;
-  if (wentOff(engine, peer) && !peer.left) return 'dead';
+  if (isReportedOffAndSilent(engine, peer) && !peer.left) return 'dead';
   const {nowMs} = engine;
   const tracks = engine.peerView.tracksOf(peer.name);
   for (let index = 0; index < tracks.length; index += 1) {

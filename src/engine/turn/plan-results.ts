@@ -3,7 +3,8 @@
  * resources, and passes the results to the service's state machine.
  *
  * `service.plan` is the running action for the whole service, and `service.sidePlan` one for
- * individual resources. `engine.orders` holds the operator commands that are waiting for a result.
+ * individual resources. `engine.commandsInProgress` holds the operator commands that are waiting
+ * for a result.
  */
 
 import {mergeProbes} from '../../failover/merge-probes.ts';
@@ -16,17 +17,20 @@ import {endFailedStop} from '../service/failed-stop.ts';
 import {sendEvent} from '../service/machine.ts';
 import {noteStartLeftAiling} from '../service/ailing.ts';
 import {partEnded} from '../resources/parts.ts';
-import {probeAnew} from '../service/plans.ts';
-import {resumeEnded} from '../resources/suspension.ts';
-import {restoringEnded} from '../resources/removed-addresses.ts';
-import {claimEnded} from '../resources/elected.ts';
+import {probeDiscardingRunning} from '../service/plans.ts';
+import {onResumeResult} from '../resources/suspension.ts';
+import {onAddressRestoreResult} from '../resources/removed-addresses.ts';
+import {onElectedStartResult} from '../resources/elected.ts';
 import {restEnded} from '../resources/passive-copies.ts';
 import {standbyEnded} from '../resources/standby.ts';
 import type {ServiceRuntime} from '../../state/service.ts';
 import {markDirty, type Engine} from '../../state/state.ts';
 import {noteActionResult} from '../service/failed-start.ts';
 import {notePlanEnd} from '../inventory/items.ts';
-import {restoreRecordAfterFailedStart, noteCopyStep} from '../service/copy-record.ts';
+import {
+  restoreRecordAfterFailedStart,
+  noteStartMayHaveWritten,
+} from '../service/replication-record.ts';
 
 /** Handles the progress of one step, by recording it and showing it to the waiting clients. */
 export function onPlanProgress(engine: Engine, {seen, ...progress}: PlanProgress): void {
@@ -34,13 +38,13 @@ export function onPlanProgress(engine: Engine, {seen, ...progress}: PlanProgress
   if (service === undefined) return;
   if (service.plan?.id !== progress.plan && service.sidePlan?.id !== progress.plan) return;
   service.progress = progress;
-  noteCopyStep(service, progress);
+  noteStartMayHaveWritten(service, progress);
   // `seen` is the state in which the step has found its resource. `ailing` means that the program
   // runs but fails its check.
   if (seen?.ailing === true && service.plan?.id === progress.plan && progress.action === 'start')
     noteStartLeftAiling(engine, service, progress.rid);
   if (seen !== undefined) showSeen(service, {rid: progress.rid, ...seen});
-  for (const order of engine.orders.values()) {
+  for (const order of engine.commandsInProgress.values()) {
     if (order.service !== progress.service) continue;
     const {action, rid, step, steps, phase, detail} = progress;
     // For a switchover, name the node, because it involves two nodes and may end by starting the
@@ -71,7 +75,7 @@ function showSeen(service: ServiceRuntime, seen: ResourceProbe): void {
     if (old.rid !== seen.rid) return old;
     return old.neutral === true ? {...seen, neutral: true as const} : seen;
   });
-  service.probe = mergeProbes(probes, resources, service.held);
+  service.probe = mergeProbes(probes, resources, service.stoppedByOperator);
 }
 
 /** Returns the reason code that the journal gives for a finished step. */
@@ -98,9 +102,9 @@ export function onPlanResult(
     const ended = {side: service.sidePlan, outcome: input.outcome};
     if (service.sidePlan.purpose === 'part') partEnded(engine, service, ended);
     else if (service.sidePlan.purpose === 'rest') restEnded(engine, service, ended);
-    else if (service.sidePlan.purpose === 'claim') claimEnded(engine, service, ended);
-    else if (service.sidePlan.purpose === 'resume') resumeEnded(engine, service, ended);
-    else if (service.sidePlan.purpose === 'address') restoringEnded(engine, service, ended);
+    else if (service.sidePlan.purpose === 'claim') onElectedStartResult(engine, service, ended);
+    else if (service.sidePlan.purpose === 'resume') onResumeResult(engine, service, ended);
+    else if (service.sidePlan.purpose === 'address') onAddressRestoreResult(engine, service, ended);
     else standbyEnded(engine, service, ended);
     return;
   }
@@ -126,7 +130,7 @@ export function onPlanResult(
   else if (outcome.kind === 'done') endFailedStop(engine, service, event.cause);
   else if (event.type === 'plan.unknown') service.cause = event.cause;
   persistChanged(engine, service);
-  probeAnew(engine, service);
+  probeDiscardingRunning(engine, service);
   markDirty(engine, service);
 }
 

@@ -17,9 +17,14 @@ import {isDisasterNode} from '../../config/times/sites.ts';
 import {countsAtAll, isUnproven} from '../../failover/merge-probes.ts';
 import type {ResourceProbe, ServiceProbe} from '../../failover/types.ts';
 import type {ServiceName} from '../../base/common/ids.ts';
-import {awaitsCopy, clearReplicationCut, noteReports, tendRecord} from '../service/copy-record.ts';
+import {
+  awaitsSyncReplica,
+  clearReplicationInterrupted,
+  noteReports,
+  maintainReplicationRecord,
+} from '../service/replication-record.ts';
 import {cause, notice} from '../../state/emit.ts';
-import {Reading} from '../../ownership/evidence.ts';
+import {TurnEvidence} from '../../ownership/evidence.ts';
 import {noteHealth} from '../resources/health.ts';
 import {mustTakeDown} from '../service/leftovers.ts';
 import {noteReprobed} from '../service/probe-freshness.ts';
@@ -28,11 +33,11 @@ import {isRunning, unclearProbeMs} from '../service/check-times.ts';
 import {checkDue, noteChecks} from '../resources/checks.ts';
 import {isAlive} from '../../state/peer.ts';
 import {failedResourceProbes, isUnfit} from '../resources/dead-resources.ts';
-import {passPeers} from '../../ownership/pass-peers.ts';
+import {checkPeersStopped} from '../../ownership/peers-stopped.ts';
 import {passOthers} from '../../ownership/instance.ts';
 import {requestProbe} from '../service/plans.ts';
-import {isAwaitingThing, noteProbe} from '../inventory/items.ts';
-import {withoutShared} from '../inventory/shared.ts';
+import {mustStayUnknownWhileHeld, noteProbe} from '../inventory/items.ts';
+import {maskSharedInProbe} from '../inventory/shared.ts';
 import {heldCause} from '../resources/parts.ts';
 import {stopIfLeftSuspended} from '../resources/suspension.ts';
 import {
@@ -40,16 +45,16 @@ import {
   handleStopDuringFreeze,
   isUnderFreeze,
   onFoundRunning,
-  stopRemains,
+  stopRemainingResources,
 } from '../service/moved-by-hand.ts';
 import {stopUnclear} from '../service/unclear.ts';
 import {tendFailedStop} from '../service/failed-stop.ts';
-import {runnerOf} from '../service/orders.ts';
+import {peerRunningService} from '../service/commands-in-progress.ts';
 import {owesStop, wasStartedHere} from '../service/owed-stop.ts';
 import {restoreAddresses} from '../resources/removed-addresses.ts';
 import {onResourceDown} from '../resources/repair.ts';
 import type {ServiceRuntime} from '../../state/service.ts';
-import {isReviewing} from './stall.ts';
+import {isRecoveringFromStall} from './stall.ts';
 import {markDirty, type Engine} from '../../state/state.ts';
 import {frozenOf} from '../../state/facts.ts';
 import {strayPrimary, handleStrayPrimaryAtStartup} from '../resources/stray-primary.ts';
@@ -82,11 +87,12 @@ export function onProbeResult(
   // record to the driver.
   if (!isVoid && service.lease.suspension === null) noteReports(engine, service, input.probe);
   // If the primary may now wait for fewer replicas, its driver learns that from the next probe.
-  const mayAwaitFewerReplicas = !isReviewing(engine) && tendRecord(engine, service);
+  const mayAwaitFewerReplicas =
+    !isRecoveringFromStall(engine) && maintainReplicationRecord(engine, service);
   if (isOld || isVoid || (mayAwaitFewerReplicas && service.plan === null))
     requestProbe(engine, service);
   if (isVoid || service.lease.suspension !== null) return;
-  if (isReviewing(engine)) {
+  if (isRecoveringFromStall(engine)) {
     // The daemon is recovering from a stall, so this result may be old. Discard it and probe again.
     service.probes.planAt(engine.nowMs);
     return;
@@ -95,7 +101,7 @@ export function onProbeResult(
   // If a resource's script has moved since its start, one trial probe uses the new definition
   // (`tried`). A trial that does not find the resource proves nothing, so its result is not used.
   const wasTrial = service.inventory.tried.length > 0;
-  const ownResources = withoutShared(engine, service, input.probe);
+  const ownResources = maskSharedInProbe(engine, service, input.probe);
   const isUsable = noteProbe(engine, service, ownResources);
   const {config, inventory} = service;
   const probe = noteChecks(engine, service, ownResources);
@@ -109,11 +115,11 @@ export function onProbeResult(
   const isNotRunning = !isRunning(service);
   if (coversAllResources || !service.probes.isPlanned)
     service.probes.planAt(nextProbe(engine, service));
-  if (coversAllResources && !isOld) clearReplicationCut(service, probe);
+  if (coversAllResources && !isOld) clearReplicationInterrupted(service, probe);
   // After an interruption of the replication (`isInterrupted`), or while the replicas on other
   // nodes may be out of date, those nodes cannot start the service. Probe again soon, so that we
   // can tell them quickly when their replicas have caught up.
-  if (service.copies.isInterrupted || awaitsCopy(engine, service)) {
+  if (service.copies.isInterrupted || awaitsSyncReplica(engine, service)) {
     service.probes.planBy(engine.nowMs + replicaLagProbeMs);
   }
   markDirty(engine, service);
@@ -164,14 +170,14 @@ function actOnProbe(engine: Engine, service: ServiceRuntime, probe: ServiceProbe
       // change for another reason. Then try the special cases, each of which returns true if it has
       // dealt with the service. If none applies, the probe decides the state.
       if (service.leftover !== null) return;
-      if (isAwaitingThing(engine, service, probe)) return;
+      if (mustStayUnknownWhileHeld(engine, service, probe)) return;
       if (mayStillChange(engine, service, probe)) return;
       if (finishInterrupted(engine, service, probe)) return;
       if (handleStrayPrimaryAtStartup(engine, service)) return;
       if (stopIfLeftSuspended(engine, service, probe)) return;
       if (resolveBrokenResources(engine, service, probe)) return;
       if (stopIfNeverStopped(engine, service, probe)) return;
-      if (stopRemains(engine, service, probe)) return;
+      if (stopRemainingResources(engine, service, probe)) return;
       if (stopUnclear(engine, service, probe)) return;
       sendEvent(engine, service, {
         type: 'probe.done',
@@ -218,7 +224,7 @@ function actOnProbe(engine: Engine, service: ServiceRuntime, probe: ServiceProbe
  */
 function isAdoptionSafe(engine: Engine, service: ServiceRuntime): boolean {
   const peers = service.config.nodes.flatMap((node) => engine.peers.get(node) ?? []);
-  return peers.every(isAlive) && passPeers(engine, service, new Reading(engine)).ok;
+  return peers.every(isAlive) && checkPeersStopped(engine, service, new TurnEvidence(engine)).ok;
 }
 
 /**
@@ -321,7 +327,7 @@ function resolveBrokenResources(
 function isAdoptedAndOnlyHere(engine: Engine, service: ServiceRuntime): boolean {
   if (service.owner || !wasStartedHere(engine, service) || isUnderFreeze(engine, service))
     return false;
-  return passOthers({engine, service, reading: new Reading(engine)}).ok;
+  return passOthers({engine, service, reading: new TurnEvidence(engine)}).ok;
 }
 
 /**
@@ -330,9 +336,10 @@ function isAdoptedAndOnlyHere(engine: Engine, service: ServiceRuntime): boolean 
  * out of action.
  */
 function mayBeMovedByHand(engine: Engine, service: ServiceRuntime): boolean {
-  if (runnerOf(engine, service) !== null) return true;
+  if (peerRunningService(engine, service) !== null) return true;
   return (
-    service.reprobe.isAfterLift && !passOthers({engine, service, reading: new Reading(engine)}).ok
+    service.reprobe.isAfterLift &&
+    !passOthers({engine, service, reading: new TurnEvidence(engine)}).ok
   );
 }
 
@@ -497,7 +504,7 @@ function lostResourcesCause({resources}: ServiceProbe): Cause | null {
 }
 
 /** Requests the next regular probe or round of checks if it is due. */
-export function probeDue(engine: Engine, service: ServiceRuntime): void {
+export function requestProbeIfDue(engine: Engine, service: ServiceRuntime): void {
   if (engine.nowMs < service.probes.dueMs) return checkDue(engine, service);
   service.probes.planAt(nextProbe(engine, service));
   if (service.plan === null) requestProbe(engine, service);

@@ -73,7 +73,10 @@ const renewalMs = 500;
  */
 function trustGuard({guard, config}: Engine, nowMs: number): void {
   const leasesMs = guard.isAlone ? leasesOf(config).map(({leaseMs}) => leaseMs) : [];
-  guard.trustedMs = Math.max(guard.trustedMs, nowMs + Math.max(renewalMs, ...leasesMs));
+  guard.stallGraceUntilMs = Math.max(
+    guard.stallGraceUntilMs,
+    nowMs + Math.max(renewalMs, ...leasesMs),
+  );
 }
 
 /** True during the grace time after a stall. */
@@ -86,7 +89,7 @@ export function isInGrace({nowMs, stall}: Engine): boolean {
  * stall. At that point, the peers' current state is known.
  */
 export function endGraceEarly(engine: Engine): void {
-  if (!isInGrace(engine) || isReviewing(engine)) return;
+  if (!isInGrace(engine) || isRecoveringFromStall(engine)) return;
   for (const peer of engine.peers.values()) {
     if (!isAlive(peer) || !peer.complete || !engine.stall.isBefore(peer.ackSequence)) return;
   }
@@ -98,7 +101,7 @@ export function endGraceEarly(engine: Engine): void {
  * True after a stall, until all services have been re-evaluated. Until then, the known state may be
  * outdated.
  */
-export function isReviewing(engine: Engine): boolean {
+export function isRecoveringFromStall(engine: Engine): boolean {
   return engine.stall.isDraining || engine.reviewLeft > 0;
 }
 
@@ -108,5 +111,5 @@ export function isReviewing(engine: Engine): boolean {
  */
 export function hasStalled(engine: Engine, nowMs = engine.nowMs): boolean {
   const isUnnoticed = nowMs - engine.dueMs > engine.config.timing.stallMs;
-  return isUnnoticed || isReviewing(engine) || isInGrace(engine);
+  return isUnnoticed || isRecoveringFromStall(engine) || isInGrace(engine);
 }

@@ -6,7 +6,7 @@
 
 import {judge} from '../../judge/judge.ts';
 import {parseQuestion} from '../../arbitration/question.ts';
-import type {JudgeQuestion} from '../../judge/types.ts';
+import type {JudgeInput} from '../../judge/types.ts';
 
 /** The fields of a recorded verdict that `ha replay` needs. */
 export interface VerdictRecord {
@@ -30,7 +30,7 @@ export type Replayed =
       readonly outcome: 'same' | 'otherwise';
       readonly recorded: Decided;
       readonly today: Decided;
-      readonly question: JudgeQuestion;
+      readonly question: JudgeInput;
     }
   | {readonly outcome: 'not-replayed'; readonly recorded: Decided; readonly why: string};
 

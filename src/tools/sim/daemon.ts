@@ -7,7 +7,7 @@
 import {WriteAheadExecutor} from '../../engine/executor.ts';
 import {
   createEngine,
-  engineName,
+  currentNameOf,
   forGuard,
   nextDueMs,
   onHost,
@@ -304,7 +304,7 @@ export class Daemon implements ShellProcess {
     // The checks know a service by the name that the engine has for it.
     const renamed = (one: Effect): Effect =>
       one.type === 'run-plan'
-        ? {...one, plan: {...one.plan, service: engineName(engine, one.plan.service)}}
+        ? {...one, plan: {...one.plan, service: currentNameOf(engine, one.plan.service)}}
         : one;
     const shown = engine.byOldName.size > 0 ? effects.map(renamed) : effects;
     const turn = {node: machine.node, engine, input, effects: shown, atMs: clock.nowMs()};

@@ -378,7 +378,7 @@ export class SimNode {
     const isRead = !daemon.paused && isReadable(packet.bytes);
     if (isRead) observer.onWire(sender, this.#sender(), atMs);
     if (sender.ports !== this.#inForce.ports) {
-      const isOpen = daemon.engine.change.beside.some((link) => portsOf(link) === sender.ports);
+      const isOpen = daemon.engine.change.extraLinks.some((link) => portsOf(link) === sender.ports);
       if (isOpen && !daemon.paused) daemon.give({type: 'packet-beside', bytes: packet.bytes});
       return;
     }

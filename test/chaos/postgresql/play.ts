@@ -8,7 +8,7 @@ import {writeFileSync} from 'node:fs';
 import {tmpdir} from 'node:os';
 import {join} from 'node:path';
 import {setTimeout as delay} from 'node:timers/promises';
-import {markMs} from '../../../src/engine/readiness/ask.ts';
+import {failureMarkLifetimeMs} from '../../../src/engine/readiness/rounds.ts';
 import {Chance} from '../../../src/base/common/chance.ts';
 import {startCluster, type Cluster} from '../../cluster/harness/cluster.ts';
 import {waitFor} from '../../cluster/harness/wait-for.ts';
@@ -22,7 +22,7 @@ import {nowMs} from './sightings.ts';
 import type {PostgresqlStage} from './stages.ts';
 
 /** A node on which a promotion has failed is not ready until its mark ends. */
-const settleMs = markMs + 120_000;
+const settleMs = failureMarkLifetimeMs + 120_000;
 /** Written without a sync, to show that a power cut loses such data. */
 const unsynced = '/root/unsynced';
 

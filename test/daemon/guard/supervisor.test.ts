@@ -11,7 +11,7 @@ import {GuardSupervisor} from '../../../src/daemon/guard/supervisor.ts';
 import {ActionRecords, markName} from '../../../src/base/host/action-records.ts';
 import {readBootId} from '../../../src/base/host/boot-id.ts';
 import {createRegistry} from '../../drivers/all-drivers.ts';
-import type {GuardReport, Term} from '../../../src/guard/types.ts';
+import type {GuardReport, ServiceDeadline} from '../../../src/guard/types.ts';
 import {waitFor} from '../../cluster/harness/wait-for.ts';
 import {clusterConfig, node1, serviceConfig, web} from '../../engine/rig.ts';
 
@@ -56,7 +56,9 @@ function site() {
     const hold = (stopInMs: number, endInMs: number): void => {
       const atMs = performance.now();
       const times = {stopMs: atMs + stopInMs, endMs: atMs + endInMs};
-      const terms: Term[] = [{services: [web], scope: 'service', isStopping: false, ...times}];
+      const terms: ServiceDeadline[] = [
+        {services: [web], scope: 'service', isStopping: false, ...times},
+      ];
       supervisor.order({atMs, quietMs: farMs, mayReset: false, terms, released: 'others'});
     };
     const holdLong = async (): Promise<void> => {

@@ -1,6 +1,6 @@
 import {expect, test} from 'vitest';
 import * as rules from '../../../src/drivers/app/postgresql/rules/archive.ts';
-import type {PgStatus} from '../../../src/drivers/app/postgresql/rules/look.ts';
+import type {PgStatus} from '../../../src/drivers/app/postgresql/rules/status.ts';
 
 const history = [
   {timeline: 1, end: 56},

@@ -1,7 +1,7 @@
 import {expect, test} from 'vitest';
 import {closedFor, hasNewRules, stallOf} from '../../../src/drivers/app/postgresql/rules/health.ts';
 import {dueTestWrite} from '../../../src/drivers/app/postgresql/rules/health.ts';
-import type {PgStatus} from '../../../src/drivers/app/postgresql/rules/look.ts';
+import type {PgStatus} from '../../../src/drivers/app/postgresql/rules/status.ts';
 
 test.each([
   ['clients commit', {position: 5_000, inserted: 5_000, archivesByTime: false}, 1_000, null],

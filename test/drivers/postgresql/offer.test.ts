@@ -1,7 +1,10 @@
 import {expect, test} from 'vitest';
-import {settingsFault, type Offer} from '../../../src/drivers/app/postgresql/rules/offer.ts';
+import {
+  settingsFault,
+  type ClientEnvironment,
+} from '../../../src/drivers/app/postgresql/rules/client-environment.ts';
 
-const offer = (settings: Offer['settings']): Offer => ({
+const offer = (settings: ClientEnvironment['settings']): ClientEnvironment => ({
   rules: [],
   maps: [],
   settings,
@@ -19,6 +22,6 @@ test.each([
   ['on', 'off', false],
 ])('archive_mode = %s beside a primary with %s would leave a gap: %s', (here, there, isFault) => {
   const [own, primary] = [offer({archive_mode: here}), offer({archive_mode: there})];
-  const fault = settingsFault({own, primary, leader: 'node1'}, () => true);
+  const fault = settingsFault({own, primary, primaryNode: 'node1'}, () => true);
   expect(fault?.includes('archive_mode') ?? false).toBe(isFault);
 });

@@ -1,9 +1,12 @@
 /** Which data that ha has never used is the database. */
 
 import {expect, test} from 'vitest';
-import {adoptionObstacle, type Stored} from '../../../src/drivers/app/postgresql/rules/original.ts';
+import {
+  adoptionObstacle,
+  type DataDirectoryState,
+} from '../../../src/drivers/app/postgresql/rules/original.ts';
 
-const primary: Stored = {
+const primary: DataDirectoryState = {
   system: '7',
   kind: 'primary',
   timeline: 2,
@@ -12,19 +15,19 @@ const primary: Stored = {
   isClean: true,
   isForeign: false,
 };
-const standby: Stored = {...primary, kind: 'standby', position: 5_120};
-const empty: Stored = {...primary, system: '8', timeline: 1};
+const standby: DataDirectoryState = {...primary, kind: 'standby', position: 5_120};
+const empty: DataDirectoryState = {...primary, system: '8', timeline: 1};
 
-type Other = Stored | 'nothing' | 'silent';
+type Other = DataDirectoryState | 'nothing' | 'silent';
 type Verdict = 'yes' | 'no' | 'wait';
 
 /** As the first of `nodes`, as the second, and as the second that wrote last. */
-function verdicts(own: Stored, other: Other, writer?: string): readonly Verdict[] {
+function verdicts(own: DataDirectoryState, other: Other, writer?: string): readonly Verdict[] {
   const told = other === 'silent' ? null : {stored: other === 'nothing' ? null : other};
   const places = [
-    {first: 'own', writer: writer ?? null},
-    {first: 'other', writer: writer ?? null},
-    {first: 'other', writer: writer ?? 'own'},
+    {firstNode: 'own', lastPrimary: writer ?? null},
+    {firstNode: 'other', lastPrimary: writer ?? null},
+    {firstNode: 'other', lastPrimary: writer ?? 'own'},
   ];
   return places.map((place) => {
     const found = adoptionObstacle({
@@ -33,11 +36,11 @@ function verdicts(own: Stored, other: Other, writer?: string): readonly Verdict[
       others: new Map([['other', told]]),
       ...place,
     });
-    return found === null ? 'yes' : found.passes === true ? 'wait' : 'no';
+    return found === null ? 'yes' : found.isTransient === true ? 'wait' : 'no';
   });
 }
 
-test.each<readonly [string, Stored, Other, string]>([
+test.each<readonly [string, DataDirectoryState, Other, string]>([
   ['its standby', primary, standby, 'yes yes yes'],
   ['a standby that lags', primary, {...standby, timeline: 1, checkpoint: 9}, 'yes yes yes'],
   ['a standby that still runs', primary, {...standby, isForeign: true}, 'wait wait wait'],

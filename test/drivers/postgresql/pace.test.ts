@@ -1,8 +1,12 @@
 /** When a standby counts as lost, and when commits wait for it again. */
 
 import {describe, expect, it} from 'vitest';
-import type {PgStandbysStatus} from '../../../src/drivers/app/postgresql/rules/look.ts';
-import {hangs, isOnProbation, paceOf} from '../../../src/drivers/app/postgresql/rules/pace.ts';
+import type {PgStandbysStatus} from '../../../src/drivers/app/postgresql/rules/status.ts';
+import {
+  isStandbyStuck,
+  isOnProbation,
+  paceOf,
+} from '../../../src/drivers/app/postgresql/rules/pace.ts';
 import {pauseMs, withLoss, type Pace} from '../../../src/drivers/app/postgresql/rules/pace.ts';
 
 /** The position of the primary, and that of its standby if it is connected. */
@@ -38,7 +42,7 @@ describe('a standby', () => {
 
   it('is no longer stuck when a newer look shows that it has moved', () => {
     const pace = watched(() => seen(9, 5), 3_000);
-    expect([5, 6].map((at) => hangs(pace, seen(9, at), 'b'))).toEqual([true, false]);
+    expect([5, 6].map((at) => isStandbyStuck(pace, seen(9, at), 'b'))).toEqual([true, false]);
   });
 });
 

@@ -7,7 +7,10 @@ import {expect, test} from 'vitest';
 import {allOf, type Quorum} from '../../../src/base/common/copy-record.ts';
 import {nodeName, type NodeName} from '../../../src/base/common/ids.ts';
 import {awaitedIn, namesOf} from '../../../src/drivers/app/postgresql/rules/settings.ts';
-import {nobody, stepToward} from '../../../src/drivers/app/postgresql/rules/waiting.ts';
+import {
+  noSyncStandbys,
+  stepToward,
+} from '../../../src/drivers/app/postgresql/rules/sync-standbys.ts';
 
 const standbys = ['a', 'b', 'c'].map(nodeName);
 const groups = Array.from({length: 2 ** standbys.length}, (_, bits) =>
@@ -67,7 +70,7 @@ function successors(state: State): readonly State[] {
     ...probe(state, wanted, false),
     ...(isGranted(state) ? probe(state, wanted, true) : []),
   ]);
-  return [...probes, spread(state), catchUp(state), {...state, shown: nobody}];
+  return [...probes, spread(state), catchUp(state), {...state, shown: noSyncStandbys}];
 }
 
 const textOf = ({copies, acks}: Quorum): string => `${acks} of ${copies.toSorted().join('')}`;
@@ -75,7 +78,7 @@ const keyOf = ({awaited, shown, record, accepted, holding}: State): string =>
   [...[awaited, shown, record].map(textOf), accepted, holding].join(', ');
 
 test('wherever a change is cut short, each record that may count holds for each commit', () => {
-  const states = new Map([[keyOf(steady(nobody)), steady(nobody)]]);
+  const states = new Map([[keyOf(steady(noSyncStandbys)), steady(noSyncStandbys)]]);
   for (const state of states.values()) {
     for (const next of successors(state)) {
       const key = keyOf(next);

@@ -11,26 +11,26 @@ import {
   parsePgStatus,
   type PgStatus,
   type Standby,
-} from '../../../src/drivers/app/postgresql/rules/look.ts';
+} from '../../../src/drivers/app/postgresql/rules/status.ts';
 import {
   markText,
-  newcomer,
+  unpromotedMarker,
   readMark,
-  type Mark,
-} from '../../../src/drivers/app/postgresql/rules/mark.ts';
+  type PrimaryMarker,
+} from '../../../src/drivers/app/postgresql/rules/primary-marker.ts';
 import {
   promotionObstacle,
-  keepsTimeline,
+  mayKeepTimeline,
   scoreOf,
-  sourceFor,
+  catchUpSource,
   type Candidate,
 } from '../../../src/drivers/app/postgresql/rules/promotion.ts';
 import {namesOf, slotOf} from '../../../src/drivers/app/postgresql/rules/settings.ts';
 import {
-  isCovered,
+  isQuorumStreaming,
   chooseSyncQuorum,
   type SyncRepPeers,
-} from '../../../src/drivers/app/postgresql/rules/waiting.ts';
+} from '../../../src/drivers/app/postgresql/rules/sync-standbys.ts';
 
 const look = (changes: Partial<PgStatus> = {}): PgStatus => ({
   system: '7',
@@ -65,8 +65,8 @@ const look = (changes: Partial<PgStatus> = {}): PgStatus => ({
   archivesByTime: false,
   ...changes,
 });
-const mark = (epoch: number, changes: Partial<Mark> = {}): Mark => ({
-  ...newcomer,
+const mark = (epoch: number, changes: Partial<PrimaryMarker> = {}): PrimaryMarker => ({
+  ...unpromotedMarker,
   isAlone: false,
   epoch,
   ...changes,
@@ -89,7 +89,7 @@ describe('a copy beside a primary that left timeline 1 at 100', () => {
     ['needs WAL that is gone', {}, {oldest: 101}, 'fetch'],
     ['still replays its own WAL', {hasAsked: false}, {oldest: 101}, undefined],
   ])('%s', (_, own, other, way) => {
-    expect(replicaRepairFor(look(own), look({...primary, ...other}))?.way).toBe(way);
+    expect(replicaRepairFor(look(own), look({...primary, ...other}))?.method).toBe(way);
   });
 });
 
@@ -166,7 +166,7 @@ describe('the promotion of a copy that', () => {
 });
 
 describe('without a record, the promotion of a copy that', () => {
-  const fresh = {own: look({mark: newcomer}), hasRun: false};
+  const fresh = {own: look({mark: unpromotedMarker}), hasRun: false};
   test.each<[string, Partial<Candidate>, string | undefined]>([
     ['was a standby', sees({b: {}}), 'outdated'],
     ['wrote last', {...wrote, ...sees({b: {mark: mark(3)}})}, undefined],
@@ -190,14 +190,14 @@ test.each<[string, Partial<Candidate>, string | undefined]>([
   ['none that has not followed the writer', sees({b: {...further, mark: mark(3)}}), undefined],
   ['none if it has written', {...wrote, ...sees({b: further})}, undefined],
 ])('a copy fetches the rest from %s', (_, changes, source) => {
-  expect(sourceFor(candidate({...oneOfTwo, ...changes}))).toBe(source);
+  expect(catchUpSource(candidate({...oneOfTwo, ...changes}))).toBe(source);
 });
 
 describe('a primary that was shut down', () => {
   const writer = written(a, allOf([b]));
-  test.each<[string, Partial<Roles>, Mark, boolean]>([
+  test.each<[string, Partial<Roles>, PrimaryMarker, boolean]>([
     ['wrote last', writer, mark(4), true],
-    ['is new', {}, newcomer, true],
+    ['is new', {}, unpromotedMarker, true],
     ['is being started', {...whole, promoting: a}, mark(4), true],
     ['wrote earlier', whole, mark(4), false],
     ['hands over', {...writer, heir: b}, mark(4), false],
@@ -218,7 +218,7 @@ describe('a primary that was shut down', () => {
     ['a later history of its own', {own: look({mark: mark(4), history: later.history})}, false],
     ['a record of another writer', written(b, allOf([])), false],
   ])('and has %s keeps its timeline or not', (_, changes, isSo) => {
-    expect(keepsTimeline(candidate({...wrote, ...writer, ...changes}), false)).toBe(isSo);
+    expect(mayKeepTimeline(candidate({...wrote, ...writer, ...changes}), false)).toBe(isSo);
   });
 });
 
@@ -268,16 +268,16 @@ describe('commits', () => {
   ])('are on two standbys of three with %j: %s', (changes, isSo) => {
     const awaited = {copies: [b, c, d], acks: 2};
     const primary = look({names: namesOf(awaited), standbys: [on('b'), on('c')], ...changes});
-    expect(isCovered(primary, awaited, position)).toBe(isSo);
+    expect(isQuorumStreaming(primary, awaited, position)).toBe(isSo);
   });
 });
 
 test('a mark keeps its length, and one that is not understood protects the data', () => {
   const large = mark(2 ** 48, {timeline: 2 ** 32 - 1, isForced: true});
   expect(readMark(markText(large))).toEqual(large);
-  expect(markText(large)).toHaveLength(markText(newcomer).length);
-  expect(readMark('12\n')).toEqual({...newcomer, epoch: 12});
-  expect(readMark('\0\0')).toEqual(newcomer);
+  expect(markText(large)).toHaveLength(markText(unpromotedMarker).length);
+  expect(readMark('12\n')).toEqual({...unpromotedMarker, epoch: 12});
+  expect(readMark('\0\0')).toEqual(unpromotedMarker);
 });
 
 test('positions beyond 4 GB are read, and a cut answer is none', () => {

@@ -1,6 +1,6 @@
 /** The status of a cluster, as far as `ha patch` reads it. */
 
-import type {PatchScene} from '../../../src/engine/orders/patch-obstacles.ts';
+import type {PatchClusterStatus} from '../../../src/engine/orders/patch-obstacles.ts';
 import type {InstanceView, NodeView, ServiceView} from '../../../src/state/view.ts';
 import {nodeName, serviceName} from '../../../src/base/common/ids.ts';
 import type {ReadyWord} from '../../../src/base/common/readiness.ts';
@@ -15,7 +15,7 @@ export interface Given {
   readonly service?: Partial<ServiceView>;
 }
 
-export function sceneOf({here, nodes, services, service}: Given): PatchScene {
+export function sceneOf({here, nodes, services, service}: Given): PatchClusterStatus {
   const flags = {frozen: false, drained: false, leaving: false, keeping: false};
   return {
     node: nodeName(here),

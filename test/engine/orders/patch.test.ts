@@ -2,7 +2,11 @@
 
 import {describe, expect, test} from 'vitest';
 import {patchOrder, patchRefusal} from '../../../src/engine/orders/patch-obstacles.ts';
-import {nextMove, resume, type PatchSight} from '../../../src/engine/orders/patch-steps.ts';
+import {
+  nextPatchDecision,
+  resume,
+  type PatchInputs,
+} from '../../../src/engine/orders/patch-steps.ts';
 import {nodeName} from '../../../src/base/common/ids.ts';
 import {mergePatches, type Patch} from '../../../src/base/common/patch.ts';
 import {sceneOf, type Given} from './patch-scene.ts';
@@ -26,7 +30,7 @@ const first: Patch = {
 };
 const stopped = (reason: 'command' | 'late', text = '') => ({stop: {reason, text, lines: []}});
 
-type Case = Partial<Given & PatchSight> & {readonly patch?: Partial<Patch>};
+type Case = Partial<Given & PatchInputs> & {readonly patch?: Partial<Patch>};
 
 const passive = {here: 'a', nodes: {a: {}, b: {}}, services: {db: {a: 'ready', b: 'STARTED'}}};
 const scene = (given: Partial<Given>) => sceneOf({...(passive as Given), ...given});
@@ -43,7 +47,7 @@ const silent = (name: string, stateAgeMs = 1e9) => ({
 function moveOf(step: Patch['step'], given: Case) {
   const own = {life: 'life', bootId: 'boot', ageMs: 0, whyNotAgreed: null, isChecked: () => true};
   const sight = {...own, job: {state: 'none'} as const, scene: scene(given), ...given};
-  return nextMove({...first, step, ...given.patch}, sight);
+  return nextPatchDecision({...first, step, ...given.patch}, sight);
 }
 
 /** `wait`, `begin`, the next step, or the reason of the stop. */

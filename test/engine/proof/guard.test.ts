@@ -3,7 +3,12 @@
 import {describe, expect, it} from 'vitest';
 import type {ClusterConfig} from '../../../src/config/types.ts';
 import {view} from '../../../src/engine/index.ts';
-import type {FoundHold, GuardNews, GuardReport, Term} from '../../../src/guard/types.ts';
+import type {
+  PendingDeadline,
+  GuardNews,
+  GuardReport,
+  ServiceDeadline,
+} from '../../../src/guard/types.ts';
 import {lastStepsMs} from '../../../src/base/common/ending.ts';
 import {
   clusterConfig,
@@ -22,7 +27,7 @@ import {asTooOld} from '../too-old.ts';
 const leased = clusterConfig({serviceClass: 'exclusive', disk: true});
 const facts = new Map([[web, startedHere]]);
 
-function holding(found: readonly FoundHold[] = []): readonly GuardReport[] {
+function holding(found: readonly PendingDeadline[] = []): readonly GuardReport[] {
   return [{kind: 'holding', pid: 7, resetFault: null, found}];
 }
 
@@ -37,8 +42,8 @@ function pair(config: ClusterConfig = leased, guardOfTwo = holding()): readonly 
 }
 
 /** The term of the service after all orders so far. */
-function termOf({effects}: Desk): Term | null {
-  let held: Term | null = null;
+function termOf({effects}: Desk): ServiceDeadline | null {
+  let held: ServiceDeadline | null = null;
   for (const effect of effects) {
     if (effect.type !== 'guard') continue;
     const {terms, released} = effect.order;

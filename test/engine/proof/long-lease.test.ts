@@ -1,7 +1,7 @@
 /** Which writes give the last node its long lease, and what the guard is told of it. */
 
 import {describe, expect, it} from 'vitest';
-import type {Term} from '../../../src/guard/types.ts';
+import type {ServiceDeadline} from '../../../src/guard/types.ts';
 import {clusterConfig, Desk, disk, exchange, node2, run, startedHere, web} from '../rig.ts';
 
 const config = clusterConfig({serviceClass: 'exclusive', disk: true});
@@ -24,7 +24,7 @@ function written(desk: Desk, {sequence = desk.engine.sequence, issuedMs = desk.n
 }
 
 function deadline({effects}: Desk): number | undefined {
-  const terms = effects.flatMap((one): readonly Term[] =>
+  const terms = effects.flatMap((one): readonly ServiceDeadline[] =>
     one.type === 'guard' ? one.order.terms : [],
   );
   return terms.at(-1)?.endMs;

@@ -4,7 +4,7 @@ import {describe, expect, test} from 'vitest';
 import type {WatchdogReport} from '../../../src/arbitration/watchdog.ts';
 import type {WatchdogConfig} from '../../../src/config/types.ts';
 import {view} from '../../../src/engine/index.ts';
-import {attestedMs} from '../../../src/engine/proof/watchdog.ts';
+import {announcedWatchdogMs} from '../../../src/engine/proof/watchdog.ts';
 import {fenceOff, fences} from '../fenced-pair.ts';
 import {clusterConfig, Desk, disk, node1, node2, web} from '../rig.ts';
 import {naming} from '../../naming.ts';
@@ -60,10 +60,10 @@ describe('class data', () => {
     const made = desk('required');
     expect(did(made)).toEqual(['arm-watchdog']);
     expect([made.state(), made.waiting()]).toEqual(['START_READY', 'watchdog-arming']);
-    expect(attestedMs(made.engine)).toBe(0);
+    expect(announcedWatchdogMs(made.engine)).toBe(0);
     tell(made, armed);
     expect(did(made)).toEqual(['run-plan start', 'feed-watchdog']);
-    expect(attestedMs(made.engine)).toBe(4_000);
+    expect(announcedWatchdogMs(made.engine)).toBe(4_000);
   });
 
   test('does not start where the watchdog is required and fails', () => {
@@ -79,7 +79,7 @@ describe('class data', () => {
     const made = desk('automatic');
     tell(made, {state: 'failed', detail: 'no such device'});
     expect(did(made)).toContain('run-plan start');
-    expect(attestedMs(made.engine)).toBe(0);
+    expect(announcedWatchdogMs(made.engine)).toBe(0);
   });
 
   test('attests nothing where the watchdog is worth P2 only, and goes on without a lease', () => {
@@ -87,7 +87,7 @@ describe('class data', () => {
     tell(made, {...armed, proof: 'P2'});
     made.finish('done');
     made.runUntil(60_000);
-    expect([made.state(), attestedMs(made.engine)]).toEqual(['STARTED', 0]);
+    expect([made.state(), announcedWatchdogMs(made.engine)]).toEqual(['STARTED', 0]);
     expect(did(made)).toContain('feed-watchdog');
   });
 });
@@ -144,6 +144,6 @@ describe('the watchdog', () => {
     made.command({verb: 'shutdown', keep: true, keepMs: 60_000});
     made.runUntil(made.nowMs + 2_000);
     expect(did(made)).not.toContain('release-watchdog');
-    expect(made.engine.leaveOrder).not.toBeNull();
+    expect(made.engine.pendingShutdown).not.toBeNull();
   });
 });

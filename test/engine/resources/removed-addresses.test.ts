@@ -4,7 +4,7 @@ import {describe, expect, it} from 'vitest';
 import {resourceId} from '../../../src/base/common/ids.ts';
 import {parseAddress} from '../../../src/base/common/ip-address.ts';
 import type {ResourceConfig} from '../../../src/config/types.ts';
-import {isBusy} from '../../../src/engine/service/held.ts';
+import {isBusy} from '../../../src/engine/service/automatic-move.ts';
 import {mergeProbes} from '../../../src/failover/merge-probes.ts';
 import {Desk, clusterConfig, freeze, node1, startedHere, web} from '../rig.ts';
 

@@ -84,7 +84,7 @@ describe('a service that is removed while its start waits', () => {
 
   it('is forgotten also if the command has long ceased to wait', () => {
     const one = waiting();
-    const [order] = one.desk.engine.orders.values();
+    const [order] = one.desk.engine.commandsInProgress.values();
     one.desk.runUntil(order!.deadlineMs + 2_000);
     expect(exitsOf(one.desk)).toEqual([exitCodes.running]);
     one.reload(service('web', [a]));

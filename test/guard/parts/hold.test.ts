@@ -3,7 +3,12 @@
 import {describe, expect, it} from 'vitest';
 import {serviceName} from '../../../src/base/common/ids.ts';
 import {noKillTarget} from '../../../src/base/common/kill-target.ts';
-import {newsKinds, type GuardNews, type GuardOrder, type Term} from '../../../src/guard/types.ts';
+import {
+  newsKinds,
+  type GuardNews,
+  type GuardOrder,
+  type ServiceDeadline,
+} from '../../../src/guard/types.ts';
 import {address, program, rig, web} from '../rig.ts';
 import {orderAt} from './host.ts';
 
@@ -23,7 +28,7 @@ const newsOf = (kind: GuardNews['kind'], lateMs = 0, service = web) => ({
 });
 
 function held(
-  term: Partial<Term> = {},
+  term: Partial<ServiceDeadline> = {},
   rest: Partial<GuardOrder> = {},
   ...of: Parameters<typeof rig>
 ) {
@@ -69,8 +74,8 @@ describe('the daemon', () => {
   it('releases only what it names, and may name what is not held', () => {
     const {guard, order, later} = held();
     order(null, {released: [db]});
-    guard.settle(newsOf('ended', 0, db), 0);
-    guard.stepDone(db, 'a');
+    guard.mirrorRealGuard(newsOf('ended', 0, db), 0);
+    guard.resourceStopped(db, 'a');
     expect(later(5_000)).toEqual(['4000 stopping']);
   });
 
@@ -125,7 +130,7 @@ describe('the stop of the guard', () => {
 
   it('that runs is not begun again for a later deadline, nor kept by the lease watcher', () => {
     const {guard, order, later} = at(5_000);
-    guard.keep(20_000);
+    guard.extendByWatcher(20_000);
     order({});
     expect(later()).toEqual(['13000 kill', '13000 remove', '13000 ended']);
   });
@@ -202,7 +207,7 @@ describe('after a stall', () => {
     const {guard, done, runTo, wake, later} = held(addresses, alone);
     wake(ms);
     runTo(ms + 300);
-    guard.keep(20_000);
+    guard.extendByWatcher(20_000);
     expect([...done, ...later()]).toEqual([`${endMs} remove`, `${endMs} unplugged`]);
   });
 
@@ -244,7 +249,7 @@ describe('the wait for the lease watcher', () => {
   });
 
   it.each([
-    ['a look', 16_000, (all: ReturnType<typeof held>) => all.guard.keep(20_000)],
+    ['a look', 16_000, (all: ReturnType<typeof held>) => all.guard.extendByWatcher(20_000)],
     ['a later order', 8_200, (all: ReturnType<typeof held>) => all.order({}, alone)],
     ['a peer that is back', 8_000, (all: ReturnType<typeof held>) => all.order(same)],
   ])('ends with %s', (_, dueMs, end) => {
@@ -351,7 +356,7 @@ describe('the main processes', () => {
 describe('a stand-in', () => {
   it.each(newsKinds)('is idle after the news %s only if that is an end', (kind) => {
     const {guard} = held();
-    guard.settle(newsOf(kind), 0);
+    guard.mirrorRealGuard(newsOf(kind), 0);
     expect(guard.isIdle).toBe(['stopped', 'ended', 'unplugged', 'reset', 'left'].includes(kind));
   });
 
@@ -363,7 +368,7 @@ describe('a stand-in', () => {
     ['stays silent', () => undefined, ['9200 thaw', '9200 resumed']],
     [
       'has thawed',
-      (all: ReturnType<typeof held>) => all.guard.settle(newsOf('resumed'), 9_000),
+      (all: ReturnType<typeof held>) => all.guard.mirrorRealGuard(newsOf('resumed'), 9_000),
       [],
     ],
     [
@@ -383,14 +388,14 @@ describe('a stand-in', () => {
     'keeps its own suspension after the news %s',
     (kind) => {
       const {guard, later} = at(9_000, suspends);
-      guard.settle(newsOf(kind), 9_000);
+      guard.mirrorRealGuard(newsOf(kind), 9_000);
       expect(later()).toEqual([]);
     },
   );
 
   it('that has killed without kill targets does not begin again', () => {
     const {guard, later} = at(8_100, {}, {}, null);
-    guard.settle(newsOf('suspended'), 8_100);
+    guard.mirrorRealGuard(newsOf('suspended'), 8_100);
     expect(later()).toEqual([expect.stringMatching(/^8400 reset/)]);
   });
 });

@@ -3,7 +3,7 @@
 import {VirtualClock} from '../../../src/base/common/virtual-clock.ts';
 import type {Timers} from '../../../src/base/common/work.ts';
 import type {GuardHost} from '../../../src/guard/host.ts';
-import type {GuardOrder, SavedDeadlines, Term} from '../../../src/guard/types.ts';
+import type {GuardOrder, SavedDeadlines, ServiceDeadline} from '../../../src/guard/types.ts';
 import {web} from '../rig.ts';
 
 export function machine() {
@@ -43,11 +43,17 @@ export function machine() {
 /** An order of `atMs`, by which `web` is stopped 4 s later and ended 8 s later. */
 export function orderAt(
   atMs: number,
-  term: Partial<Term> | null = {},
+  term: Partial<ServiceDeadline> | null = {},
   rest: Partial<GuardOrder> = {},
 ): GuardOrder {
   const times = {stopMs: atMs + 4_000, endMs: atMs + 8_000};
-  const whole: Term = {services: [web], scope: 'service', isStopping: false, ...times, ...term};
+  const whole: ServiceDeadline = {
+    services: [web],
+    scope: 'service',
+    isStopping: false,
+    ...times,
+    ...term,
+  };
   return {
     atMs,
     quietMs: 2_000,

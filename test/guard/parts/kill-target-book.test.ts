@@ -6,7 +6,7 @@ import {noKillTarget, type KillTarget} from '../../../src/base/common/kill-targe
 import type {ServiceConfig} from '../../../src/config/types.ts';
 import type {PlanProgress} from '../../../src/failover/types.ts';
 import {KillTargetBook, reportOf} from '../../../src/guard/kill-target-book.ts';
-import type {Term} from '../../../src/guard/types.ts';
+import type {ServiceDeadline} from '../../../src/guard/types.ts';
 import {serviceConfig} from '../../engine/rig.ts';
 import {address, program, web} from '../rig.ts';
 import {orderAt} from './host.ts';
@@ -34,7 +34,7 @@ function site(first = withResources({}, {})) {
       told.push(`${each.join(' ')}${isMeasured ? '' : ' ?'}`);
     },
   });
-  const hold = (term: Partial<Term> = {}) => book.follow(orderAt(0, term));
+  const hold = (term: Partial<ServiceDeadline> = {}) => book.trackOrder(orderAt(0, term));
   const answer = (...found: readonly (KillTarget | null)[]) => questions.pop()!.done(found);
   const step = (action: string, phase: string, service = web) =>
     book.step({service, rid: 'a', action, phase} as PlanProgress);
@@ -83,7 +83,7 @@ describe('the kill targets', () => {
     book.measureNext();
     book.measureNext();
     questions.shift()!.done([noKillTarget, noKillTarget]);
-    book.follow(orderAt(0, null));
+    book.trackOrder(orderAt(0, null));
     answer(noKillTarget, program);
     hold();
     expect(told).toEqual(['a- b- ?']);
@@ -115,8 +115,8 @@ describe('the kill targets', () => {
   it('are forgotten for the services that an order releases', () => {
     const {book, hold} = site();
     hold({services: [web, db]});
-    expect(book.follow(orderAt(0, null, {released: [db, serviceName('gone')]}))).toEqual([db]);
-    expect([hold(), book.follow(orderAt(0, null))]).toEqual([[], [web]]);
+    expect(book.trackOrder(orderAt(0, null, {released: [db, serviceName('gone')]}))).toEqual([db]);
+    expect([hold(), book.trackOrder(orderAt(0, null))]).toEqual([[], [web]]);
   });
 
   it('are asked in turn, 32 at a time', () => {

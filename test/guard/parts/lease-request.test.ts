@@ -3,9 +3,9 @@
 import {describe, expect, it} from 'vitest';
 import type {ArbiterAnswer, ArbiterQuestion} from '../../../src/arbitration/arbiter.ts';
 import {wait} from '../../../src/base/common/work.ts';
-import {requestOf, Requests, storeRequest} from '../../../src/guard/lease-request.ts';
+import {requestOf, LongLeaseRequester, storeRequest} from '../../../src/guard/lease-request.ts';
 import type {ChildListener, FromLeaseWatcher} from '../../../src/guard/messages.ts';
-import type {Grant} from '../../../src/guard/types.ts';
+import type {LeaseExtension} from '../../../src/guard/types.ts';
 import {configOf, defaultShape} from '../../../src/tools/sim/shape.ts';
 import {node1} from '../../engine/rig.ts';
 import {machine} from './host.ts';
@@ -70,8 +70,8 @@ describe('the guard', () => {
 
   function guard() {
     const {timers, log, runTo} = machine();
-    const [listeners, grants] = [[] as ChildListener<FromLeaseWatcher>[], [] as Grant[]];
-    const requests = new Requests({
+    const [listeners, grants] = [[] as ChildListener<FromLeaseWatcher>[], [] as LeaseExtension[]];
+    const requests = new LongLeaseRequester({
       nowMs: () => timers.nowMs(),
       start: (listener) => {
         listeners.push(listener);
@@ -84,19 +84,19 @@ describe('the guard', () => {
 
   it('asks only if it has an order, and the lease is short', () => {
     const {requests, runTo} = guard();
-    expect(requests.tend(ask, true)).toBe(Infinity);
+    expect(requests.requestIfDue(ask, true)).toBe(Infinity);
     requests.order = 'order';
-    expect([requests.tend(undefined, true), runTo(0)]).toEqual([Infinity, []]);
+    expect([requests.requestIfDue(undefined, true), runTo(0)]).toEqual([Infinity, []]);
   });
 
   it('takes only a stored request for granted, and ends the helper after 5 s', () => {
     const {requests, listeners, grants, runTo} = guard();
     requests.order = 'order';
-    expect([requests.tend(ask, false), runTo(100)]).toEqual([5_000, ['0 told']]);
+    expect([requests.requestIfDue(ask, false), runTo(100)]).toEqual([5_000, ['0 told']]);
     listeners[0]!.hear({keptMs: 60_000});
     listeners[0]!.hear({stored: 'arbiter'});
     expect(grants).toEqual([{askedMs: 0, atMs: 100, untilMs: {service: 9_000, addresses: 0}}]);
     runTo(5_000);
-    expect([requests.tend(ask, false), runTo(5_000)]).toEqual([Infinity, ['5000 killed']]);
+    expect([requests.requestIfDue(ask, false), runTo(5_000)]).toEqual([Infinity, ['5000 killed']]);
   });
 });

@@ -4,7 +4,7 @@ import {describe, expect, it} from 'vitest';
 import type {ChildListener, FromLeaseWatcher, FromStopHelper} from '../../../src/guard/messages.ts';
 import {GuardProcess, type ProcessPorts} from '../../../src/guard/process.ts';
 import type {Connection} from '../../../src/guard/process.ts';
-import type {GuardOrder, Term} from '../../../src/guard/types.ts';
+import type {GuardOrder, ServiceDeadline} from '../../../src/guard/types.ts';
 import {program, rig, web} from '../rig.ts';
 import {machine, orderAt} from './host.ts';
 
@@ -40,10 +40,12 @@ function site(shared: ProcessPorts['shared'] = null) {
     guard.accept(daemon);
     return daemon;
   };
-  const order = (term: Partial<Term> | null = {}, rest: Partial<GuardOrder> = {}): void =>
-    guard.hear({order: orderAt(host.nowMs(), term, rest)});
+  const order = (
+    term: Partial<ServiceDeadline> | null = {},
+    rest: Partial<GuardOrder> = {},
+  ): void => guard.hear({order: orderAt(host.nowMs(), term, rest)});
   /** A daemon that has given a deadline, and has described the service. */
-  const hold = (term: Partial<Term> = {}): Connection => {
+  const hold = (term: Partial<ServiceDeadline> = {}): Connection => {
     const daemon = connect();
     guard.hear({service: web, grips: {'app#1': program}, stop: 'it'});
     guard.hear({service: web, grips: {'app#1': program}});
@@ -299,9 +301,13 @@ describe('the request for the long lease', () => {
   it('does not count if it ends late, even before the guard has acted', () => {
     const {guard, order, runTo} = rig();
     order(short, {ask});
-    guard.grant({askedMs: 1_300, atMs: 2_000, untilMs: {service: 8_000, addresses: 0}});
+    guard.extendByLeaseRequest({
+      askedMs: 1_300,
+      atMs: 2_000,
+      untilMs: {service: 8_000, addresses: 0},
+    });
     runTo(2_000);
-    expect(guard.found()).toMatchObject([{endMs: 2_000, isSuspended: true}]);
+    expect(guard.pendingDeadlines()).toMatchObject([{endMs: 2_000, isSuspended: true}]);
   });
 
   it.each(['before', 'after'])('is void if it ends %s the lease gets short again', (when) => {

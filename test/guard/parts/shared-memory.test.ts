@@ -3,7 +3,7 @@
 import {describe, expect, it} from 'vitest';
 import {serviceName} from '../../../src/base/common/ids.ts';
 import {RenewalReader, RenewalWriter, sharedSize} from '../../../src/guard/renewals.ts';
-import type {GuardOrder, Term} from '../../../src/guard/types.ts';
+import type {GuardOrder, ServiceDeadline} from '../../../src/guard/types.ts';
 import {memoryOf} from '../../../src/tools/sim/guard/guard.ts';
 import {web} from '../rig.ts';
 import {orderAt} from './host.ts';
@@ -11,7 +11,7 @@ import {orderAt} from './host.ts';
 const [term] = orderAt(0).terms;
 
 /** Each further term is due 10 ms later. `last` changes the last one. */
-function orderOf(atMs: number, last: Partial<Term> = {}, count = 3): GuardOrder {
+function orderOf(atMs: number, last: Partial<ServiceDeadline> = {}, count = 3): GuardOrder {
   const terms = Array.from({length: count}, (_, index) => {
     const times = {stopMs: atMs + 4_000 + 10 * index, endMs: atMs + 8_000 + 10 * index};
     return {...term!, ...times, ...(index === count - 1 && last)};
@@ -22,9 +22,9 @@ function orderOf(atMs: number, last: Partial<Term> = {}, count = 3): GuardOrder 
 function answered(first = orderOf(0)) {
   const memory = memoryOf(new Float64Array(sharedSize));
   const [writer, reader] = [new RenewalWriter(memory), new RenewalReader(memory)];
-  writer.sent(first);
-  const ticket = reader.follow(first, 0);
-  writer.allow(ticket);
+  writer.noteSentAsMessage(first);
+  const ticket = reader.switchToOrder(first, 0);
+  writer.setTicket(ticket);
   return {writer, reader, ticket};
 }
 
@@ -54,7 +54,7 @@ describe('a renewal', () => {
   it('is not written before the answer, nor to a guard that has not looked for a second', () => {
     const {writer} = answered();
     expect(writer.write(orderOf(1_000), 1_000)).toBe(false);
-    writer.sent(orderOf(0));
+    writer.noteSentAsMessage(orderOf(0));
     expect([writer.write(orderOf(100), 100), writer.silentMs(100)]).toEqual([false, 0]);
   });
 });

@@ -4,8 +4,13 @@ import {describe, expect, it} from 'vitest';
 import {serviceName} from '../../../src/base/common/ids.ts';
 import {err, ok, type Result} from '../../../src/base/common/result.ts';
 import type {Hello, ToGuard} from '../../../src/guard/messages.ts';
-import {Supervisor, type Line} from '../../../src/guard/supervisor.ts';
-import type {GuardNews, GuardOrder, GuardReport, Term} from '../../../src/guard/types.ts';
+import {Supervisor, type GuardConnection} from '../../../src/guard/supervisor.ts';
+import type {
+  GuardNews,
+  GuardOrder,
+  GuardReport,
+  ServiceDeadline,
+} from '../../../src/guard/types.ts';
 import {clusterConfig, node1} from '../../engine/rig.ts';
 import {program, web} from '../rig.ts';
 import {machine, orderAt} from './host.ts';
@@ -18,7 +23,7 @@ function site() {
   const {host, world, file, log, runTo} = machine();
   file.saved = {deadlines: [], isAlone: false};
   const [sent, reports] = [[] as ToGuard[], [] as GuardReport[]];
-  const starts: ((line: Result<Line, string>) => void)[] = [];
+  const starts: ((line: Result<GuardConnection, string>) => void)[] = [];
   const files = {
     service: config.services[0]!,
     askCount: 0,
@@ -46,7 +51,7 @@ function site() {
     saved: () => file.saved,
     report: (one) => (reports.push(one), one.kind === 'kill-targets' ? undefined : log(one.kind)),
   });
-  const lineOf = (pid: number, hello: Hello | null = null): Line => ({
+  const lineOf = (pid: number, hello: Hello | null = null): GuardConnection => ({
     pid,
     hello,
     memory: null,
@@ -54,10 +59,12 @@ function site() {
     kill: () => log(`${pid} killed`),
     close: () => (log(`${pid} closed`), pid),
   });
-  const answer = (line: Line): void => supervisor.hear(line, {alive: true});
-  const order = (term: Partial<Term> | null = {}, rest: Partial<GuardOrder> = {}): void =>
-    supervisor.order(orderAt(host.nowMs(), term, rest));
-  const begin = (pid: number): Line => {
+  const answer = (line: GuardConnection): void => supervisor.hear(line, {alive: true});
+  const order = (
+    term: Partial<ServiceDeadline> | null = {},
+    rest: Partial<GuardOrder> = {},
+  ): void => supervisor.order(orderAt(host.nowMs(), term, rest));
+  const begin = (pid: number): GuardConnection => {
     const line = lineOf(pid);
     starts.pop()!(ok(line));
     return line;
@@ -80,7 +87,7 @@ function site() {
 }
 
 /** With a guard that has answered its first order. */
-function holding(term: Partial<Term> = {}) {
+function holding(term: Partial<ServiceDeadline> = {}) {
   const all = site();
   all.supervisor.open(config, []);
   const line = all.begin(2);

@@ -9,7 +9,7 @@ import {
 } from '../../../src/ownership/own-conditions.ts';
 import {rivalsYield, unrivalled, unshared} from '../../../src/ownership/rival-services.ts';
 import {findRival, outranks} from '../../../src/ownership/rival.ts';
-import {refuseIfResourceHeld} from '../../../src/ownership/things-free.ts';
+import {refuseIfResourceHeld} from '../../../src/ownership/held-resources.ts';
 import {whyAwaitWatchdog, whyWatchdogMissing} from '../../../src/ownership/watchdog-rule.ts';
 import type {HoldElsewhere} from '../../../src/state/inventory.ts';
 import {cases, db, node1, node2, node3, node4, now, web, type Scene, type Twist} from './scene.ts';

@@ -2,7 +2,7 @@
 
 import type {Bid} from '../../../src/base/common/roles.ts';
 import {refuseUnsafePromotion} from '../../../src/ownership/copies.ts';
-import {hasForgotten, settleDoubts} from '../../../src/ownership/doubts.ts';
+import {hasLostSavedState, settleDoubts} from '../../../src/ownership/doubts.ts';
 import {mayContinueWithoutUs, promisesToRead} from '../../../src/ownership/doubts.ts';
 import {isAlive} from '../../../src/state/peer.ts';
 import {Replica} from '../../../src/state/replica.ts';
@@ -322,36 +322,41 @@ cases('a node that has lost its state', doubt, [awaited, standby], {
   'has not otherwise': [null, reports({record: null})],
 });
 
-cases('a node has forgotten', (s) => hasForgotten(s.engine, s.service, node2), [awaited, standby], {
-  'not with its record': [false, reports()],
-  'not without a report': [false],
-  'if it says so': [true, reports({isUnsure: true})],
-  'if it has no record': [true, reports({record: null})],
-  'not before the first one': [
-    false,
-    (s) => s.service.replica.believe({record: null, isUnsure: false}),
-    reports(),
-  ],
-  'before the first one if it says so': [
-    true,
-    (s) => s.service.replica.believe({record: null, isUnsure: false}),
-    reports({isUnsure: true}),
-  ],
-  'not as half of a mirror': [false, copying('mirror'), reports({record: null})],
-  'not with the same storage': [false, copying('awaited', () => false), reports({record: null})],
-  'not without copies': [
-    false,
-    (s) => Object.assign(s.service.replica, {copyingOf: () => null}),
-    reports({record: null}),
-  ],
-  'not if it was left out': [false, alone, reports({record: null})],
-  'if it may not know that': [
-    true,
-    alone,
-    copies({earlierQuorums: [recordOf(node1, [])]}),
-    reports({record: null}),
-  ],
-});
+cases(
+  'a node has forgotten',
+  (s) => hasLostSavedState(s.engine, s.service, node2),
+  [awaited, standby],
+  {
+    'not with its record': [false, reports()],
+    'not without a report': [false],
+    'if it says so': [true, reports({isUnsure: true})],
+    'if it has no record': [true, reports({record: null})],
+    'not before the first one': [
+      false,
+      (s) => s.service.replica.believe({record: null, isUnsure: false}),
+      reports(),
+    ],
+    'before the first one if it says so': [
+      true,
+      (s) => s.service.replica.believe({record: null, isUnsure: false}),
+      reports({isUnsure: true}),
+    ],
+    'not as half of a mirror': [false, copying('mirror'), reports({record: null})],
+    'not with the same storage': [false, copying('awaited', () => false), reports({record: null})],
+    'not without copies': [
+      false,
+      (s) => Object.assign(s.service.replica, {copyingOf: () => null}),
+      reports({record: null}),
+    ],
+    'not if it was left out': [false, alone, reports({record: null})],
+    'if it may not know that': [
+      true,
+      alone,
+      copies({earlierQuorums: [recordOf(node1, [])]}),
+      reports({record: null}),
+    ],
+  },
+);
 
 const settled = ({engine, service}: Scene) => (
   settleDoubts(engine, service),

@@ -23,7 +23,7 @@ const after =
       left: other.left,
       confirmed: other.confirmedDead !== null,
       fenced: other.fence.state === 'confirmed',
-      spared: other.spared !== null,
+      spared: other.graceAfterReturn !== null,
       saved: engine.out.some(({type}) => type === 'persist-node'),
       due: engine.peerDueMs === now,
       dirty: engine.dirty.length > 0,
@@ -55,14 +55,14 @@ const known = saved({
 
 cases('the last incarnation', (s) => endings.lastIncarnation(s.engine, s.peer), [], {
   'is the heard one': [1, known],
-  'is the saved one if none was heard': [5, known, peer({heardThisLife: false})],
-  'is the seen one if none was saved': [1, peer({heardThisLife: false})],
+  'is the saved one if none was heard': [5, known, peer({wasEverConnected: false})],
+  'is the seen one if none was saved': [1, peer({wasEverConnected: false})],
 });
 
 describe('a confirmation', () => {
   it('makes the peer dead, and is saved', () => {
     const {engine, peer: other} = sceneOf(three, silent());
-    endings.confirm(engine, other, byRoot);
+    endings.recordDeathConfirmation(engine, other, byRoot);
     expect(other).toMatchObject({state: 'dead', stateSinceMs: now, latestIncarnation: 4});
     expect(engine.out).toEqual([{type: 'persist-node', facts: having({confirmed: [byRoot]})}]);
   });
@@ -78,8 +78,8 @@ describe('a confirmation', () => {
 
   it('leaves its promise and its majority for a while when it ends', () => {
     const {engine, peer: other} = sceneOf(majority, confirmed(), own({startedMs: now}));
-    endings.unconfirm(engine, other);
-    expect(other.spared).toEqual({promiseMs: now + 5_000, quorumMs: now + 9_800});
+    endings.cancelDeathConfirmation(engine, other);
+    expect(other.graceAfterReturn).toEqual({promiseMs: now + 5_000, quorumMs: now + 9_800});
   });
 });
 
@@ -181,7 +181,7 @@ cases('an answer after a gap', rowsAfter(10_001), [witness, fenced], {
 const hearsay: Twist = ({engine}) =>
   engine.peers
     .get(node3)!
-    .witness.set(node2, {incarnation: 1, sequence: 101, advancedMs: now, heardMs: now});
+    .thirdNodeReports.set(node2, {incarnation: 1, sequence: 101, advancedMs: now, heardMs: now});
 
 cases(
   'a third node',
@@ -352,7 +352,7 @@ describe('a slot', () => {
       {node: node2, disk: hb2},
       {node: node3, disk: hb3},
     ];
-    const trust = {isStill: true, isCarried: false, owed: null};
+    const trust = {isStill: true, hasSeenWrite: false, expectedChange: null};
     expect(slots.savedSlots(sceneOf(saved({stillSlots})).engine, node2)).toEqual(
       new Map([[hb2, trust]]),
     );

@@ -37,7 +37,7 @@ const heardBy =
   (node: typeof node3, ms: number | null, later: object = {sequence: 101}): Twist =>
   ({engine}) => {
     const report = {incarnation: 1, sequence: 100, advancedMs: ago(ms ?? 0), ...later};
-    engine.peers.get(node)!.witness.set(node2, {...report, heardMs: ms && ago(ms)});
+    engine.peers.get(node)!.thirdNodeReports.set(node2, {...report, heardMs: ms && ago(ms)});
   };
 
 cases('of a peer it knows', about, [], {
@@ -223,7 +223,10 @@ cases('the lease of a majority ends', (s) => quorumLeaseEndMs(s.engine) - now, m
     heard({echoMs: null}, node3),
   ],
   'never for the last node that counts': [10_000, confirmed(), confirmed(node3)],
-  'as it did before a confirmation ended': [12_000, peer({spared: {quorumMs: now + 12_000}})],
+  'as it did before a confirmation ended': [
+    12_000,
+    peer({graceAfterReturn: {quorumMs: now + 12_000}}),
+  ],
 });
 
 cases(
@@ -283,7 +286,7 @@ cases('a majority has not heard the peer', (scene) => about(scene).quorum, [majo
 });
 
 const question = ({reading, peer: other}: Scene) =>
-  reading.judged(other, web, 'exclusive').question;
+  reading.judgePeer(other, web, 'exclusive').question;
 const marks = (scene: Scene) => {
   const {
     takeover,
@@ -315,16 +318,18 @@ cases('the question to the judge has', marks, silent(), {
 describe('a reading', () => {
   it('judges once for each peer and class', () => {
     const {reading, peer: other, engine} = sceneOf(three, diskless, silent(), {db: {}});
-    const first = reading.judged(other, web, 'exclusive');
-    expect(reading.judged(other, db, 'exclusive')).toBe(first);
-    expect(reading.judged(other, web, 'none').verdict.decision).toBe('take');
+    const first = reading.judgePeer(other, web, 'exclusive');
+    expect(reading.judgePeer(other, db, 'exclusive')).toBe(first);
+    expect(reading.judgePeer(other, web, 'none').verdict.decision).toBe('take');
     expect(first.verdict.decision).toBe('refuse');
-    expect(reading.judged(engine.peers.get(node3)!, web, 'none').verdict.decision).toBe('refuse');
+    expect(reading.judgePeer(engine.peers.get(node3)!, web, 'none').verdict.decision).toBe(
+      'refuse',
+    );
   });
 
   it('leaves the last verdict of a turn for the journal', () => {
     const {reading, peer: other, engine} = sceneOf(silent());
-    const judged = reading.judged(other, web, 'exclusive');
+    const judged = reading.judgePeer(other, web, 'exclusive');
     noteJudged(engine, other, judged);
     const noted = other.judged.get('exclusive')!;
     expect(noted).toMatchObject({written: '', seen: '', fresh: judged, sinceMs: now, leftOut: 0});

@@ -4,7 +4,12 @@ import {expect} from 'vitest';
 import {diskId} from '../../../src/base/common/ids.ts';
 import {hasMedium, isAlone, confirmationsReplaceLease} from '../../../src/ownership/alone.ts';
 import {addressesEndMs, deadlineOf, isReportOnDisks} from '../../../src/ownership/deadline.ts';
-import {contenders, isLeased, leasesLeft, mayAttestP3} from '../../../src/ownership/node-lease.ts';
+import {
+  contenders,
+  isLeased,
+  captureLeaseExpiries,
+  mayAttestP3,
+} from '../../../src/ownership/node-lease.ts';
 import {NodeLease, type LeaseBasis} from '../../../src/ownership/node-lease.ts';
 import {ArbiterLease} from '../../../src/state/arbiter-lease.ts';
 import type {LeasesLeft} from '../../../src/state/own-leases.ts';
@@ -21,7 +26,11 @@ const times =
   (basis?: LeaseBasis) =>
   ({engine, service}: Scene) => {
     const lease = new NodeLease(engine, basis);
-    const all = [lease.untilMs(service), lease.stopBeginsMs(service), lease.endsMs(service)];
+    const all = [
+      lease.mustBeStoppedMs(service),
+      lease.stopBeginsMs(service),
+      lease.guardDeadlineMs(service),
+    ];
     return all.map((ms) => ms - now);
   };
 const written = (...agesMs: readonly number[]): Twist => [
@@ -30,7 +39,8 @@ const written = (...agesMs: readonly number[]): Twist => [
 ];
 const long = (change: object): Twist =>
   own({lastLease: {disksMs: new Map(), arbiterMs: -Infinity, ...change}});
-const trusted = (ms: number): Twist => guard({trustedMs: now + ms, deadlines: new Map([[web, 0]])});
+const trusted = (ms: number): Twist =>
+  guard({stallGraceUntilMs: now + ms, deadlines: new Map([[web, 0]])});
 /** The daemon has started a second ago, and has obtained nothing yet. */
 const newDaemon: Twist = [
   own({startedMs: ago(1_000), viewSinceMs: ago(1_000)}),
@@ -82,13 +92,13 @@ cases('a node may run a service', times(), [], {
   'by a confirmation in place of a promise': [[5_000, 4_000, 8_250], broken(), confirmed()],
   'for a while after a confirmation has ended': [
     [3_000, 2_000, 6_250],
-    [broken(), silent(), peer({spared: {promiseMs: now + 3_000}})],
+    [broken(), silent(), peer({graceAfterReturn: {promiseMs: now + 3_000}})],
   ],
   'until the time that the guard trusts': [[7_900, 6_000, 8_050], trusted(6_000)],
   'for longer than the guard trusts': [[7_900, 4_900, 8_050], trusted(4_000)],
   'not by the trust of a guard that does not hold it': [
     [7_900, 4_900, 8_050],
-    guard({trustedMs: now + 6_000}),
+    guard({stallGraceUntilMs: now + 6_000}),
   ],
   'by the shortest lease for the slack': [[8_000, 5_000, 8_050], {etcd: true}],
 });
@@ -140,7 +150,7 @@ cases('after a reload a lease lasts', times(), silent(), {
   ],
 });
 
-cases('a reload keeps', ({engine}) => leasesLeft(engine), [], {
+cases('a reload keeps', ({engine}) => captureLeaseExpiries(engine), [], {
   'the times of disks and promises': [
     {
       atMs: now,
@@ -155,7 +165,7 @@ cases('a reload keeps', ({engine}) => leasesLeft(engine), [], {
   'the time of etcd': [expect.objectContaining({arbiterMs: now + 8_000}), witness],
 });
 
-cases('the stamp of the leases', ({reading}) => reading.nodeLease.stamp, [], {
+cases('the stamp of the leases', ({reading}) => reading.nodeLease.sumOfExpiries, [], {
   'is the sum of their ends': [107_900 + 104_800],
   'leaves out one that has no end': [104_800, diskless],
 });
@@ -271,8 +281,8 @@ cases('this node is alone', ({engine}) => isAlone(engine), silent(), {
   'not if one slot is damaged': [false, {disks: 2}, on('hb#3', {fault: 'torn'})],
   'not if the disk may be a copy': [false, stillSlot],
   'not while the peer has a lease in etcd': [false, witness, row({present: {life: 1}})],
-  'not without a medium': [false, broken(), guard({trustedMs: now})],
-  'without one just after a stall': [true, broken(), guard({trustedMs: now + 1})],
+  'not without a medium': [false, broken(), guard({stallGraceUntilMs: now})],
+  'without one just after a stall': [true, broken(), guard({stallGraceUntilMs: now + 1})],
 });
 
 cases(

@@ -8,9 +8,9 @@ import {
 } from '../../../src/ownership/fresh-probe.ts';
 import {refuseUnacknowledgedInstance, passOthers} from '../../../src/ownership/instance.ts';
 import {refuseIfConfigMayBeStale} from '../../../src/ownership/listening.ts';
-import {isFrozenThere} from '../../../src/ownership/orders-rule.ts';
+import {isFrozenThere} from '../../../src/ownership/directives-rule.ts';
 import {refuseAutomaticSiteStart, epochsUnheard} from '../../../src/ownership/other-site.ts';
-import {unprovenPeers} from '../../../src/ownership/pass-peers.ts';
+import {unprovenPeers} from '../../../src/ownership/peers-stopped.ts';
 import {Holders} from '../../../src/state/holders.ts';
 import {mergeRows} from '../../../src/state/order-record.ts';
 import {cases, node1, node2, node3, node4, now, sceneOf, web} from './scene.ts';
@@ -53,7 +53,7 @@ cases('a living peer', passed, [], {
   'has other files': ['config-skew', peer({configDigest: 'other'})],
   'has a twin': ['duplicate-node', heard({hasStranger: true})],
   'has just restarted': ['duplicate-node', heard({youngMs: 300})],
-  'has not answered this daemon': ['peer-unheard', peer({heardThisLife: false})],
+  'has not answered this daemon': ['peer-unheard', peer({wasEverConnected: false})],
   'does not hear this node': ['one-way', peer({proven: false})],
   'has not probed again': ['waiting-for-probe', asked()],
   'has not probed again for long': ['peer-state-unknown', asked(10_000)],
@@ -164,7 +164,7 @@ cases('a move to node2 lacks a proof', unproven(node2), [three, silent(node3)], 
 cases('a silent disaster node', passed, [{web: {drp: [2]}}, silent()], {
   'that was down needs no proof': [[]],
   'with other files does': ['config-skew', peer({isSkewed: true})],
-  'that this daemon has not heard does': ['proof-too-weak', peer({heardThisLife: false})],
+  'that this daemon has not heard does': ['proof-too-weak', peer({wasEverConnected: false})],
   'with a part of its report does': ['proof-too-weak', peer({complete: false})],
   'with a latch does': [
     'proof-too-weak',
@@ -187,7 +187,7 @@ cases('a silent disaster node', passed, [{web: {drp: [2]}}, silent()], {
 });
 
 const ranOn2 = claim({owner: true});
-const unheard = peer({heardThisLife: false});
+const unheard = peer({wasEverConnected: false});
 
 cases(
   'a start needs an order',
@@ -321,7 +321,7 @@ cases('an instance that may outlast its node', passed, [clone(1), outlasts], {
   'counts with an old report': [
     'peer-state-unknown',
     silent(node1),
-    peer({heardThisLife: false}, node1),
+    peer({wasEverConnected: false}, node1),
   ],
   'does not count after a report': [['node1 P2'], silent(node1)],
   'does not count if the node is off': [['node1 P4'], confirmed(node1), noClaim],
@@ -407,7 +407,7 @@ cases('a new daemon listens for such a node', informed, [{web: {nodes: [1]}}, un
   'for 5 s and a dead time without a boot': [
     null,
     sinceStart(10_000),
-    (s) => Object.assign(s.engine.change, {hasBooted: false}),
+    (s) => Object.assign(s.engine.change, {isFirstRunSinceBoot: false}),
   ],
   'for a dead time if they have never met': [null, saved({peers: []}), sinceStart(5_000)],
   'for a dead time after it has heard a third': [

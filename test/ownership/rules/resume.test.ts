@@ -80,11 +80,11 @@ cases('beside a living peer a service', refusal, suspended, {
   'not without a promise': ['unacknowledged', heard({echoMs: null})],
   'resumes by the disk if the peer was last heard before the deadline': [
     null,
-    peer({ackSequence: 99, signMs: ago(10_001)}),
+    peer({ackSequence: 99, lastSignOfLifeMs: ago(10_001)}),
   ],
   'not if it was heard at the deadline': [
     'unacknowledged',
-    peer({ackSequence: 99, signMs: ago(10_000)}),
+    peer({ackSequence: 99, lastSignOfLifeMs: ago(10_000)}),
   ],
   'not for good if one of two doubts is final': [
     'outcome-unknown',
@@ -106,7 +106,7 @@ cases('beside a living peer a service', refusal, suspended, {
 });
 
 /** The slot was written after the deadline. */
-const lateSlot = peer({signMs: ago(10_000)});
+const lateSlot = peer({lastSignOfLifeMs: ago(10_000)});
 const of04 = peer({storesClaims: false});
 const unknown = 'outcome-unknown';
 
@@ -130,14 +130,14 @@ cases('beside a silent peer, by the disk, it', refusal, [suspended, silent()], {
   'resumes if one was silent for the dead time of the disk': [
     null,
     of04,
-    peer({signMs: ago(18_001)}),
+    peer({lastSignOfLifeMs: ago(18_001)}),
   ],
-  'not if for less': [unknown, of04, peer({signMs: ago(18_000)})],
+  'not if for less': [unknown, of04, peer({lastSignOfLifeMs: ago(18_000)})],
   'not by the shorter of two dead times': [
     unknown,
     {disks: 2},
     of04,
-    peer({signMs: ago(19_000)}),
+    peer({lastSignOfLifeMs: ago(19_000)}),
     (s) => Object.assign(s.engine.config.disks[1]!, {deadMs: 9_000}),
   ],
   'not by a read before its renewal': [unknown, disk({readMs: ago(101)})],
@@ -167,9 +167,12 @@ cases('beside a silent peer, by etcd, it', refusal, [suspended, witness, silent(
 const newsAt =
   (ms: number): Twist =>
   ({engine}) =>
-    engine.peers
-      .get(node3)!
-      .witness.set(node2, {incarnation: 1, sequence: 1, advancedMs: ago(ms), heardMs: null});
+    engine.peers.get(node3)!.thirdNodeReports.set(node2, {
+      incarnation: 1,
+      sequence: 1,
+      advancedMs: ago(ms),
+      heardMs: null,
+    });
 
 const claimed: Twist = [suspended, three, witness, noLease, etcd({markedUs: {seenMs: ago(100)}})];
 const awaits: Twist = [claimed, silent(), heard({echoMs: now}, node3)];
@@ -190,10 +193,10 @@ cases('beside a silent peer, by a majority, it', refusal, [suspended, majority, 
   'resumes if nobody has heard the peer': [null],
   'resumes if that was over a dead time before the deadline': [
     null,
-    peer({signMs: ago(15_001)}),
+    peer({lastSignOfLifeMs: ago(15_001)}),
     newsAt(15_001),
   ],
-  'not if this node heard it later': [unknown, peer({signMs: ago(15_000)})],
+  'not if this node heard it later': [unknown, peer({lastSignOfLifeMs: ago(15_000)})],
   'not if the third node did': [unknown, newsAt(15_000)],
   'not if the third node has a new daemon': [
     'quorum-wait',
@@ -207,7 +210,7 @@ cases('beside a silent peer, by a majority, it', refusal, [suspended, majority, 
     (s) => {
       s.engine.peers
         .get(node3)!
-        .witness.set(node2, {incarnation: 1, sequence: 1, advancedMs: 0, heardMs: null});
+        .thirdNodeReports.set(node2, {incarnation: 1, sequence: 1, advancedMs: 0, heardMs: null});
     },
   ],
 });

@@ -11,7 +11,7 @@ import type {Cause} from '../../../src/base/common/words.ts';
 import {buildEngine} from '../../../src/engine/create.ts';
 import {keyedChecksum} from '../../../src/heartbeat/keyed-checksum.ts';
 import type {PeerView} from '../../../src/heartbeat/peer-view.ts';
-import {Reading} from '../../../src/ownership/evidence.ts';
+import {TurnEvidence} from '../../../src/ownership/evidence.ts';
 import type {Refusal} from '../../../src/ownership/refusal.ts';
 import {configOf, defaultService, defaultShape} from '../../../src/tools/sim/shape.ts';
 import type {ClusterShape, ServiceShape} from '../../../src/tools/sim/shape.ts';
@@ -51,7 +51,7 @@ export interface Scene {
   readonly service: ServiceRuntime;
   /** The first peer. */
   readonly peer: PeerRuntime;
-  readonly reading: Reading;
+  readonly reading: TurnEvidence;
   readonly hearings: ReadonlyMap<NodeName, Hearing>;
 }
 
@@ -74,7 +74,7 @@ export function sceneOf(...twists: readonly Twist[]): Scene {
   }
   if (engine.config.arbiter !== null) joinArbiter(engine);
   const [service, peer] = [engine.services[0]!, [...engine.peers.values()][0]!];
-  const scene = {engine, service, peer, reading: new Reading(engine), hearings};
+  const scene = {engine, service, peer, reading: new TurnEvidence(engine), hearings};
   for (const twist of all) if (typeof twist === 'function') twist(scene);
   return scene;
 }
@@ -135,9 +135,9 @@ function meet({config, services}: Engine, peer: PeerRuntime): void {
     ackSequence: 100,
     appliedSequence: 100,
     lacksClaims: false,
-    signMs: now - 100,
+    lastSignOfLifeMs: now - 100,
     proven: true,
-    heardThisLife: true,
+    wasEverConnected: true,
     complete: true,
   });
   const stopped = {state: 'STOPPED', epoch: 1, owner: false, handTo: 0, unable: false} as const;

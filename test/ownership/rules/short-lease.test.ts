@@ -3,10 +3,10 @@
 import {diskId} from '../../../src/base/common/ids.ts';
 import {mediumMayShowShortLease, isAlone} from '../../../src/ownership/alone.ts';
 import {addressesEndMs, deadlineOf} from '../../../src/ownership/deadline.ts';
-import {longEndsMs, NodeLease} from '../../../src/ownership/node-lease.ts';
+import {longLeaseDeadlines, NodeLease} from '../../../src/ownership/node-lease.ts';
 import {quorumLeaseEndMs, shortQuorumEndMs} from '../../../src/ownership/quorum.ts';
 import {shortEndMs, shortEvidence, shortInArbiter} from '../../../src/ownership/short-lease.ts';
-import type {Witness} from '../../../src/state/peer.ts';
+import type {ThirdNodeReport} from '../../../src/state/peer.ts';
 import {cases, node2, node3, node4, now, type Scene, type Twist} from './scene.ts';
 import {ago, broken, cluster, disk, diskless, heard, left, link, majority} from './twists.ts';
 import {member, on, own, peer, row, silent, three, witness} from './twists.ts';
@@ -23,10 +23,10 @@ const ownLease =
 const unaware = (...names: readonly string[]): Twist => ownLease({unaware: new Set(names)});
 const unawareEtcd: Twist = ({engine}) => engine.ownLease.unaware.add(engine.config.arbiter!.id);
 /** What a third node has last heard of node2. We have its heartbeat 100. */
-const report = (change: Partial<Witness> = {}, node = node3): Twist => [
+const report = (change: Partial<ThirdNodeReport> = {}, node = node3): Twist => [
   peer({reportedMs: ago(100), daemonSinceMs: 0}, node),
   ({engine}) =>
-    engine.peers.get(node)!.witness.set(node2, {
+    engine.peers.get(node)!.thirdNodeReports.set(node2, {
       incarnation: 1,
       sequence: 100,
       advancedMs: ago(2_000),
@@ -35,7 +35,7 @@ const report = (change: Partial<Witness> = {}, node = node3): Twist => [
     }),
 ];
 const later = report({sequence: 101});
-const neverHeard = peer({incarnation: 0, heardThisLife: false});
+const neverHeard = peer({incarnation: 0, wasEverConnected: false});
 
 cases('the short lease of a peer ends', (s) => shortEndMs(s.engine, s.peer) - now, gone, {
   'a dead time after its last sign': [-1_000],
@@ -43,9 +43,9 @@ cases('the short lease of a peer ends', (s) => shortEndMs(s.engine, s.peer) - no
   'never if our files have the long lease': [Infinity, long],
   'never if it has asked for the long lease': [Infinity, peer({lease: 'long'})],
   'never if it has a later daemon': [Infinity, peer({latestIncarnation: 2})],
-  'half a lease later if only an earlier daemon heard it': [3_000, peer({heardThisLife: false})],
-  'half of the longest lease later': [4_000, {etcd: true}, peer({heardThisLife: false})],
-  'no later after a goodbye': [-1_000, peer({heardThisLife: false}), left(node2, 6_000)],
+  'half a lease later if only an earlier daemon heard it': [3_000, peer({wasEverConnected: false})],
+  'half of the longest lease later': [4_000, {etcd: true}, peer({wasEverConnected: false})],
+  'no later after a goodbye': [-1_000, peer({wasEverConnected: false}), left(node2, 6_000)],
   'never if nothing is known of it': [Infinity, neverHeard],
   'never if etcd only has its entry': [Infinity, witness, neverHeard],
   'never if etcd has no entry': [Infinity, witness, neverHeard, row({member: null})],
@@ -141,7 +141,8 @@ cases('a medium may take our lease for short', (s) => mediumMayShowShortLease(s.
   'if etcd does': [true, {etcd: true}, unawareEtcd],
 });
 
-const endsMs = ({engine, service}: Scene) => new NodeLease(engine, 'proven').endsMs(service) - now;
+const endsMs = ({engine, service}: Scene) =>
+  new NodeLease(engine, 'proven').guardDeadlineMs(service) - now;
 
 cases('the guard ends a service', endsMs, short, {
   'by the long lease if all know of it': [8_050],
@@ -151,7 +152,8 @@ cases('the guard ends a service', endsMs, short, {
   'by etcd if it knows': [7_250, witness, unaware(node2)],
 });
 
-const afterRequest = ({engine}: Scene) => Object.values(longEndsMs(engine)).map((ms) => ms - now);
+const afterRequest = ({engine}: Scene) =>
+  Object.values(longLeaseDeadlines(engine)).map((ms) => ms - now);
 
 cases('a request of the guard would give', afterRequest, [short, {etcd: true}], {
   'the leases of the disk and of etcd': [[7_900, 7_250], unaware('hb#2'), unawareEtcd],

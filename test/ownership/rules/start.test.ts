@@ -152,7 +152,11 @@ it('a request asks each rule once, and none after a refusal', () => {
     true,
     false,
   ]);
-  expect([seen, request.refusal?.rule, request.over]).toEqual([['due', 'room'], 'room', []]);
+  expect([seen, request.refusal?.rule, request.stoppedPeers]).toEqual([
+    ['due', 'room'],
+    'room',
+    [],
+  ]);
 });
 
 const permitOf = (scene: Scene, scope: PermitScope = 'service') =>

@@ -71,7 +71,10 @@ export const member = (change: Some<NonNullable<Row['member']>>): Twist =>
 
 /** After the default time each of its leases is over. */
 export const silent = (node: NodeName = node2, ms = 60_000): Twist => [
-  peer({state: 'silent', stateSinceMs: ago(ms) + 5_000, signMs: ago(ms), proven: false}, node),
+  peer(
+    {state: 'silent', stateSinceMs: ago(ms) + 5_000, lastSignOfLifeMs: ago(ms), proven: false},
+    node,
+  ),
   heard({echoMs: ago(ms)}, node),
   row({present: null}, node),
   ({hearings}) => hearings.get(node)!.media.forEach((one) => Object.assign(one, {ageMs: ms})),
@@ -105,8 +108,8 @@ export const etcdFault = (kind: 'foreign' | 'unreachable'): Twist =>
 export const stillSlot: Twist = (scene) =>
   scene.peer.slots.set(scene.engine.config.disks[0]!.id, {
     isStill: true,
-    isCarried: false,
-    owed: null,
+    hasSeenWrite: false,
+    expectedChange: null,
   });
 /** Changes what this node has found out about each of its disks and about its witness. */
 export const trusted =

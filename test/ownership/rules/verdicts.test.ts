@@ -19,7 +19,11 @@ import {
 import {fence, on, peer, row, says, silent, three, witness} from './twists.ts';
 
 function verdict({reading, peer: other, service}: Scene): unknown {
-  const {decision, cause, waitMs} = reading.judged(other, web, service.config.serviceClass).verdict;
+  const {decision, cause, waitMs} = reading.judgePeer(
+    other,
+    web,
+    service.config.serviceClass,
+  ).verdict;
   return {reason: `${decision} ${cause.reason}`, detail: cause.detail, waitMs};
 }
 const partial = peer({guard: 'partial'});
@@ -29,18 +33,21 @@ const leased = row({present: {life: 2}});
 const hearsay: Twist = ({engine}) =>
   engine.peers
     .get(node3)!
-    .witness.set(node2, {incarnation: 2, sequence: 1, advancedMs: now, heardMs: ago(300)});
+    .thirdNodeReports.set(node2, {incarnation: 2, sequence: 1, advancedMs: now, heardMs: ago(300)});
 
-const wentOff = fence({state: 'confirmed', isUnheard: true, sinceMs: ago(500)});
+const wentOff = fence({state: 'confirmed', isSilentSincePowerOff: true, sinceMs: ago(500)});
 const linkAndDisk = (scene: Scene): unknown => {
   const {reading, peer: other} = scene;
-  return reading.judged(other, web, 'data').verdict.evidence.map(({says: word}) => word);
+  return reading.judgePeer(other, web, 'data').verdict.evidence.map(({says: word}) => word);
 };
 
 cases('a node that was heard until its device said "off"', verdict, wentOff, {
   'is out': ['take fenced'],
   'is not out before the disk was read': ['refuse peer-alive', fence({sinceMs: now})],
-  'is not out after an order to the device': ['refuse peer-alive', fence({isUnheard: false})],
+  'is not out after an order to the device': [
+    'refuse peer-alive',
+    fence({isSilentSincePowerOff: false}),
+  ],
   'is not out while a third node hears it': ['refuse peer-alive', three, hearsay],
   'is not out while it holds its lease in etcd': ['wait arbiter-wait', witness, leased],
 });

@@ -3,8 +3,15 @@
 import {lstat, readdir, stat} from 'node:fs/promises';
 import {dirname} from 'node:path';
 import {requireAuthoritativeData} from './adopt.ts';
-import {dataFile, fullDisk, hasFile, isNewcomer, onDisk, readControl} from './files.ts';
-import {identityMismatch, type PgStatus} from './rules/look.ts';
+import {
+  dataFile,
+  whyDiskUnwritable,
+  hasFile,
+  isUnmanagedPrimary,
+  onDisk,
+  readControl,
+} from './files.ts';
+import {identityMismatch, type PgStatus} from './rules/status.ts';
 import {asPgFailure, PgFailure, type Server} from './server.ts';
 import {isUnusedData} from './unused.ts';
 
@@ -33,7 +40,7 @@ export async function admit(server: Server, isStart = false): Promise<Admitted> 
     majorOf(server),
     remotePrimaryStatus(server).catch(asPgFailure),
   ]);
-  const leader = primary instanceof PgFailure ? null : server.leader;
+  const leader = primary instanceof PgFailure ? null : server.remotePrimary;
   const stored = await storedMajor(server);
   if (stored === null) {
     if (primary instanceof PgFailure)
@@ -49,7 +56,7 @@ export async function admit(server: Server, isStart = false): Promise<Admitted> 
   }
   if (stored !== major) {
     const isUpgraded = stored < major && !(primary instanceof PgFailure) && primary.major === major;
-    if (isUpgraded && !(await isNewcomer(server))) return {data: 'outgrown', leader};
+    if (isUpgraded && !(await isUnmanagedPrimary(server))) return {data: 'outgrown', leader};
     throw new PgFailure(
       'mismatch',
       `${data} is of PostgreSQL ${stored}, but ${programs} has ${major}: correct the paths`,
@@ -59,7 +66,7 @@ export async function admit(server: Server, isStart = false): Promise<Admitted> 
   const {system, segmentBytes} = control;
   const mayFetch = !(primary instanceof PgFailure) && primary.major === major;
   if (mayFetch && (await isUnusedData(server, control))) return {data: 'unused', leader};
-  const isNew = await isNewcomer(server);
+  const isNew = await isUnmanagedPrimary(server);
   const remedy = 'if it is not needed, move it away, and a copy is fetched';
   if (!(primary instanceof PgFailure)) {
     const mismatch = identityMismatch({system, major}, primary, leader!);
@@ -69,7 +76,7 @@ export async function admit(server: Server, isStart = false): Promise<Admitted> 
     const why = 'ha would replay past its target: finish that recovery first, or remove the file';
     throw new PgFailure('mismatch', `${data} has recovery.signal, and ${why}`);
   }
-  const full = await fullDisk(server, segmentBytes);
+  const full = await whyDiskUnwritable(server, segmentBytes);
   if (full !== null) throw new PgFailure('degraded', full);
   return {data: isNew ? 'newcomer' : 'copy', leader};
 }
@@ -80,10 +87,11 @@ async function awaitsRecovery(server: Server): Promise<boolean> {
 
 /** Returns the remote primary's status. Throws if there is none, or if it is still in recovery. */
 export async function remotePrimaryStatus(server: Server): Promise<PgStatus> {
-  const {leader} = server;
-  if (leader === null) throw new PgFailure('absent', 'no other node is the primary');
-  const look = await server.look(leader);
-  if (!look.writes) throw new PgFailure('busy', `PostgreSQL on ${leader} does not write yet`);
+  const {remotePrimary} = server;
+  if (remotePrimary === null) throw new PgFailure('absent', 'no other node is the primary');
+  const look = await server.look(remotePrimary);
+  if (!look.writes)
+    throw new PgFailure('busy', `PostgreSQL on ${remotePrimary} does not write yet`);
   return look;
 }
 

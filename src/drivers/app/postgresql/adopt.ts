@@ -11,8 +11,14 @@ import {readOrNull} from '../../../base/common/fields.ts';
 import {system as os} from '../../../base/os/system.ts';
 import {dataFile, hasFile, readControl, settingOf, settingsFile, usersFile} from './files.ts';
 import {findPostmaster} from './postmaster.ts';
-import {markFile} from './rules/mark.ts';
-import {adoptionObstacle, told, type Objection, type Stored, type Told} from './rules/original.ts';
+import {primaryMarkerFile} from './rules/primary-marker.ts';
+import {
+  adoptionObstacle,
+  dataDirectoryReportField,
+  type Objection,
+  type DataDirectoryState,
+  type DataDirectoryReport,
+} from './rules/original.ts';
 import {sharedLimits} from './rules/settings.ts';
 import {PgFailure, type Server, type Target} from './server.ts';
 
@@ -40,7 +46,7 @@ const transientWaitMs = 30_000;
  */
 export async function reportDataDirectory(
   server: Server,
-): Promise<Told & {readonly raised?: string}> {
+): Promise<DataDirectoryReport & {readonly raised?: string}> {
   if (!(await hasFile(server, 'PG_VERSION'))) return {stored: null};
   const [stored, raised] = await Promise.all([
     inspectDataDirectory(server),
@@ -70,7 +76,7 @@ async function raisedLimitsState(server: Server): Promise<'needed' | 'needless' 
 }
 
 /** Describes the local data directory from its files, without connecting to the server. */
-async function inspectDataDirectory(server: Server): Promise<Stored> {
+async function inspectDataDirectory(server: Server): Promise<DataDirectoryState> {
   const control = await readControl(server);
   const {system, state, checkpoint} = control;
   // `unsignalled` means that pg_control shows a recovery, as on a standby, but `standby.signal` is
@@ -83,7 +89,7 @@ async function inspectDataDirectory(server: Server): Promise<Stored> {
   return {
     system,
     // `marked` means that the data has the marker file that ha writes on its primaries.
-    kind: (await hasFile(server, markFile)) ? 'marked' : kindWithoutMarker,
+    kind: (await hasFile(server, primaryMarkerFile)) ? 'marked' : kindWithoutMarker,
     timeline: Math.max(control.timeline, control.consistentTimeline),
     checkpoint,
     position: Math.max(checkpoint, control.consistentAt),
@@ -102,22 +108,25 @@ export async function requireAuthoritativeData(server: Server, isStart: boolean)
   const own = await inspectDataDirectory(server);
   const {name, nodes} = context.service.current ?? context.service;
   const ask = async (other: (typeof others)[number]) =>
-    [other, readOrNull(told, await host.dataOn?.(other, name, resource.rid))] as const;
+    [
+      other,
+      readOrNull(dataDirectoryReportField, await host.dataOn?.(other, name, resource.rid)),
+    ] as const;
   let objection = null as Objection | null;
   // A start waits for a transient objection to go away, whereas a readiness check asks only once.
-  await server.until(isStart ? Math.min(transientWaitMs, server.restMs / 2) : 0, async () => {
+  await server.until(isStart ? Math.min(transientWaitMs, server.remainingMs / 2) : 0, async () => {
     const answers = new Map(await Promise.all(others.map(ask)));
     objection = adoptionObstacle({
       node,
-      first: nodes[0]!,
-      writer: lastRun?.node ?? null,
+      firstNode: nodes[0]!,
+      lastPrimary: lastRun?.node ?? null,
       own,
       others: answers,
     });
-    return objection?.passes !== true || host.dataOn === undefined;
+    return objection?.isTransient !== true || host.dataOn === undefined;
   });
   if (objection === null) return;
-  if (objection.passes === true) throw new PgFailure('busy', objection.detail);
+  if (objection.isTransient === true) throw new PgFailure('busy', objection.detail);
   const force = `if it is the original: ha start ${name} --node ${node} --force`;
   const remedy = `${force}; if it is not needed, move it away, and a copy is fetched`;
   const what = `${resource.data} is not known to be this database`;
@@ -128,9 +137,9 @@ export async function requireAuthoritativeData(server: Server, isStart: boolean)
  * Returns true if ha must not stop a server that somebody else has started on this data, because ha
  * has not taken control of the data yet.
  */
-export async function isLeftAlone(server: Server): Promise<boolean> {
+export async function mustNotStopForeignServer(server: Server): Promise<boolean> {
   // ha controls data that it has marked as a primary, but not a primary without that marker.
-  if (await dataFile(server, markFile)) return false;
+  if (await dataFile(server, primaryMarkerFile)) return false;
   if (!(await hasFile(server, 'standby.signal'))) return true;
   // A standby is left running only until the service first runs, which the last run or a non-blank
   // replication record shows. From then on, commits may be waiting for this standby.
@@ -154,10 +163,11 @@ export async function dropFormerSettings(server: Server): Promise<void> {
   const wasStartedByHa = (await dataFile(server, 'postmaster.opts'))?.includes(
     settingsFile(server),
   );
-  const isStandby = (await hasFile(server, 'standby.signal')) && !(await hasFile(server, markFile));
+  const isStandby =
+    (await hasFile(server, 'standby.signal')) && !(await hasFile(server, primaryMarkerFile));
   // A standby comes from an earlier setup if it has its own upstream, or its own slot and was last
   // started by something other than ha.
-  if (isStandby && (follows || wasStartedByHa !== true) && !(await isAdopted(server))) {
+  if (isStandby && (follows || wasStartedByHa !== true) && !(await isAdoptionPending(server))) {
     const slot = await settingOf(server, 'primary_slot_name', usersFile(server));
     const script = 'printf %s "$2" >"$1" && sync "$1"';
     if (follows || slot !== '')
@@ -171,7 +181,7 @@ export async function dropFormerSettings(server: Server): Promise<void> {
 }
 
 /** Returns true if this standby comes from an earlier setup, and has not caught up yet. */
-export const isAdopted = (server: Server): Promise<boolean> => hasFile(server, adoptedFile);
+export const isAdoptionPending = (server: Server): Promise<boolean> => hasFile(server, adoptedFile);
 
 /**
  * Completes an adoption, and drops the standby's former slot. Call it only once the standby has
@@ -186,7 +196,7 @@ export async function endAdoption(server: Server): Promise<void> {
       `select pg_drop_replication_slot(slot_name) from pg_replication_slots
         where slot_type = 'physical' and not active and slot_name !~ '^ha_' and ${which}`,
     ]);
-  if (/^\w+$/.test(slot)) await drop(server.leader!, `slot_name = '${slot}'`);
+  if (/^\w+$/.test(slot)) await drop(server.remotePrimary!, `slot_name = '${slot}'`);
   // Patroni keeps a copy of each slot on its standbys, and nothing but Patroni advances those.
   if (await hasFile(server, 'patroni.dynamic.json')) await drop(here, 'true');
   await server.run(['rm', '-f', `${server.resource.data}/${adoptedFile}`]);

@@ -7,7 +7,7 @@ import {reload, type Postmaster} from './postmaster.ts';
 import {dropSlots, holdSlot} from './replication.ts';
 import {archiveSlot, copyLabel, gapSlot, inherited, noBacklog} from './rules/archive.ts';
 import {gapWarning, stepOf, unarchivedFrom, wouldLeaveGap, type Archiver} from './rules/archive.ts';
-import type {PgStatus} from './rules/look.ts';
+import type {PgStatus} from './rules/status.ts';
 import type {Server} from './server.ts';
 
 const withStatus = (status: string): string =>

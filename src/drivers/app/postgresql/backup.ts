@@ -13,8 +13,8 @@ export async function restoreBackup(server: Server, folder: string): Promise<boo
   const {resource, memory, context} = server;
   // If the last restored standby never managed to stream from the primary, the next one would not
   // either.
-  if (!resource.fetchCommand || memory.doubtsBackup) return false;
-  memory.doubtsBackup = true;
+  if (!resource.fetchCommand || memory.isBackupUnproven) return false;
+  memory.isBackupUnproven = true;
   const fault = await restore(server, resource.fetchCommand, folder).catch(asPgFailure);
   if (!(fault instanceof PgFailure)) return true;
   context.log(`the copy comes from the primary, because fetch_command gave none: ${fault.message}`);
@@ -27,7 +27,7 @@ async function restore(server: Server, command: readonly string[], folder: strin
   await server.run(['mkdir', '-m', '700', folder]);
   const words = command.map((word) => word.replaceAll('%p', folder));
   // The other half of the time is reserved for cloning from the primary.
-  const how = {...(await serverEnvironment(server)), withinMs: server.restMs / 2};
+  const how = {...(await serverEnvironment(server)), withinMs: server.remainingMs / 2};
   await server.run(words, {...how, action: 'start'});
   const own = await readControl(server, folder);
   const {system, history, timeline, position} = await remotePrimaryStatus(server);

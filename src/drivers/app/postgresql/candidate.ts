@@ -5,13 +5,13 @@
 
 import {allOf} from '../../../base/common/copy-record.ts';
 import type {NodeName} from '../../../base/common/ids.ts';
-import {isAdopted} from './adopt.ts';
+import {isAdoptionPending} from './adopt.ts';
 import {localReplicaStatus} from './disk.ts';
 import {writeSettings} from './files.ts';
 import {reload, type Postmaster} from './postmaster.ts';
 import {renewSlots} from './replication.ts';
-import {isOpen, type Copy} from './rules/following.ts';
-import {sourceFor, type Candidate} from './rules/promotion.ts';
+import {isQueriedStatus, type PgReplicaStatus} from './rules/following.ts';
+import {catchUpSource, type Candidate} from './rules/promotion.ts';
 import {asPgFailure, PgFailure, type Server} from './server.ts';
 
 /** A primary that sends no heartbeats but still runs streams the missing WAL within this time. */
@@ -37,9 +37,9 @@ export async function candidateOf(server: Server, here: Postmaster | null): Prom
     others: new Map(others.flat()),
     record: context.roles?.record?.isBlank === true ? undefined : context.roles?.record,
     hasRun: lastRun !== null,
-    isAdopted: own.mark === null && (await isAdopted(server)),
+    isAdopted: own.mark === null && (await isAdoptionPending(server)),
   };
-  const source = sourceFor(found);
+  const source = catchUpSource(found);
   if (source === undefined || here === null) return requireConsistent(found);
   await catchUpFrom(server, here, source, found).catch(asPgFailure);
   return requireConsistent({...found, own: await localReplicaStatus(server, here)});
@@ -47,13 +47,13 @@ export async function candidateOf(server: Server, here: Postmaster | null): Prom
 
 /** Returns the candidate, or throws if the local replica has not reached a consistent state. */
 function requireConsistent(candidate: Candidate): Candidate {
-  if (isOpen(candidate.own) || candidate.own.isSettled) return candidate;
+  if (isQueriedStatus(candidate.own) || candidate.own.isSettled) return candidate;
   throw new PgFailure('outdated', 'this copy is not consistent yet: it needs WAL from a primary');
 }
 
 /** Returns the local status, after waiting briefly for the replay of the local WAL to finish. */
-async function settledStatus(server: Server, here: Postmaster | null): Promise<Copy> {
-  let own: Copy | undefined;
+async function settledStatus(server: Server, here: Postmaster | null): Promise<PgReplicaStatus> {
+  let own: PgReplicaStatus | undefined;
   await server.until(
     settlesMs,
     async () => (own = await localReplicaStatus(server, here)).isSettled || own.writes,

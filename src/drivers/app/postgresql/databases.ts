@@ -4,7 +4,12 @@
  */
 
 import type {Postmaster} from './postmaster.ts';
-import {needsCommand, type Database, type DatabaseWithNeeds, type Needs} from './rules/offer.ts';
+import {
+  needsCommand,
+  type Database,
+  type DatabaseWithNeeds,
+  type Needs,
+} from './rules/client-environment.ts';
 import {asPgFailure, PgFailure, type Server} from './server.ts';
 
 /** One check starts no further query after this time. The next check continues with the rest. */
@@ -27,9 +32,9 @@ export async function needsOfDatabases(
   const {memory} = server;
   const sinceMs = performance.now();
   const known = new Map(memory.databases.map((one) => [one.name, one]));
-  const isDue = ({name, stamp, inserts}: Database): boolean => {
+  const isDue = ({name, changeKey, inserts}: Database): boolean => {
     const last = known.get(name);
-    if (last?.stamp !== stamp) return true;
+    if (last?.changeKey !== changeKey) return true;
     const mayDiffer = typeof last.needs === 'string' || (isThorough && last.inserts !== inserts);
     return mayDiffer && (sinceMs - last.atMs >= againMs || server.context.isForMove === true);
   };

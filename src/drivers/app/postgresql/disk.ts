@@ -4,16 +4,16 @@ import {stat} from 'node:fs/promises';
 import {dataFile, hasFile, list, onDisk, readControl, seemsStandby} from './files.ts';
 import type {Control} from './files.ts';
 import {recoveryOf, type Postmaster} from './postmaster.ts';
-import {mayStayShutDown, type Copy} from './rules/following.ts';
-import {markFile, readMark} from './rules/mark.ts';
-import {states} from './rules/states.ts';
+import {mayStayShutDown, type PgReplicaStatus} from './rules/following.ts';
+import {primaryMarkerFile, readMark} from './rules/primary-marker.ts';
+import {states} from './rules/sqlstates.ts';
 import {segmentName} from './rules/wal.ts';
 import {asPgFailure, PgFailure, type Server} from './server.ts';
 import {shortAmong, timelinesOf} from './timelines.ts';
 import {endOfWal} from './waldump.ts';
 
 /** A replica's status as read from its files. */
-export interface Stored extends Copy {
+export interface StatusFromFiles extends PgReplicaStatus {
   /** True if a primary was shut down cleanly on this data, so it can restart without recovery. */
   readonly isClean: boolean;
 }
@@ -22,10 +22,11 @@ export interface Stored extends Copy {
  * Returns true if the instance counts as up although its server is deliberately left shut down (see
  * rules/following.ts). It also ends that state when it no longer applies.
  */
-export function rests(server: Server): boolean {
+export function staysShutDown(server: Server): boolean {
   const {memory} = server;
-  if (memory.resting !== null && !mayStayShutDown(memory.resting, server)) memory.resting = null;
-  return memory.resting !== null;
+  if (memory.shutDownPrimary !== null && !mayStayShutDown(memory.shutDownPrimary, server))
+    memory.shutDownPrimary = null;
+  return memory.shutDownPrimary !== null;
 }
 
 /**
@@ -37,7 +38,7 @@ export async function localReplicaStatus(
   server: Server,
   here: Postmaster | null,
   ask = (_: Server, one: Postmaster) => server.look(one),
-): Promise<Copy> {
+): Promise<PgReplicaStatus> {
   if (here === null) return restingCopy(server);
   const look = await ask(server, here).catch(asPgFailure);
   if (!(look instanceof PgFailure)) return look;
@@ -46,7 +47,10 @@ export async function localReplicaStatus(
 }
 
 /** Returns the status of a standby that is running but cannot be queried. */
-export async function unqueryableStandbyStatus(server: Server, here: Postmaster): Promise<Copy> {
+export async function unqueryableStandbyStatus(
+  server: Server,
+  here: Postmaster,
+): Promise<PgReplicaStatus> {
   const {isWaiting, receives} = await recoveryOf(here);
   const {memory} = server;
   if (memory.walChecked?.pid !== here.pid) memory.walChecked = {pid: here.pid, upTo: 0};
@@ -58,11 +62,11 @@ export async function unqueryableStandbyStatus(server: Server, here: Postmaster)
 }
 
 /** Reads a resting primary's status again, because an operator may have replaced the data since. */
-async function restingCopy(server: Server): Promise<Copy> {
+async function restingCopy(server: Server): Promise<PgReplicaStatus> {
   const own = await replicaStatusFromFiles(server).catch(asPgFailure);
   if (!(own instanceof PgFailure) && own.isClean && own.mark !== null) return own;
-  server.heedCancel();
-  server.memory.resting = null;
+  server.throwIfCancelled();
+  server.memory.shutDownPrimary = null;
   throw own instanceof PgFailure ? own : new PgFailure('absent', 'PostgreSQL does not run');
 }
 
@@ -70,12 +74,15 @@ async function restingCopy(server: Server): Promise<Copy> {
  * Reads the replica's status from pg_control and pg_wal. The WAL scan resumes at `checked.upTo` and
  * advances it, so the work of a call that times out is not lost.
  */
-export async function replicaStatusFromFiles(server: Server, checked = {upTo: 0}): Promise<Stored> {
+export async function replicaStatusFromFiles(
+  server: Server,
+  checked = {upTo: 0},
+): Promise<StatusFromFiles> {
   const folder = `${server.resource.data}/pg_wal`;
   const [control, names, mark, version, hasLabel] = await Promise.all([
     readControl(server),
     list(folder),
-    dataFile(server, markFile),
+    dataFile(server, primaryMarkerFile),
     dataFile(server, 'PG_VERSION'),
     hasFile(server, 'backup_label'),
   ]);

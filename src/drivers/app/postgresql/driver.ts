@@ -11,13 +11,18 @@ import {actOf, answer, defineDriver, done, formatDuration, notReady, refusal} fr
 import {refused, unknown, unmeasured} from '../../kit.ts';
 import type {Act, DefinedDriver, DriverHost, ProbeOutcome, Readiness} from '../../kit.ts';
 import type {ServiceConfig, Untimed} from '../../kit.ts';
-import {isLeftAlone, reportDataDirectory} from './adopt.ts';
-import {installFilesInBackground, validateManagedFiles} from './carry.ts';
+import {mustNotStopForeignServer, reportDataDirectory} from './adopt.ts';
+import {installFilesInBackground, validateManagedFiles} from './managed-files.ts';
 import type {Carried, Tried} from './config/carried.ts';
 import {isUnusedServer} from './unused.ts';
 import {handBack} from './hand-back.ts';
-import {unqueryableStandbyStatus, localReplicaStatus, rests} from './disk.ts';
-import {checkNewConnections, closureOf, localPgStatus, silenceOf} from './health.ts';
+import {unqueryableStandbyStatus, localReplicaStatus, staysShutDown} from './disk.ts';
+import {
+  checkNewConnections,
+  unavailabilityOf,
+  localPgStatus,
+  trackUnresponsiveness,
+} from './health.ts';
 import {Memory} from './memory.ts';
 import {probePrimary} from './primary.ts';
 import {demote, promote, stopInstance} from './promote.ts';
@@ -28,10 +33,10 @@ import type {PostgresqlResource} from './type.ts';
 import type {HandedBack} from '../../../base/common/hand-back.ts';
 import {readControl, seemsStandby} from './files.ts';
 import {findPostmaster, isOutdated, survivorsOf, type Postmaster} from './postmaster.ts';
-import {isOpen} from './rules/following.ts';
-import {standbyOf, type PgStatus} from './rules/look.ts';
-import {isOnProbation, trialMs} from './rules/pace.ts';
-import {isRefusal, states} from './rules/states.ts';
+import {isQueriedStatus} from './rules/following.ts';
+import {standbyOf, type PgStatus} from './rules/status.ts';
+import {isOnProbation, probationLengthMs} from './rules/pace.ts';
+import {isRefusal, states} from './rules/sqlstates.ts';
 import {probeOrReuse} from './watch.ts';
 
 const parts = {
@@ -70,7 +75,7 @@ export function createPostgresqlDriver(host: DriverHost): PostgresqlDriver {
     const key = `${resource.user} ${resource.data}`;
     if (!memories.has(key)) memories.set(key, new Memory());
     const server = new Server(act, memories.get(key)!);
-    if (context.roles !== undefined) server.memory.noteLeader(server.leader);
+    if (context.roles !== undefined) server.memory.noteLeader(server.remotePrimary);
     return server;
   };
   const driver = defineDriver<PostgresqlResource>(host, {
@@ -141,11 +146,11 @@ async function probePart(server: Server): Promise<ProbeOutcome> {
  * Reports the node as not ready if PostgreSQL rejects new logins from ha. The connections that are
  * already open would be enough for a takeover, but they do not survive a restart of the server.
  */
-function withLoginRejection({memory, leader, context}: Server, found: Readiness): Readiness {
+function withLoginRejection({memory, remotePrimary, context}: Server, found: Readiness): Readiness {
   const isWorse = found.word === 'not-ready' || found.word === 'behind';
-  if (memory.refusal === null || leader === null || isWorse) return found;
+  if (memory.loginRejection === null || remotePrimary === null || isWorse) return found;
   const warns = context.isForMove !== true && {isMendedByMove: true as const};
-  return {...found, ...notReady(memory.refusal), ...warns};
+  return {...found, ...notReady(memory.loginRejection), ...warns};
 }
 
 /**
@@ -159,14 +164,14 @@ async function runAction(
   const {memory} = server;
 
   memory.interrupt();
-  memory.actions += 1;
+  memory.runningActions += 1;
   const end = await work(server)
     .catch(asPgFailure)
     .finally(() => {
-      memory.actions -= 1;
+      memory.runningActions -= 1;
       memory.interrupt();
     });
-  memory.isUseless &&= end instanceof PgFailure;
+  memory.cannotCommit &&= end instanceof PgFailure;
   if (!(end instanceof PgFailure)) return done(end);
   const {code, message: detail} = end;
   if (!server.isTouched) return refused(detail, code);
@@ -197,15 +202,20 @@ const impaired = (detail: string): ProbeOutcome => ({
 async function probeInstance(server: Server): Promise<ProbeOutcome> {
   const beganMs = performance.now();
   const seen = await checkServer(server).catch(asPgFailure);
-  const silence = await silenceOf(server, seen instanceof PgFailure ? seen : null, beganMs);
+  const silence = await trackUnresponsiveness(
+    server,
+    seen instanceof PgFailure ? seen : null,
+    beganMs,
+  );
   if (!(seen instanceof PgFailure)) {
-    const {refusal: why} = server.memory;
+    const {loginRejection: why} = server.memory;
     return why === null || seen.state !== 'up' ? seen : {...seen, ...impaired(why)};
   }
   // The query has failed. A rejected login is only a fault, whereas a stuck recovery or a long time
   // without a response needs a restart.
   if (isRefusal(seen.state)) return impaired(seen.message);
-  if (seen.state === states.notNow && closureOf(server) === 'stuck') return broken(stuckText);
+  if (seen.state === states.notNow && unavailabilityOf(server) === 'stuck')
+    return broken(stuckText);
   if (silence === 'hangs')
     return {...broken(seen.message), ...(seen.code === 'timed-out' && {late: true})};
   return {
@@ -219,17 +229,18 @@ async function probeInstance(server: Server): Promise<ProbeOutcome> {
  * background work that keeps it following the primary.
  */
 async function checkServer(server: Server): Promise<ProbeOutcome> {
-  const {memory, leader} = server;
+  const {memory, remotePrimary} = server;
   const {run} = memory;
   const here = await findPostmaster(server);
   const left = here === null ? await survivorsOf(server) : null;
   if (left !== null) return broken(left);
-  if (here === null) memory.refusal = memory.entry = null;
+  if (here === null) memory.loginRejection = memory.connectionTest = null;
   // A former primary that is left shut down until its next promotion counts as up.
-  if (here === null && rests(server)) return {...answer('up', restingText), role: 'standby'};
+  if (here === null && staysShutDown(server))
+    return {...answer('up', restingText), role: 'standby'};
   if (here === null) return answer('down', memory.failure ?? 'PostgreSQL does not run');
   if (!here.isOurs)
-    return (await isLeftAlone(server))
+    return (await mustNotStopForeignServer(server))
       ? answer('unknown', foreignText, 'busy')
       : broken(foreignText);
   // The query is skipped just before a promotion, because clients are waiting and the promotion
@@ -239,16 +250,16 @@ async function checkServer(server: Server): Promise<ProbeOutcome> {
   if (isAboutToBePromoted) return answer('up', 'PostgreSQL runs');
   const own = await localReplicaStatus(server, here, localPgStatus).catch(asPgFailure);
   if (own instanceof PgFailure) return followDespiteRejection(server, here, own);
-  if (isOpen(own)) await checkNewConnections(server, here, own);
-  else if (closureOf(server) === 'stuck') return broken(stuckText);
-  const restart = isOpen(own) && pendingRestart(here, own);
+  if (isQueriedStatus(own)) await checkNewConnections(server, here, own);
+  else if (unavailabilityOf(server) === 'stuck') return broken(stuckText);
+  const restart = isQueriedStatus(own) && pendingRestart(here, own);
   const pending = {
     ...(run.warning && {warning: run.warning}),
     ...(run.archive && {archive: run.archive}),
-    ...(memory.carrying.fault && {warning: memory.carrying.fault}),
+    ...(memory.managedFiles.fault && {warning: memory.managedFiles.fault}),
   };
   const title = `PostgreSQL ${own.major}, timeline ${own.timeline}`;
-  if (isOpen(own) && own.writes) {
+  if (isQueriedStatus(own) && own.writes) {
     return {
       ...answer('up', `${title}, primary`),
       ...restart,
@@ -258,9 +269,10 @@ async function checkServer(server: Server): Promise<ProbeOutcome> {
   }
   // From here on the server is a standby. If it needs a rewind or a new clone, it is reported as
   // broken, because the next start performs that repair.
-  if (leader !== null && memory.mending !== null) return broken(memory.mending.why);
+  if (remotePrimary !== null && memory.pendingRepair !== null)
+    return broken(memory.pendingRepair.why);
   // PostgreSQL pauses replay if a limit such as `max_connections` is lower than on the primary.
-  if (isOpen(own) && own.isPaused) {
+  if (isQueriedStatus(own) && own.isPaused) {
     const [low] =
       (await readControl(server)).limits.find(([name, least]) => own.limits[name]! < least) ?? [];
     if (low !== undefined) return broken(`${low} is lower than on the primary`);
@@ -268,7 +280,7 @@ async function checkServer(server: Server): Promise<ProbeOutcome> {
   // If an action has run or the primary has changed since `own` was read, that status is stale.
   if (run === memory.run) followInBackground(server, here, own);
   const lag = typeof run.lagBytes === 'number' && {lagBytes: run.lagBytes};
-  const detail = `${title}, standby${isOpen(own) ? '' : ', not yet open for queries'}`;
+  const detail = `${title}, standby${isQueriedStatus(own) ? '' : ', not yet open for queries'}`;
   return {...answer('up', detail), ...restart, role: 'standby', replica: {...pending, ...lag}};
 }
 
@@ -282,9 +294,9 @@ async function followDespiteRejection(
   here: Postmaster,
   why: PgFailure,
 ): Promise<ProbeOutcome> {
-  const {leader, memory} = server;
-  if (leader === null || !isRefusal(why.state) || !(await seemsStandby(server))) throw why;
-  if (memory.mending !== null) return broken(memory.mending.why);
+  const {remotePrimary, memory} = server;
+  if (remotePrimary === null || !isRefusal(why.state) || !(await seemsStandby(server))) throw why;
+  if (memory.pendingRepair !== null) return broken(memory.pendingRepair.why);
   followInBackground(server, here, await unqueryableStandbyStatus(server, here));
   throw why;
 }
@@ -324,7 +336,7 @@ function probationWarning({memory: {run}, others}: Server): {warning: string} | 
   for (const node of others) {
     const pace = run.paces?.get(node);
     if (pace?.wellSinceMs == null || !isOnProbation(pace, nowMs)) continue;
-    const when = `when it has kept up for ${formatDuration(trialMs(pace, nowMs))}`;
+    const when = `when it has kept up for ${formatDuration(probationLengthMs(pace, nowMs))}`;
     return {warning: `the standby on ${node} comes and goes, so commits wait for it again ${when}`};
   }
   return null;

@@ -10,8 +10,8 @@ import {inTime} from '../../../base/host/in-time.ts';
 import {readSecret} from '../../../base/host/secret-file.ts';
 import {copyNames} from './config/carried.ts';
 import {withStandIn} from './config/loading.ts';
-import {positionOf} from './rules/look.ts';
-import {markFile, markText, type Mark} from './rules/mark.ts';
+import {positionOf} from './rules/status.ts';
+import {primaryMarkerFile, markText, type PrimaryMarker} from './rules/primary-marker.ts';
 import {passwordFault, prepared} from './config/password.ts';
 import {hasFailoverSlotsIn, settingsText, sharedLimits} from './rules/settings.ts';
 import type {Copies, SettingsInputs} from './rules/settings.ts';
@@ -85,8 +85,8 @@ export async function hasFile({resource}: Server, name: string): Promise<boolean
  * `standby.signal` nor the marker file that ha writes on its primaries (see
  * rules/primary-marker.ts).
  */
-export async function isNewcomer(server: Server): Promise<boolean> {
-  return !(await dataFile(server, markFile)) && !(await hasFile(server, 'standby.signal'));
+export async function isUnmanagedPrimary(server: Server): Promise<boolean> {
+  return !(await dataFile(server, primaryMarkerFile)) && !(await hasFile(server, 'standby.signal'));
 }
 
 /**
@@ -99,8 +99,8 @@ export async function seemsStandby(server: Server): Promise<boolean> {
 }
 
 /** Overwrites the primary marker in place, and flushes it to disk. */
-export async function writeMark(server: Server, mark: Mark): Promise<void> {
-  const script = `printf %s "$2" 1<>"$1/${markFile}" && sync "$1/${markFile}" "$1"`;
+export async function writeMark(server: Server, mark: PrimaryMarker): Promise<void> {
+  const script = `printf %s "$2" 1<>"$1/${primaryMarkerFile}" && sync "$1/${primaryMarkerFile}" "$1"`;
   await server.run(['sh', '-c', script, 'sh', server.resource.data, markText(mark)]);
 }
 
@@ -112,7 +112,7 @@ export async function signalStandby(server: Server): Promise<void> {
 
 /** Removes the primary marker, after making sure that the data starts as a standby. */
 export async function removeMark(server: Server, data = server.resource.data): Promise<void> {
-  const script = `touch "$1/standby.signal" && rm -f "$1/${markFile}" && sync "$1"`;
+  const script = `touch "$1/standby.signal" && rm -f "$1/${primaryMarkerFile}" && sync "$1"`;
   await server.run(['sh', '-c', script, 'sh', data]);
 }
 
@@ -120,7 +120,10 @@ export async function removeMark(server: Server, data = server.resource.data): P
  * Returns an error text if the disk is read-only or has no room for another WAL segment, or else
  * null.
  */
-export async function fullDisk({resource}: Server, segmentBytes: number): Promise<string | null> {
+export async function whyDiskUnwritable(
+  {resource}: Server,
+  segmentBytes: number,
+): Promise<string | null> {
   for (const path of [resource.data, `${resource.data}/pg_wal`]) {
     const disk = await onDisk(`room in ${path}`, () => statfs(path));
     if (disk === null) continue;
@@ -229,13 +232,13 @@ export const readSettings = (server: Server): string => textOf(settingsFile(serv
  * a cancelled probe cannot overwrite what a later action has written.
  */
 export function writeSettings(server: Server, wanted: SettingsInputs): boolean {
-  server.heedCancel();
+  server.throwIfCancelled();
   // The address is stored with the other inputs, because a change of address would restart
   // streaming.
   const course = {...(wanted.follows && {via: server.hostOf(wanted.follows)}), ...wanted};
   const before = readSettings(server);
   const {memory} = server;
-  memory.course = course;
+  memory.lastSettingsInputs = course;
   const plain = settingsText(server, {
     hasFailoverSlots: hasFailoverSlotsIn(before),
     senderTimeoutMs: memory.senderTimeoutMs,
@@ -251,8 +254,8 @@ export function writeSettings(server: Server, wanted: SettingsInputs): boolean {
 
 /** Generates the settings file again from its last inputs, with the given changes. */
 export function adjustSettings(server: Server, change: Partial<SettingsInputs> = {}): boolean {
-  const {course} = server.memory;
-  return course !== null && writeSettings(server, {...course, ...change});
+  const {lastSettingsInputs} = server.memory;
+  return lastSettingsInputs !== null && writeSettings(server, {...lastSettingsInputs, ...change});
 }
 
 /**

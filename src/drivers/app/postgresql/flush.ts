@@ -6,7 +6,7 @@
 import {Deadline} from '../../../base/os/deadline.ts';
 import type {Postmaster} from './postmaster.ts';
 import {stallOf, dueTestWrite} from './rules/health.ts';
-import type {PgStatus} from './rules/look.ts';
+import type {PgStatus} from './rules/status.ts';
 import {asPgFailure, PgFailure, type Server} from './server.ts';
 
 /** How long a probe waits for a test write. */
@@ -30,37 +30,57 @@ export interface Stall {
  * Tracks the flush position, and returns a stalled or failed test write, or null if there is none.
  * Call it once per probe.
  */
-export function stallIn({memory: {run}, resource}: Server, {position}: PgStatus): Stall | null {
+export function trackFlushStall(
+  {memory: {run}, resource}: Server,
+  {position}: PgStatus,
+): Stall | null {
   const nowMs = performance.now();
-  const isSame = run.flow?.position === position;
-  if (!isSame) run.trialFault = null;
-  const {sinceMs, probes} = isSame ? run.flow! : {sinceMs: nowMs, probes: 0};
-  run.flow = {position, sinceMs, probes: probes + 1};
-  const stall = run.trial ? stallOf(run.flow, nowMs) : null;
-  if (stall === null) return run.trialFault ? {why: run.trialFault, hasFailed: false} : null;
+  const isSame = run.flushProgress?.position === position;
+  if (!isSame) run.testWriteFault = null;
+  const {sinceMs, probes} = isSame ? run.flushProgress! : {sinceMs: nowMs, probes: 0};
+  run.flushProgress = {position, sinceMs, probes: probes + 1};
+  const stall = run.testWrite ? stallOf(run.flushProgress, nowMs) : null;
+  if (stall === null)
+    return run.testWriteFault ? {why: run.testWriteFault, hasFailed: false} : null;
   const seconds = Math.round((nowMs - sinceMs) / 1_000);
   const why = `no commit has reached the disk of ${resource.data} for ${seconds} s`;
   return {why: `${why}: check its storage`, hasFailed: stall === 'stalled'};
 }
 
 /** Starts a test write in the background if one is due, and waits briefly for it. */
-export async function tryFlush(server: Server, here: Postmaster, own: PgStatus): Promise<void> {
+export async function startTestWriteIfDue(
+  server: Server,
+  here: Postmaster,
+  own: PgStatus,
+): Promise<void> {
   const {run} = server.memory;
-  const kind = run.trial || !run.flow ? null : dueTestWrite(own, run.flow, performance.now());
+  const kind =
+    run.testWrite || !run.flushProgress
+      ? null
+      : dueTestWrite(own, run.flushProgress, performance.now());
   if (kind === null) return;
   const restartClock = (): void => {
-    run.flow = {position: run.flow!.position, sinceMs: performance.now(), probes: 1};
+    run.flushProgress = {
+      position: run.flushProgress!.position,
+      sinceMs: performance.now(),
+      probes: 1,
+    };
   };
   restartClock();
-  run.trial = testWrite(server.apart(testWriteMs), here, kind === 'commit' ? own.position : null)
+  run.testWrite = testWrite(
+    server.forBackground(testWriteMs),
+    here,
+    kind === 'commit' ? own.position : null,
+  )
     .catch(asPgFailure)
     .then((end) => {
-      run.trialFault = end instanceof PgFailure ? `a trial write has failed: ${end.message}` : null;
-      run.trial = null;
+      run.testWriteFault =
+        end instanceof PgFailure ? `a trial write has failed: ${end.message}` : null;
+      run.testWrite = null;
       restartClock();
     });
   // Waiting here means that the next status query normally finds the connection idle.
-  await Deadline.in(briefWaitMs).race(run.trial);
+  await Deadline.in(briefWaitMs).race(run.testWrite);
 }
 
 /**

@@ -7,12 +7,12 @@
 import {dirname} from 'node:path';
 import type {HandedBack} from '../../../base/common/hand-back.ts';
 import {autoFile} from './adopt.ts';
-import {installFilesForStart} from './carry.ts';
+import {installFilesForStart} from './managed-files.ts';
 import {carriedKinds, copyNames} from './config/carried.ts';
 import {
   dataFile,
   hasFile,
-  isNewcomer,
+  isUnmanagedPrimary,
   writePgpass,
   readControl,
   settingOf,
@@ -20,9 +20,9 @@ import {
   writeSettings,
 } from './files.ts';
 import {findPostmaster} from './postmaster.ts';
-import {markFile, readMark} from './rules/mark.ts';
+import {primaryMarkerFile, readMark} from './rules/primary-marker.ts';
 import {slotOf} from './rules/settings.ts';
-import {nobody} from './rules/waiting.ts';
+import {noSyncStandbys} from './rules/sync-standbys.ts';
 import {PgFailure, type Server} from './server.ts';
 import {beginConfig} from './unused.ts';
 
@@ -40,21 +40,21 @@ export async function handBack(server: Server, isDry: boolean): Promise<HandedBa
     return {role, text: `${data} would start as ${role === 'primary' ? 'the' : 'a'} ${role}`};
   // The stop reaches the standbys later than the primary, so the server may still be running.
   const hasEnded = await server.until(
-    server.restMs / 2,
-    async () => (await findPostmaster(server)) === null && server.memory.actions === 0,
+    server.remainingMs / 2,
+    async () => (await findPostmaster(server)) === null && server.memory.runningActions === 0,
   );
   if (!hasEnded || typeof server.lastRun?.upMs === 'number')
     throw new PgFailure('busy', 'PostgreSQL still runs');
   if (role === 'standby') await signalStandby(server);
   // A former primary may have commits that no other node has, so it gets no upstream.
-  const isFollower = role === 'standby' && !(await hasFile(server, markFile));
+  const isFollower = role === 'standby' && !(await hasFile(server, primaryMarkerFile));
   const source = isFollower ? (server.lastRun?.node ?? null) : null;
   const files = await persistManagedFiles(server);
   const names = await persistSettings(server, source);
   await dropSlots(server);
   // The marker is removed last. If a crash comes in between, it still shows that this was the
   // primary.
-  const open = `cd "$1" && rm -f standby.signal && sync . && rm -f ${markFile} && sync .`;
+  const open = `cd "$1" && rm -f standby.signal && sync . && rm -f ${primaryMarkerFile} && sync .`;
   if (role === 'primary') await server.run(['sh', '-c', open, 'sh', data]);
   const what = role === 'primary' ? 'the primary' : `a standby of ${source ?? 'no node'}`;
   const added = names.length === 0 ? '' : `, and ${autoFile} has got ${names.join(', ')}`;
@@ -65,8 +65,8 @@ export async function handBack(server: Server, isDry: boolean): Promise<HandedBa
 async function roleOf(server: Server): Promise<'primary' | 'standby' | 'none'> {
   const {lastRun, node, context} = server;
   if (!(await hasFile(server, 'PG_VERSION'))) return 'none';
-  if (await isNewcomer(server)) return lastRun?.node === node ? 'primary' : 'none';
-  const mark = readMark(await dataFile(server, markFile));
+  if (await isUnmanagedPrimary(server)) return lastRun?.node === node ? 'primary' : 'none';
+  const mark = readMark(await dataFile(server, primaryMarkerFile));
   if (lastRun === null) return mark?.epoch === 0 ? 'primary' : 'standby';
   if (lastRun.node !== node) return 'standby';
   if (mark !== null) return 'primary';
@@ -89,7 +89,7 @@ async function persistManagedFiles(server: Server): Promise<string> {
     cat "$1" >"$2.new" && sync "$2.new" && mv "$2.new" "$2"`;
   const written: string[] = [];
   for (const kind of carriedKinds.filter(
-    (one) => server.memory.carrying.good![one] !== undefined,
+    (one) => server.memory.managedFiles.good![one] !== undefined,
   )) {
     const path = kind === 'settings' ? own : await settingOf(server, `${kind}_file`, configFile);
     await server.run(['sh', '-c', copy, 'sh', `${server.folder}/${copyNames[kind]}`, path]);
@@ -107,7 +107,7 @@ async function persistManagedFiles(server: Server): Promise<string> {
  */
 async function persistSettings(server: Server, source: string | null): Promise<readonly string[]> {
   const {data, configFile} = server.resource;
-  writeSettings(server, {awaited: nobody});
+  writeSettings(server, {awaited: noSyncStandbys});
   const wanted = new Map([['synchronous_standby_names', '']]);
   for (const name of inherited) wanted.set(name, await settingOf(server, name));
   if (source !== null) {

@@ -7,9 +7,9 @@ import {system} from '../../../base/os/system.ts';
 import {seemsStandby} from './files.ts';
 import {postgresqlHangMs} from '../../traits.ts';
 import {findPostmaster, recoveryOf, type Postmaster} from './postmaster.ts';
-import type {PgStatus} from './rules/look.ts';
+import type {PgStatus} from './rules/status.ts';
 import {closedFor, hasNewRules, type Closure} from './rules/health.ts';
-import {isDamage, isRefusal, states} from './rules/states.ts';
+import {isDamage, isRefusal, states} from './rules/sqlstates.ts';
 import {asPgFailure, PgFailure, type Server} from './server.ts';
 import {knock} from './session.ts';
 
@@ -75,9 +75,9 @@ async function recoveryProgress(server: Server, here: Postmaster): Promise<strin
 }
 
 /** Classifies how long the server has been starting, recovering or shutting down. */
-export function closureOf({memory}: Server): Closure {
+export function unavailabilityOf({memory}: Server): Closure {
   const {closed} = memory.run;
-  if (!closed || memory.actions > 0) return 'brief';
+  if (!closed || memory.runningActions > 0) return 'brief';
   return closedFor(closed, performance.now());
 }
 
@@ -94,16 +94,16 @@ export async function checkNewConnections(
 ): Promise<void> {
   const {memory} = server;
   const nowMs = performance.now();
-  const entry = (memory.entry ??= {dueMs: nowMs + connectionTestMs, rules: own.rules});
+  const entry = (memory.connectionTest ??= {dueMs: nowMs + connectionTestMs, rules: own.rules});
   const isDue = nowMs >= entry.dueMs;
-  let needsLogin = hasNewRules(entry.rules, own.rules) || (isDue && memory.refusal !== null);
+  let needsLogin = hasNewRules(entry.rules, own.rules) || (isDue && memory.loginRejection !== null);
   let isDeaf = false;
   // The cheap test opens a TCP connection without logging in. If the postmaster ignores it, a real
   // login decides.
   if (isDue && !needsLogin && here.address !== null) {
     const reaction = await knock({host: here.address, port: here.port}, server.context.signal);
     if (reaction === 'refused') {
-      memory.refusal = 'PostgreSQL can start no process for a new client: see its log';
+      memory.loginRejection = 'PostgreSQL can start no process for a new client: see its log';
       return;
     }
     needsLogin = isDeaf = reaction === 'silent';
@@ -111,11 +111,11 @@ export async function checkNewConnections(
   if (needsLogin) {
     const how = {isFresh: true, ...(isDeaf && {withinMs: loginMs})} as const;
     const end = await server.sql(here, [], how).catch(asPgFailure);
-    memory.run.isDeaf = isDeaf && end instanceof PgFailure && end.code === 'timed-out';
+    memory.run.ignoresConnections = isDeaf && end instanceof PgFailure && end.code === 'timed-out';
     if (end instanceof PgFailure && !isRefusal(end.state)) throw end;
-    memory.refusal = end instanceof PgFailure ? end.message : null;
+    memory.loginRejection = end instanceof PgFailure ? end.message : null;
   }
-  memory.entry = {dueMs: isDue ? nowMs + connectionTestMs : entry.dueMs, rules: own.rules};
+  memory.connectionTest = {dueMs: isDue ? nowMs + connectionTestMs : entry.dueMs, rules: own.rules};
 }
 
 /**
@@ -126,7 +126,7 @@ export async function checkNewConnections(
  * - `silent` if it does not accept new connections either;
  * - `hangs` if it has been unresponsive for long enough to count as failed.
  */
-export async function silenceOf(
+export async function trackUnresponsiveness(
   server: Server,
   trouble: PgFailure | null,
   beganMs: number,
@@ -139,16 +139,16 @@ export async function silenceOf(
     (trouble.state === null || isDamage(trouble.state)) &&
     trouble.code !== 'not-run';
   if (!isUnanswered) {
-    run.isDeaf = false;
+    run.ignoresConnections = false;
     return (run.silence = null);
   }
   const {sinceMs = beganMs, probes = 0} = run.silence ?? {};
   run.silence = {sinceMs, probes: probes + 1};
-  if (trouble.code === 'timed-out' && run.isDeaf !== true)
-    run.isDeaf = await ignoresConnections(server);
-  const limitMs = (run.isDeaf === true ? 1 : 2) * postgresqlHangMs;
+  if (trouble.code === 'timed-out' && run.ignoresConnections !== true)
+    run.ignoresConnections = await ignoresConnections(server);
+  const limitMs = (run.ignoresConnections === true ? 1 : 2) * postgresqlHangMs;
   if (probes + 1 >= silentProbesMin && performance.now() - sinceMs >= limitMs) return 'hangs';
-  return run.isDeaf === true ? 'silent' : 'brief';
+  return run.ignoresConnections === true ? 'silent' : 'brief';
 }
 
 /** Returns true if the postmaster does not react to a new TCP connection. */

@@ -96,7 +96,7 @@ async function launchWith(
     ...(isStandby ? standbyOverrides(hasTrigger) : []),
   ];
   const options = [...own, ...settings].map((one) => `-c ${one}`).join(' ');
-  const seconds = String(Math.ceil(server.restMs / 1_000));
+  const seconds = String(Math.ceil(server.remainingMs / 1_000));
   const words = ['-sw', '-D', resource.data, '-l', logFile, '-t', seconds, '-o', options];
   // pg_ctl waits until the server accepts connections. It can be aborted without affecting the
   // server.
@@ -157,11 +157,11 @@ async function watchStartup(server: Server): Promise<typeof hangs | typeof close
  * Returns a function that detects a hanging `restore_command`. Call it repeatedly with the PID of
  * the current command, and it returns true once one process has run for too long.
  */
-export function restoreWatch({leader}: Server): (restorer: number | null) => boolean {
+export function restoreWatch({remotePrimary}: Server): (restorer: number | null) => boolean {
   let seen = {restorer: null as number | null, sinceMs: 0};
   return (restorer) => {
     if (restorer !== seen.restorer) seen = {restorer, sinceMs: performance.now()};
-    const limitMs = restoreMsMax[leader === null ? 'vacant' : 'following'];
+    const limitMs = restoreMsMax[remotePrimary === null ? 'vacant' : 'following'];
     return restorer !== null && performance.now() - seen.sinceMs >= limitMs;
   };
 }

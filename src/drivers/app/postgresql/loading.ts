@@ -17,7 +17,7 @@ import {
   withStandIn,
   type Settings,
 } from './config/loading.ts';
-import {comparedNames} from './rules/offer.ts';
+import {comparedNames} from './rules/client-environment.ts';
 import {asPgFailure, PgFailure, type Server} from './server.ts';
 
 /** The settings that name the files which the server needs for TLS. */
@@ -50,7 +50,7 @@ export async function checkedSettings(
   const isApplied = (): boolean => unappliedSettings(settings, own).length === 0;
   let fault = loadingFault(settings, own);
   if (!isApplied() && (fault === null || (await beginStandIn(server, settings)))) {
-    server.heedCancel();
+    server.throwIfCancelled();
     reload(here);
     await server.until(reloadMs, async () => {
       settings = await querySettings(server, here);
@@ -74,7 +74,7 @@ async function beginStandIn(server: Server, settings: Settings): Promise<boolean
   if (!isBlocked(settings) || bad === undefined || isAltered(bad)) return false;
   if (existsSync(standInFile(server))) return false;
   const owner = Number(await server.run(['id', '-u']));
-  server.heedCancel();
+  server.throwIfCancelled();
   put(standInFile(server), loadablePart(settings, settingsFile(server)), owner);
   put(settingsFile(server), withStandIn(readSettings(server), standInFile(server)), null);
   return true;
@@ -85,7 +85,7 @@ export async function endStandIn(server: Server): Promise<boolean> {
   if (!existsSync(standInFile(server))) return false;
   const tried = server.program('postgres', trialWords(usersFile(server)));
   if ((await tried.catch(asPgFailure)) instanceof PgFailure) return false;
-  server.heedCancel();
+  server.throwIfCancelled();
   put(settingsFile(server), withStandIn(readSettings(server), null), null);
   rmSync(standInFile(server), {force: true});
   return true;

@@ -9,10 +9,10 @@ import type {ProbeOutcome} from '../../../failover/types.ts';
 import type {Carried} from './config/carried.ts';
 import type {Backlog} from './rules/archive.ts';
 import type {SettingsInputs} from './rules/settings.ts';
-import type {Copy, ReplicaRepair} from './rules/following.ts';
-import type {DatabaseWithNeeds} from './rules/offer.ts';
+import type {PgReplicaStatus, ReplicaRepair} from './rules/following.ts';
+import type {DatabaseWithNeeds} from './rules/client-environment.ts';
 import type {Closed, Flow} from './rules/health.ts';
-import type {PgStatus} from './rules/look.ts';
+import type {PgStatus} from './rules/status.ts';
 import type {Route} from './route.ts';
 import type {Pace} from './rules/pace.ts';
 import {Sessions, type Place} from './sessions.ts';
@@ -23,9 +23,9 @@ export class Memory {
   /**
    * That user's client certificate and key. They are read after another node has rejected a login.
    */
-  identity = '';
+  clientCertificate = '';
   /** The number of starts and stops in progress. While there are any, probes change nothing. */
-  actions = 0;
+  runningActions = 0;
   /** True from the promotion request until the promotion succeeds or the server is stopped. */
   isPromoting = false;
   /** The processes that were sent SIGKILL, and may be stuck in disk I/O (see postmaster.ts). */
@@ -33,18 +33,18 @@ export class Memory {
   /** The reason why the server's last start failed. */
   failure: string | null = null;
   /** The rewind or clone that the next start must perform. */
-  mending: ReplicaRepair | null = null;
+  pendingRepair: ReplicaRepair | null = null;
   /** True from an attempt to run `fetch_command` until this standby streams from the primary. */
-  doubtsBackup = false;
+  isBackupUnproven = false;
   /** The inputs from which the settings file was last generated. */
-  course: SettingsInputs | null = null;
+  lastSettingsInputs: SettingsInputs | null = null;
   /** The value of `wal_sender_timeout` in the user's files. */
   senderTimeoutMs: number | null = null;
   /**
    * The status of a former primary that is deliberately left shut down, while its instance counts
    * as up (see rules/following.ts).
    */
-  resting: Copy | null = null;
+  shutDownPrimary: PgReplicaStatus | null = null;
   /** How far the WAL has been scanned on a standby that does not accept connections yet. */
   walChecked: {readonly pid: number; upTo: number} | null = null;
   /**
@@ -54,23 +54,23 @@ export class Memory {
   /** The cached requirements of each database (see databases.ts). */
   databases: readonly DatabaseWithNeeds[] = [];
   /** The reason why PostgreSQL rejects new logins from ha, with the remedy. */
-  refusal: string | null = null;
+  loginRejection: string | null = null;
   /** When the postmaster is next tested, and the authentication rules as of the last test. */
-  entry: {readonly dueMs: number; readonly rules: PgStatus['rules']} | null = null;
+  connectionTest: {readonly dueMs: number; readonly rules: PgStatus['rules']} | null = null;
   /**
    * True from when the primary becomes unable to commit until it recovers or is stopped. A clean
    * shutdown would hang in this state, so it is skipped.
    */
-  isUseless = false;
+  cannotCommit = false;
   /**
    * The cached status of each primary, with the result of the change-detection query that preceded
    * it. The key is the node's name, or the empty string for the local server.
    */
-  readonly looks = new Map<string, {glance: string | null; look: PgStatus; atMs: number}>();
+  readonly statusCache = new Map<string, {glance: string | null; look: PgStatus; atMs: number}>();
   /** The state that is discarded at the next start, stop or change of primary. */
   run: Run = {};
   /** The state of the installation of the managed files (see managed-files.ts). */
-  readonly carrying: Carrying = {
+  readonly managedFiles: Carrying = {
     key: '',
     dueMs: 0,
     work: Promise.resolve(),
@@ -95,7 +95,7 @@ export class Memory {
     this.#work.abort();
     this.#work = new AbortController();
     this.run = {};
-    this.looks.clear();
+    this.statusCache.clear();
   }
 
   /** Returns the connection pool for a server, and creates it on first use. */
@@ -147,11 +147,11 @@ interface Run {
   /** Set while the server rejects connections because it is starting, recovering or stopping. */
   closed?: Closed | null;
   /**
-   * The consecutive probes that got no response. `isDeaf` is true if the postmaster does not accept
-   * new connections either.
+   * The consecutive probes that got no response. `ignoresConnections` is true if the postmaster
+   * does not accept new connections either.
    */
   silence?: {readonly sinceMs: number; readonly probes: number} | null;
-  isDeaf?: boolean;
+  ignoresConnections?: boolean;
   /** The start time of the oldest waiting commit, and when a probe first saw it. */
   waiting?: {readonly since: string; readonly seenMs: number} | null;
   /**
@@ -182,9 +182,9 @@ interface Run {
    */
   review?: {dueMs: number; loaded?: number; fault: string | null; published: string};
   /** This and the next two fields belong to the test writes (see flush.ts). */
-  flow?: Flow;
-  trial?: Promise<void> | null;
-  trialFault?: string | null;
+  flushProgress?: Flow;
+  testWrite?: Promise<void> | null;
+  testWriteFault?: string | null;
   /** The quorum that is known to have every commit (see rules/sync-standbys.ts). */
   shown?: Quorum;
   /** The quorum that was last reported to the engine, for the next replication record. */
@@ -196,9 +196,12 @@ interface Run {
   /** The polling loop between probes (see watch.ts), which each probe extends. */
   watch?: {readonly untilMs: number; readonly pid: number; look(): Promise<boolean>};
   /** The last healthy outcome of each resource's probe, which may be reused (see watch.ts). */
-  calm?: Map<string, {grounds: string; look: PgStatus; outcome: ProbeOutcome; atMs: number}>;
+  healthyOutcomes?: Map<
+    string,
+    {grounds: string; look: PgStatus; outcome: ProbeOutcome; atMs: number}
+  >;
   /** The replication progress of each standby (see rules/pace.ts). */
   paces?: Map<string, Pace>;
   /** The status on which the last upkeep of the slots and the archive was based. */
-  tended?: PgStatus;
+  lastMaintained?: PgStatus;
 }

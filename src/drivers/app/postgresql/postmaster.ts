@@ -139,7 +139,7 @@ async function terminate(server: Server, pid: number): Promise<void> {
     ['KILL', quickStopMs],
   ] as const;
   const graceMs = server.context.roles?.heir === undefined ? archiveMs.stop : archiveMs.move;
-  const first = server.context.hangs === true ? 2 : server.memory.isUseless ? 1 : 0;
+  const first = server.context.hangs === true ? 2 : server.memory.cannotCommit ? 1 : 0;
   for (const [signal, withinMs] of steps.slice(first)) {
     const pids = [pid, ...(signal === 'KILL' ? await system.processes.childrenOf(pid) : [])];
     if (signal === 'KILL' && first > 0) server.memory.killed = pids;
@@ -149,7 +149,7 @@ async function terminate(server: Server, pid: number): Promise<void> {
     const isOver = async () => !(await Promise.all(pids.map(isAlive))).includes(true);
     const dueMs = signal === 'INT' ? performance.now() + graceMs : Infinity;
     await server.until(
-      Math.min(withinMs, server.restMs / 2),
+      Math.min(withinMs, server.remainingMs / 2),
       async () =>
         (await isOver()) ||
         (performance.now() >= dueMs &&

@@ -14,33 +14,39 @@ import {isAcross} from '../../../config/times/sites.ts';
 import {answer, Deadline, type ProbeOutcome} from '../../kit.ts';
 import {
   dataFile,
-  fullDisk,
+  whyDiskUnwritable,
   hasFile,
-  isNewcomer,
+  isUnmanagedPrimary,
   readSettings,
   seemsStandby,
   writeMark,
   writeSettings,
 } from './files.ts';
-import {reviewInBackground} from './offer.ts';
-import {stallIn, tryFlush} from './flush.ts';
-import {closureOf, localPgStatus} from './health.ts';
+import {reviewInBackground} from './client-environment.ts';
+import {trackFlushStall, startTestWriteIfDue} from './flush.ts';
+import {unavailabilityOf, localPgStatus} from './health.ts';
 import {findPostmaster, reload, type Postmaster} from './postmaster.ts';
 import {ensureReplicationRole} from './replication.ts';
 import {archiveSlot} from './rules/archive.ts';
-import {hangs, isOnProbation, withLoss} from './rules/pace.ts';
-import {standbyOf, streamsTo, type PgStatus} from './rules/look.ts';
-import {markFile, markText, newcomer, readMark, type Mark} from './rules/mark.ts';
-import {awaitedIn, namesOf} from './rules/settings.ts';
-import {isRefusal, states} from './rules/states.ts';
+import {isStandbyStuck, isOnProbation, withLoss} from './rules/pace.ts';
+import {standbyOf, streamsTo, type PgStatus} from './rules/status.ts';
 import {
-  isCovered,
-  nobody,
-  overridden,
+  primaryMarkerFile,
+  markText,
+  unpromotedMarker,
+  readMark,
+  type PrimaryMarker,
+} from './rules/primary-marker.ts';
+import {awaitedIn, namesOf} from './rules/settings.ts';
+import {isRefusal, states} from './rules/sqlstates.ts';
+import {
+  isQuorumStreaming,
+  noSyncStandbys,
+  overriddenSyncSetting,
   stepToward,
   chooseSyncQuorum,
   type SyncRepStatus,
-} from './rules/waiting.ts';
+} from './rules/sync-standbys.ts';
 import {asPgFailure, PgFailure, type Server} from './server.ts';
 import {foreignText} from './start.ts';
 import {maintainPrimary} from './upkeep.ts';
@@ -58,11 +64,12 @@ const downAsStandby = answer('down', 'this copy is a standby');
 export async function probePrimary(server: Server): Promise<ProbeOutcome> {
   const {memory} = server;
   const {run} = memory;
-  const background = server.apart(server.restMs);
+  const background = server.forBackground(server.remainingMs);
   const here = await findPostmaster(server);
   if (here === null) return answer('down', 'PostgreSQL does not run');
-  if (!here.isOurs && (await isNewcomer(server))) return answer('unknown', foreignText, 'busy');
-  const hasPrimaryMarker = await hasFile(server, markFile);
+  if (!here.isOurs && (await isUnmanagedPrimary(server)))
+    return answer('unknown', foreignText, 'busy');
+  const hasPrimaryMarker = await hasFile(server, primaryMarkerFile);
   if (here.isOurs && !hasPrimaryMarker && (await seemsStandby(server))) return downAsStandby;
   const own = await localPgStatus(server, here).catch(asPgFailure);
   // The server may be one that pg_upgrade has started, and pg_upgrade waits for all clients to
@@ -76,25 +83,29 @@ export async function probePrimary(server: Server): Promise<ProbeOutcome> {
   if (!here.isOurs || own.mark === null) {
     // ha did not promote this server, so its commits cannot be assumed to wait for a standby.
     await updateMarker(server, own, {isAlone: true});
-    return {...answer('up', 'this copy writes, but ha has not promoted it'), quorum: nobody};
+    return {
+      ...answer('up', 'this copy writes, but ha has not promoted it'),
+      quorum: noSyncStandbys,
+    };
   }
-  const full = await fullDisk(server, own.segmentBytes);
+  const full = await whyDiskUnwritable(server, own.segmentBytes);
   if (!mayManageReplication(server)) return answer('up', 'this copy writes');
-  const stall = stallIn(server, own);
+  const stall = trackFlushStall(server, own);
   // `run.told` is the quorum that was last reported to the engine.
   const hasSyncStandby = (): boolean => (run.told?.acks ?? 0) > 0;
   if (full !== null && hasSyncStandby() && run.hasAskedToMove !== true) {
     // The move is requested before the quorum is adjusted. If the full disk crashes the server now,
     // the standbys lose their connections, and they must not be dropped from the record for that.
     run.hasAskedToMove = true;
-    if (overridden(own, awaitedIn(readSettings(server))) === null) return unfitOutcome(full);
+    if (overriddenSyncSetting(own, awaitedIn(readSettings(server))) === null)
+      return unfitOutcome(full);
   }
   run.hasAskedToMove = full !== null;
   if (stall?.hasFailed === true) return cannotCommit(server, stall.why);
-  memory.isUseless = false;
+  memory.cannotCommit = false;
   const found = await exclusively(server, () => manageReplication(background, here, own));
-  const report = {quorum: run.told ?? nobody};
-  await tryFlush(background, here, own);
+  const report = {quorum: run.told ?? noSyncStandbys};
+  await startTestWriteIfDue(background, here, own);
   if (full !== null && hasSyncStandby()) return {...unfitOutcome(full), ...report};
   if (found instanceof PgFailure)
     return {...answer('up', found.message, found.code), ...report, impaired: true};
@@ -105,7 +116,7 @@ export async function probePrimary(server: Server): Promise<ProbeOutcome> {
 /** Returns true if this node owns the service, and no action or other probe is changing it. */
 function mayManageReplication({context: {roles}, node, memory}: Server): boolean {
   const isOwner = roles?.primary === node || roles?.promoting === node;
-  return isOwner && memory.actions === 0 && memory.run.isLeading !== true;
+  return isOwner && memory.runningActions === 0 && memory.run.isLeading !== true;
 }
 
 /** Runs `work` while other probes are kept from changing the primary's settings. */
@@ -125,7 +136,7 @@ function exclusively<Value>(
  * stays, with an alarm.
  */
 function cannotCommit({memory}: Server, why: string): ProbeOutcome {
-  memory.isUseless = true;
+  memory.cannotCommit = true;
   return unfitOutcome(why);
 }
 
@@ -139,7 +150,7 @@ async function probeWithoutStatus(
   here: Postmaster,
   trouble: PgFailure,
 ): Promise<ProbeOutcome> {
-  if (trouble.state === states.notNow && closureOf(server) === 'long')
+  if (trouble.state === states.notNow && unavailabilityOf(server) === 'long')
     return cannotCommit(server, trouble.message);
   if (!isRefusal(trouble.state) || (await hasFile(server, 'standby.signal'))) throw trouble;
   const writes = answer('up', 'this copy writes, but does not admit ha', 'degraded');
@@ -164,7 +175,7 @@ async function estimateStatus(server: Server): Promise<SyncRepStatus> {
     return {node, streams, isAwaited: true, position: 0};
   });
   const found = {standbys: await Promise.all(standbys), position: 0, commitLevel: 'on'};
-  const mark = readMark(await dataFile(server, markFile));
+  const mark = readMark(await dataFile(server, primaryMarkerFile));
   return {...found, waits: false, names: namesOf(awaited), mark};
 }
 
@@ -189,10 +200,10 @@ async function adjustSyncStandbys(
   const {run} = server.memory;
   const before = awaitedIn(readSettings(server));
   const wanted = desiredQuorum(server, first, before);
-  const isApplied = overridden(first, before) === null;
+  const isApplied = overriddenSyncSetting(first, before) === null;
   // `shown` is the quorum that is known to have every commit. Nothing is known if one of the user's
   // settings overrides ha's.
-  const shown = isApplied ? (run.shown ?? recordedQuorum(server, before)) : nobody;
+  const shown = isApplied ? (run.shown ?? recordedQuorum(server, before)) : noSyncStandbys;
   const {awaited, ...known} = stepToward(wanted, {awaited: before, shown}, context.record);
   // This updates `run.shown`, and the quorum to report (`run.told`).
   Object.assign(run, known, {position: first.position});
@@ -233,7 +244,7 @@ async function manageReplication(
   const isLoaded = (): boolean => own.names === namesOf(awaited);
   if (!isLoaded())
     await server.until(briefWaitMs, async () => ((own = await server.look(here)), isLoaded()));
-  const isQuorumActive = isSameQuorum(awaited, wanted) && isCovered(own, awaited);
+  const isQuorumActive = isSameQuorum(awaited, wanted) && isQuorumStreaming(own, awaited);
   if (isQuorumActive) await confirmQuorum(server, here, own, awaited);
   // pg_rewind needs a checkpoint on the new timeline. It is postponed while commits are blocked,
   // because it would delay the change of settings that releases them.
@@ -245,10 +256,11 @@ async function manageReplication(
   const isNewReport = told === undefined || !isSameQuorum(told, run.told!);
   if (isNewReport && !isSameQuorum(awaited, wanted)) return 'commits wait for a new record';
   // An unchanged status needs no upkeep, except that the archiver progresses without changing it.
-  if (own !== run.tended || archiveSlot in own.slots) await maintainPrimary(server, here, own);
-  run.tended = own;
+  if (own !== run.lastMaintained || archiveSlot in own.slots)
+    await maintainPrimary(server, here, own);
+  run.lastMaintained = own;
   // Finally, report a fault in the server's files, or a setting that overrides ha's.
-  const setting = overridden(own, awaited);
+  const setting = overriddenSyncSetting(own, awaited);
   const fault = reviewInBackground(server, here, setting !== null, own.rules?.loaded);
   if (fault !== null) throw new PgFailure('degraded', fault);
   if (setting !== null && others.length > 0) {
@@ -267,7 +279,7 @@ function desiredQuorum(server: Server, own: SyncRepStatus, awaited: Quorum): Quo
   const {service, roles} = server.context;
   // peer 0.4: a peer may run 0.3, which takes over only if every standby has every commit.
   const isMixed = roles?.isMixed === true;
-  const others = server.others.filter((node) => isMixed || server.mayAwait(node));
+  const others = server.others.filter((node) => isMixed || server.allowsSyncWith(node));
   // If clients cannot reach this primary, dropping a stuck standby would help nobody, and would
   // prevent the service from moving to that standby.
   const isUrgent = own.waits && roles?.isCutOff !== true;
@@ -275,9 +287,10 @@ function desiredQuorum(server: Server, own: SyncRepStatus, awaited: Quorum): Quo
     const pace = server.memory.run.paces?.get(node);
     // A synchronous standby is dropped only if it is stuck while commits wait. Any other standby is
     // added only if it is neither stuck nor on probation after flapping.
-    if (awaited.copies.includes(node)) return !(isUrgent && hangs(pace, own, node));
+    if (awaited.copies.includes(node)) return !(isUrgent && isStandbyStuck(pace, own, node));
     return (
-      pace === undefined || !(hangs(pace, own, node) || isOnProbation(pace, performance.now()))
+      pace === undefined ||
+      !(isStandbyStuck(pace, own, node) || isOnProbation(pace, performance.now()))
     );
   };
   return chooseSyncQuorum(own, {
@@ -297,7 +310,7 @@ function desiredQuorum(server: Server, own: SyncRepStatus, awaited: Quorum): Quo
  */
 function recordedQuorum({context, node}: Server, awaited: Quorum): Quorum {
   const record = context.roles?.record;
-  if (record?.writer !== node || !implies(awaited, record)) return nobody;
+  if (record?.writer !== node || !implies(awaited, record)) return noSyncStandbys;
   return {copies: record.copies, acks: record.acks};
 }
 
@@ -322,13 +335,13 @@ async function confirmQuorum(
   awaited: Quorum,
 ): Promise<void> {
   const {run} = server.memory;
-  const shown = run.shown ?? nobody;
+  const shown = run.shown ?? noSyncStandbys;
   if (!implies(shown, awaited)) {
     if (shown.acks === 0 && !(await awaitSyncCheckpoint(server, here))) return;
     let end: number | undefined;
     const hasAll = await server.until(briefWaitMs, async () => {
       const now = await server.look(here);
-      return isCovered(now, awaited, (end ??= now.position));
+      return isQuorumStreaming(now, awaited, (end ??= now.position));
     });
     if (!hasAll) return;
   }
@@ -353,7 +366,7 @@ async function awaitSyncCheckpoint(server: Server, here: Postmaster): Promise<bo
 
 /** Starts a checkpoint in the background, and resolves to whether it has succeeded. */
 function checkpoint(server: Server, here: Postmaster): Promise<boolean> {
-  const made = server.apart(checkpointMs).sql(here, ['checkpoint'], {withinMs: Infinity});
+  const made = server.forBackground(checkpointMs).sql(here, ['checkpoint'], {withinMs: Infinity});
   return made.then(
     () => true,
     () => false,
@@ -367,8 +380,8 @@ function checkpoint(server: Server, here: Postmaster): Promise<boolean> {
 async function updateMarker(
   server: Server,
   {mark}: SyncRepStatus,
-  change: Partial<Mark>,
+  change: Partial<PrimaryMarker>,
 ): Promise<void> {
-  const next = {...(mark ?? newcomer), ...change};
+  const next = {...(mark ?? unpromotedMarker), ...change};
   if (mark === null || markText(next) !== markText(mark)) await writeMark(server, next);
 }

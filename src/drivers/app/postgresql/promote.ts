@@ -4,12 +4,12 @@
  */
 
 import {allOf} from '../../../base/common/copy-record.ts';
-import {isLeftAlone} from './adopt.ts';
+import {mustNotStopForeignServer} from './adopt.ts';
 import {candidateOf} from './candidate.ts';
-import {rests} from './disk.ts';
+import {staysShutDown} from './disk.ts';
 import {
   hasFile,
-  isNewcomer,
+  isUnmanagedPrimary,
   seemsStandby,
   signalStandby,
   writeMark,
@@ -18,8 +18,8 @@ import {
 import {launch, restoreWatch, withoutArchive} from './launch.ts';
 import {findPostmaster, halt, recoveryOf, reload, running, type Postmaster} from './postmaster.ts';
 import {renewSlots} from './replication.ts';
-import {isOpen, type Copy} from './rules/following.ts';
-import {promotionObstacle, keepsTimeline} from './rules/promotion.ts';
+import {isQueriedStatus, type PgReplicaStatus} from './rules/following.ts';
+import {promotionObstacle, mayKeepTimeline} from './rules/promotion.ts';
 import {asPgFailure, PgFailure, type Server} from './server.ts';
 import {foreignText} from './start.ts';
 import {shortFiles} from './timelines.ts';
@@ -50,7 +50,7 @@ const endSlotSync = `select pg_terminate_backend(pid) from pg_stat_activity
 export async function promote(server: Server): Promise<string> {
   const {context, memory} = server;
   // A cleanly shut down primary may have been left shut down on purpose. `here` is then null.
-  const here = rests(server) ? await findPostmaster(server) : await running(server);
+  const here = staysShutDown(server) ? await findPostmaster(server) : await running(server);
   if (here?.isOurs === false) throw new PgFailure('busy', foreignText);
   const candidate = await candidateOf(server, here);
   const {own} = candidate;
@@ -62,12 +62,12 @@ export async function promote(server: Server): Promise<string> {
   }
   const downNodes: readonly string[] = [...(context.gone ?? []), ...(context.roles?.out ?? [])];
   const staysOnTimeline =
-    here === null && keepsTimeline(candidate, isForced && downNodes.length > 0);
+    here === null && mayKeepTimeline(candidate, isForced && downNodes.length > 0);
   // Commits wait for the standbys in the replication record. A restart in place gets no record if
   // that is just changing, and commits then wait for all standbys until the next probe.
   const awaited = context.record ?? allOf(server.others);
   server.isTouched = true;
-  memory.resting = memory.mending = null;
+  memory.shutDownPrimary = memory.pendingRepair = null;
   // The primary marker (see rules/primary-marker.ts) must be on disk BEFORE the server accepts
   // writes. It keeps the timeline and flags of an earlier promotion, if this data has not followed
   // anyone since.
@@ -80,7 +80,7 @@ export async function promote(server: Server): Promise<string> {
   writeSettings(server, {awaited, ...(!staysOnTimeline && {isPromoting: true})});
   if (staysOnTimeline) await restartAsPrimary(server);
   else await endRecovery(server, here ?? (await launch(server)), own);
-  if (isOpen(own) && own.isRaised && downNodes.length === 0) {
+  if (isQueriedStatus(own) && own.isRaised && downNodes.length === 0) {
     // A limit that was raised for the standby can only be lowered by a restart as the primary. A
     // takeover skips that restart to save time.
     await halt(server);
@@ -108,14 +108,14 @@ async function createPeerSlots(server: Server, here: Postmaster): Promise<void> 
  * Promotes a running standby. It first restarts the server if a truncated WAL segment must be
  * removed (see timelines.ts), and restarts it without the archive if `restore_command` hangs.
  */
-async function endRecovery(server: Server, first: Postmaster, own: Copy): Promise<void> {
+async function endRecovery(server: Server, first: Postmaster, own: PgReplicaStatus): Promise<void> {
   let here = first;
   reload(here);
   // If the server accepts connections, the slots are created BEFORE the promotion, because the
   // promotion's checkpoint removes WAL.
   const [truncatedSegments] = await Promise.all([
     shortFiles(server),
-    isOpen(own) && createPeerSlots(server, here),
+    isQueriedStatus(own) && createPeerSlots(server, here),
   ]);
   if (truncatedSegments.length > 0) {
     await halt(server);
@@ -127,7 +127,7 @@ async function endRecovery(server: Server, first: Postmaster, own: Copy): Promis
     here = await launch(server, [withoutArchive]);
     await requestPromotion(server, here);
   }
-  if (!isOpen(own)) await createPeerSlots(server, here);
+  if (!isQueriedStatus(own)) await createPeerSlots(server, here);
 }
 
 /**
@@ -180,8 +180,8 @@ export async function demote(server: Server): Promise<string> {
   if (await isStandby(server, here)) return 'PostgreSQL is a standby';
   // Clients can keep working during this checkpoint, and it leaves little for the shutdown
   // checkpoint to write.
-  const withinMs = Math.min(checkpointMs, server.restMs / 8);
-  if (!server.memory.isUseless)
+  const withinMs = Math.min(checkpointMs, server.remainingMs / 8);
+  if (!server.memory.cannotCommit)
     await server.sql(here, ['checkpoint'], {withinMs}).catch(asPgFailure);
   return stopInstance(server);
 }
@@ -197,10 +197,10 @@ async function isStandby(server: Server, here: Postmaster): Promise<boolean> {
 
 /** Stops the server in either role. Data that ha manages then starts only as a standby. */
 export async function stopInstance(server: Server): Promise<string> {
-  server.memory.resting = null;
+  server.memory.shutDownPrimary = null;
   const here = await findPostmaster(server);
-  const isNew = await isNewcomer(server);
-  if (here?.isOurs === false && (await isLeftAlone(server)))
+  const isNew = await isUnmanagedPrimary(server);
+  if (here?.isOurs === false && (await mustNotStopForeignServer(server)))
     throw new PgFailure('busy', foreignText);
   await halt(server);
   // A broken disk must not make the stop fail. The next start also creates `standby.signal`.

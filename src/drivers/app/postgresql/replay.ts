@@ -53,7 +53,7 @@ export async function slowReplay(server: Server, here: Postmaster): Promise<Read
   const first = await ask();
   const sinceMs = performance.now();
   // A standby at the other site may be delayed on purpose.
-  const isFar = isAcross(server.context.service, server.node, server.leader!);
+  const isFar = isAcross(server.context.service, server.node, server.remotePrimary!);
   let last = first;
   const isSoon = ({received, replayed, awaits}: Replay): boolean =>
     replayed >= first.received ||

@@ -6,7 +6,7 @@
 import {createHash, createHmac, pbkdf2} from 'node:crypto';
 import {promisify} from 'node:util';
 import {dataFile, writePgpass} from './files.ts';
-import type {PgStatus} from './rules/look.ts';
+import type {PgStatus} from './rules/status.ts';
 import {slotOf} from './rules/settings.ts';
 import {lsnOf} from './rules/wal.ts';
 import type {Server, Target} from './server.ts';

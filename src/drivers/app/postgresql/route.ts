@@ -5,7 +5,7 @@
  */
 
 import type {Socket} from 'node:net';
-import {isRefusal, states} from './rules/states.ts';
+import {isRefusal, states} from './rules/sqlstates.ts';
 import {reach, Session, stateOf, type Kind, type Remote} from './session.ts';
 
 /** The other addresses are dialled only if connecting to the first one takes longer than this. */

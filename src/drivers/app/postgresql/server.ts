@@ -15,9 +15,14 @@ import type {OutcomeCode} from '../../../failover/outcome-codes.ts';
 import {call, codeOf, Deadline, formatDuration, printable, sentence, stepOf} from '../../kit.ts';
 import {succeeded, type Act, type ActContext, type Call, type DriverHost} from '../../kit.ts';
 import type {Memory} from './memory.ts';
-import {changeDetectionQuery, pgStatusQueries, parsePgStatus, type PgStatus} from './rules/look.ts';
+import {
+  changeDetectionQuery,
+  pgStatusQueries,
+  parsePgStatus,
+  type PgStatus,
+} from './rules/status.ts';
 import type {Site} from './rules/settings.ts';
-import {isRefusal, remedyFor, states} from './rules/states.ts';
+import {isRefusal, remedyFor, states} from './rules/sqlstates.ts';
 import {Route} from './route.ts';
 import {stateOf} from './session.ts';
 import {Sessions, type Place, type Question} from './sessions.ts';
@@ -101,20 +106,20 @@ export class Server implements Site {
   }
 
   /** The time that remains until the deadline. */
-  get restMs(): number {
+  get remainingMs(): number {
     return this.context.deadline.leftMs;
   }
 
   /**
    * The node that is the primary or is being promoted. It is null if that is this node, or none.
    */
-  get leader(): NodeName | null {
+  get remotePrimary(): NodeName | null {
     const node = this.context.roles?.primary ?? this.context.roles?.promoting ?? null;
     return node === this.node ? null : node;
   }
 
   /** Returns false if replication between this node and `other` is always asynchronous. */
-  mayAwait(other: NodeName): boolean {
+  allowsSyncWith(other: NodeName): boolean {
     return this.resource.staysOnSite !== true || !isAcross(this.context.service, this.node, other);
   }
 
@@ -156,14 +161,14 @@ export class Server implements Site {
    * Returns a context with its own deadline, for background work that outlives this call. By
    * default, the next start or stop cancels that work.
    */
-  apart(deadlineMs: number, signal = this.memory.signal): Server {
+  forBackground(deadlineMs: number, signal = this.memory.signal): Server {
     const {host, resource, memory} = this;
     const context = {...this.context, deadline: Deadline.in(deadlineMs), signal};
     return new Server({host, resource, context}, memory);
   }
 
   /** Throws if this call has been cancelled. */
-  heedCancel(): void {
+  throwIfCancelled(): void {
     if (this.context.signal.aborted) throw new PgFailure('cancelled', 'it was cancelled');
   }
 
@@ -173,9 +178,9 @@ export class Server implements Site {
   async until(withinMs: number, condition: () => Promise<boolean>): Promise<boolean> {
     const sinceMs = performance.now();
     while (!(await condition())) {
-      this.heedCancel();
+      this.throwIfCancelled();
       const spentMs = performance.now() - sinceMs;
-      if (spentMs >= withinMs || this.restMs === 0) return false;
+      if (spentMs >= withinMs || this.remainingMs === 0) return false;
       await sleep(Math.min(1_000, 5 + spentMs / 8));
     }
     return true;
@@ -225,7 +230,7 @@ export class Server implements Site {
       return new PgFailure(codeFor(error), text + remedy, state);
     };
     const end = new AbortController();
-    this.heedCancel();
+    this.throwIfCancelled();
     const question = {commands, signal: end.signal, isLong, kind, isFresh};
     const asked = this.#sessionsTo(target).ask(question).catch(toPgFailure);
     const answer = await deadline.race(asked, null, this.context.signal);
@@ -236,7 +241,7 @@ export class Server implements Site {
     if (answer !== null) throw answer;
     // No answer has arrived, so the query has timed out or was cancelled.
     end.abort();
-    this.heedCancel();
+    this.throwIfCancelled();
     const limit = formatDuration(Math.round(deadline.limitMs));
     throw new PgFailure('timed-out', `${where} does not answer within ${limit}`);
   }
@@ -249,7 +254,7 @@ export class Server implements Site {
     const seen = await this.#lookAt(target).catch(asPgFailure);
     if (!(seen instanceof PgFailure)) return seen;
     if (typeof target === 'string' || !isRefusal(seen.state)) throw seen;
-    this.memory.refusal = seen.message;
+    this.memory.loginRejection = seen.message;
     return this.#lookAt(this.node).catch(() => Promise.reject(seen));
   }
 
@@ -260,14 +265,14 @@ export class Server implements Site {
 
   async #lookAt(target: Target): Promise<PgStatus> {
     const role = typeof target === 'string' ? null : this.resource.replicationUser;
-    const {looks} = this.memory;
+    const {statusCache} = this.memory;
     const key = typeof target === 'string' ? target : '';
-    const known = looks.get(key);
+    const known = statusCache.get(key);
     // A primary's cached status is reused while the cheap change-detection query returns the same.
     const glance = known === undefined ? null : await this.sql(target, [changeDetectionQuery]);
     if (known?.glance === glance && performance.now() - known.atMs < statusCacheMsMax)
       return known.look;
-    looks.delete(key);
+    statusCache.delete(key);
     const facts = await this.sql(target, pgStatusQueries(role));
     // Only the replication protocol reveals which timeline a standby is replaying.
     const look =
@@ -277,7 +282,7 @@ export class Server implements Site {
       throw new PgFailure('unreadable', 'the answer of PostgreSQL is not understood');
     if (!look.writes) return look;
     this.#sessionsTo(target).spareSenders();
-    looks.set(key, {glance, look, atMs: performance.now()});
+    statusCache.set(key, {glance, look, atMs: performance.now()});
     return look;
   }
 
@@ -289,9 +294,11 @@ export class Server implements Site {
     const {memory, host, resource} = this;
     const script = `home=~${resource.user}
       cd "$1$home/.postgresql" && cat postgresql.crt postgresql.key`;
-    const before = memory.identity;
-    memory.identity = await this.run(['sh', '-c', script, 'sh', host.root ?? '']).catch(() => '');
-    return memory.identity !== '' && memory.identity !== before;
+    const before = memory.clientCertificate;
+    memory.clientCertificate = await this.run(['sh', '-c', script, 'sh', host.root ?? '']).catch(
+      () => '',
+    );
+    return memory.clientCertificate !== '' && memory.clientCertificate !== before;
   }
 
   /**
@@ -308,7 +315,7 @@ export class Server implements Site {
             route: this.routeTo(target),
             port,
             password: () => readPgpass(this.folder),
-            identity: () => this.memory.identity,
+            identity: () => this.memory.clientCertificate,
           }
         : {user, path: `${target.socket}/.s.PGSQL.${target.port}`};
     if (typeof target === 'string' || (target.database ?? 'postgres') === 'postgres')

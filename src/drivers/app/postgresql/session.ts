@@ -9,8 +9,8 @@ import type {Duplex} from 'node:stream';
 import pg from 'pg';
 import {connectAs} from '../../../base/host/connect-as.ts';
 import {Deadline} from '../../../base/os/deadline.ts';
-import {preparedPrefix} from './rules/look.ts';
-import {states} from './rules/states.ts';
+import {preparedPrefix} from './rules/status.ts';
+import {states} from './rules/sqlstates.ts';
 
 /** A connection over the local Unix socket, which uses no password. */
 export interface Local {

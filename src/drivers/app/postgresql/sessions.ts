@@ -5,7 +5,7 @@
  */
 
 import {Deadline} from '../../../base/os/deadline.ts';
-import {endsSession, states} from './rules/states.ts';
+import {endsSession, states} from './rules/sqlstates.ts';
 import type {Route} from './route.ts';
 import {Session, stateOf, type Kind, type Local, type Remote} from './session.ts';
 

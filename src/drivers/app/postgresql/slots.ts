@@ -7,7 +7,7 @@ import {createHash} from 'node:crypto';
 import {printable} from '../../../base/host/output.ts';
 import {reload, type Postmaster} from './postmaster.ts';
 import {dropSlots} from './replication.ts';
-import type {PgStatus} from './rules/look.ts';
+import type {PgStatus} from './rules/status.ts';
 import {asPgFailure, type Server, type Target} from './server.ts';
 
 export interface Slot {
@@ -84,7 +84,7 @@ export async function lostSlots(
   here: Postmaster,
   {major}: PgStatus,
 ): Promise<string | null> {
-  const all = await slotsOn(server, server.leader!);
+  const all = await slotsOn(server, server.remotePrimary!);
   const wanted = all.filter((one) => one.isLasting && !isPlaceholder(one));
   const copied = wanted.filter(({failsOver}) => failsOver);
   let own: readonly Slot[] = [];

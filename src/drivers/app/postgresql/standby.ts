@@ -6,19 +6,19 @@ import {notReady, printable, ready, unknown, type Readiness} from '../../kit.ts'
 import {admit, remotePrimaryStatus} from './admit.ts';
 import {endAdoption} from './adopt.ts';
 import {candidateOf} from './candidate.ts';
-import {localReplicaStatus, rests, replicaStatusFromFiles} from './disk.ts';
-import {fullDisk, writePgpass, readSettings, removeMark, writeSettings} from './files.ts';
+import {localReplicaStatus, staysShutDown, replicaStatusFromFiles} from './disk.ts';
+import {whyDiskUnwritable, writePgpass, readSettings, removeMark, writeSettings} from './files.ts';
 import {localPgStatus} from './health.ts';
 import {checkedSettings} from './loading.ts';
-import {shortfall} from './offer.ts';
+import {whyClientsWouldFail} from './client-environment.ts';
 import {findPostmaster, reload, type Postmaster} from './postmaster.ts';
 import {slowReplay} from './replay.ts';
 import {renewSlots} from './replication.ts';
 import {
-  isOpen,
+  isQueriedStatus,
   replicaRepairFor,
   streamErrorIn,
-  type Copy,
+  type PgReplicaStatus,
   type ReplicaRepair,
 } from './rules/following.ts';
 import {
@@ -27,10 +27,10 @@ import {
   identityMismatch,
   streamsTo,
   type PgStatus,
-} from './rules/look.ts';
+} from './rules/status.ts';
 import {promotionObstacle, scoreOf, type Candidate} from './rules/promotion.ts';
 import {slotOf, sourceIn} from './rules/settings.ts';
-import {states} from './rules/states.ts';
+import {states} from './rules/sqlstates.ts';
 import {asPgFailure, PgFailure, type Server} from './server.ts';
 import {lostSlots} from './slots.ts';
 import {foreignText} from './start.ts';
@@ -49,10 +49,10 @@ const stuckMs = 60_000;
  * Starts `follow` in the background, unless it is already running. The probe does not wait for it,
  * because a query to a primary that has lost power would block.
  */
-export function followInBackground(server: Server, here: Postmaster, own: Copy): void {
-  const {run, actions} = server.memory;
-  if (server.leader === null || actions > 0) return;
-  run.following ??= follow(server.apart(server.resource.probeMs), here, own)
+export function followInBackground(server: Server, here: Postmaster, own: PgReplicaStatus): void {
+  const {run, runningActions} = server.memory;
+  if (server.remotePrimary === null || runningActions > 0) return;
+  run.following ??= follow(server.forBackground(server.resource.probeMs), here, own)
     // The readiness check runs the same queries, and reports any failure.
     .catch(() => (run.lagBytes = null))
     .finally(() => (run.following = null));
@@ -62,21 +62,21 @@ export function followInBackground(server: Server, here: Postmaster, own: Copy):
  * Points the standby at the current primary, and maintains its slots. If the standby needs a rewind
  * or a new clone, this only records that, and the next probe reports the instance as broken.
  */
-async function follow(server: Server, here: Postmaster, own: Copy): Promise<void> {
+async function follow(server: Server, here: Postmaster, own: PgReplicaStatus): Promise<void> {
   const {memory, node} = server;
-  const leader = server.leader!;
+  const leader = server.remotePrimary!;
   // If the password cannot be read, the `pgpass` file that was written earlier may still work.
   await writePgpass(server).catch(asPgFailure);
   const primary = await pollPrimary(server, ({writes}) => writes);
   if (!primary.writes || identityMismatch(own, primary, leader) !== null) return;
-  server.heedCancel();
-  memory.mending = replicaRepairFor(own, primary) ?? repairIfStuck(server, own, primary);
-  if (memory.mending !== null) return;
+  server.throwIfCancelled();
+  memory.pendingRepair = replicaRepairFor(own, primary) ?? repairIfStuck(server, own, primary);
+  if (memory.pendingRepair !== null) return;
   // A former primary loses its primary marker before it receives any WAL from the new one.
   if (own.mark !== null) await removeMark(server);
   const hasSlot = typeof primary.slots[slotOf(node)] === 'number';
   if (!hasSlot) await server.sql(leader, renewSlots([node]));
-  if (isOpen(own)) await noteSenderTimeout(server, here);
+  if (isQueriedStatus(own)) await noteSenderTimeout(server, here);
   const via = await streamAddress(server, own, primary);
   const isNew = writeSettings(server, {awaited: allOf(server.others), follows: leader, via});
   if (isNew || !own.receives) reload(here);
@@ -85,7 +85,7 @@ async function follow(server: Server, here: Postmaster, own: Copy): Promise<void
     own,
     isNew ? await pollPrimary(server, (one) => streamsTo(one, node)) : primary,
   );
-  if (isOpen(own)) await maintainStandby(server, here, own, primary);
+  if (isQueriedStatus(own)) await maintainStandby(server, here, own, primary);
 }
 
 /** Polls the primary until `isWanted` is true or the time is up, and returns its last status. */
@@ -94,21 +94,23 @@ async function pollPrimary(
   isWanted: (look: PgStatus) => boolean,
 ): Promise<PgStatus> {
   let look: PgStatus | undefined;
-  await server.until(briefWaitMs, async () => isWanted((look = await server.look(server.leader!))));
+  await server.until(briefWaitMs, async () =>
+    isWanted((look = await server.look(server.remotePrimary!))),
+  );
   return look!;
 }
 
 /** Asks for a new clone if the standby has been behind without advancing for `stuckMs`. */
 function repairIfStuck(
   {memory: {run}}: Server,
-  own: Copy,
+  own: PgReplicaStatus,
   primary: PgStatus,
 ): ReplicaRepair | null {
   const {position} = own;
   if (own.isPaused || !own.hasAsked || position >= primary.position) run.stuck = null;
   else if (run.stuck?.position !== position) run.stuck = {position, sinceMs: performance.now()};
   if (!run.stuck || performance.now() - run.stuck.sinceMs < stuckMs) return null;
-  return {way: 'fetch', why: 'this copy reaches the primary, but does not catch up'};
+  return {method: 'fetch', why: 'this copy reaches the primary, but does not catch up'};
 }
 
 /**
@@ -117,18 +119,18 @@ function repairIfStuck(
  */
 async function recordLagAndCheckSync(
   server: Server,
-  own: Copy,
+  own: PgReplicaStatus,
   primary: PgStatus,
 ): Promise<boolean> {
   const {memory, node} = server;
-  const isAwaitable = server.mayAwait(server.leader!);
+  const isAwaitable = server.allowsSyncWith(server.remotePrimary!);
   const follows = (look: PgStatus, position = 0): boolean =>
     isAwaitable ? isSyncStandby(look, node, position) : streamsTo(look, node, position);
   // The primary keeps writing, so the test is whether the standby soon reaches this position.
   const hasAll = (look: PgStatus): boolean => look.writes && follows(look, primary.position);
   const isInSync =
     hasAll(primary) || (follows(primary) && hasAll(await pollPrimary(server, hasAll)));
-  server.heedCancel();
+  server.throwIfCancelled();
   const position = standbyOf(primary, node)?.position ?? own.position;
   memory.run.lagBytes = isInSync ? 0 : Math.max(0, primary.position - position);
   if (isInSync) await endAdoption(server);
@@ -143,7 +145,7 @@ async function recordLagAndCheckSync(
 export async function readiness(server: Server): Promise<Readiness> {
   const here = await findPostmaster(server);
   // The server is not running, and has not been left shut down on purpose as the next primary.
-  if (here === null && !rests(server)) {
+  if (here === null && !staysShutDown(server)) {
     await admit(server);
     return {
       ...unknown('PostgreSQL does not run there yet'),
@@ -152,8 +154,8 @@ export async function readiness(server: Server): Promise<Readiness> {
     };
   }
   if (here?.isOurs === false) return {...notReady(foreignText), bars: true};
-  if (here !== null && server.leader !== null)
-    return readinessWithPrimary(server.apart(server.restMs), here);
+  if (here !== null && server.remotePrimary !== null)
+    return readinessWithPrimary(server.forBackground(server.remainingMs), here);
   const candidate = await collectCandidate(server, here);
   const {own, record} = candidate;
   const obstacle = own.writes ? null : promotionObstacle(candidate);
@@ -179,7 +181,8 @@ export async function readiness(server: Server): Promise<Readiness> {
  * its files, because the standbys cannot query a server that is stopped.
  */
 async function scoreAfterShutdown(server: Server): Promise<Pick<Readiness, 'score'>> {
-  if (server.leader !== null || server.context.roles?.record?.writer !== server.node) return {};
+  if (server.remotePrimary !== null || server.context.roles?.record?.writer !== server.node)
+    return {};
   const {isClean, position} = await replicaStatusFromFiles(server);
   return isClean ? {score: position} : {};
 }
@@ -190,10 +193,10 @@ async function scoreAfterShutdown(server: Server): Promise<Pick<Readiness, 'scor
  */
 async function collectCandidate(server: Server, here: Postmaster | null): Promise<Candidate> {
   let candidate: Candidate | undefined;
-  await server.until(Math.min(rejoinMs, server.restMs / 2), async () => {
+  await server.until(Math.min(rejoinMs, server.remainingMs / 2), async () => {
     candidate = await candidateOf(server, here);
     const writer = candidate.record?.writer;
-    if (writer === undefined || server.mayAwait(writer)) return true;
+    if (writer === undefined || server.allowsSyncWith(writer)) return true;
     return !server.context.roles?.living.includes(writer) || promotionObstacle(candidate) === null;
   });
   return candidate!;
@@ -211,8 +214,8 @@ function mayStillGrow(server: Server, {node, own, others, record}: Candidate): b
 }
 
 /** Returns "not ready" if the disk is full or read-only, or if replay is paused. */
-async function localObstacle(server: Server, own: Copy): Promise<Readiness | null> {
-  const full = await fullDisk(server, own.segmentBytes);
+async function localObstacle(server: Server, own: PgReplicaStatus): Promise<Readiness | null> {
+  const full = await whyDiskUnwritable(server, own.segmentBytes);
   if (full !== null) return notReady(full);
   if (!own.isPaused) return null;
   const {user, port} = server.resource;
@@ -224,7 +227,7 @@ async function localObstacle(server: Server, own: Copy): Promise<Readiness | nul
 
 /** Checks the readiness of a standby while another node is the primary. */
 async function readinessWithPrimary(server: Server, here: Postmaster): Promise<Readiness> {
-  const leader = server.leader!;
+  const leader = server.remotePrimary!;
   await server.memory.run.following;
   const own = await localReplicaStatus(server, here, localPgStatus);
   const primary = await remotePrimaryStatus(server).catch(asPgFailure);
@@ -256,7 +259,7 @@ async function readinessWithPrimary(server: Server, here: Postmaster): Promise<R
   if (clientFault instanceof PgFailure)
     return {...unknown(`it is not known whom it would serve: ${clientFault.message}`), copy};
   if (clientFault !== null) return {...clientFault, copy};
-  const found = server.mayAwait(leader)
+  const found = server.allowsSyncWith(leader)
     ? copyReadiness(copy, 'flowing')
     : {...ready(`its copy follows ${leader}, whose commits do not wait for it`), copy};
   const loses = await lostSlots(server, here, primary).catch(asPgFailure);
@@ -266,12 +269,12 @@ async function readinessWithPrimary(server: Server, here: Postmaster): Promise<R
 }
 
 /** Explains why the primary's status could not be queried, with a remedy for a wrong password. */
-function whyUncompared({leader, resource}: Server, {state, message}: PgFailure): string {
+function whyUncompared({remotePrimary, resource}: Server, {state, message}: PgFailure): string {
   if (state !== states.wrongPassword)
-    return `its copy can not be compared with that of ${leader}: ${message}`;
+    return `its copy can not be compared with that of ${remotePrimary}: ${message}`;
   const {replicationUser, passwordFile} = resource;
   const remedy = `Make ${passwordFile} the same on both nodes`;
-  return `${leader} refuses the password of ${replicationUser}. ${remedy}`;
+  return `${remotePrimary} refuses the password of ${replicationUser}. ${remedy}`;
 }
 
 /** Returns the reason why the standby is not streaming, which only its log reveals. */
@@ -288,7 +291,7 @@ async function whyNotStreaming(server: Server): Promise<string> {
  * here.
  */
 async function clientObstacle(server: Server, here: Postmaster): Promise<Readiness | null> {
-  const lack = await shortfall(server, here);
+  const lack = await whyClientsWouldFail(server, here);
   const found = lack === null ? await slowReplay(server, here) : notReady(lack);
   const warning = found?.word === 'not-ready' ? {...found, isMendedByMove: true as const} : null;
   server.memory.warning = warning;

@@ -9,9 +9,9 @@ import {dirname} from 'node:path';
 import {allOf} from '../../../base/common/copy-record.ts';
 import {admit, remotePrimaryStatus} from './admit.ts';
 import {restoreBackup} from './backup.ts';
-import {installFilesForStart} from './carry.ts';
+import {installFilesForStart} from './managed-files.ts';
 import {dropFormerSettings} from './adopt.ts';
-import {replicaStatusFromFiles, type Stored} from './disk.ts';
+import {replicaStatusFromFiles, type StatusFromFiles} from './disk.ts';
 import {
   hasFile,
   writePgpass,
@@ -29,18 +29,18 @@ import {findPostmaster, halt} from './postmaster.ts';
 import {renewSlots} from './replication.ts';
 import {copyLabel} from './rules/archive.ts';
 import {
-  isPrefix,
+  isWalPrefixOf,
   mayStayShutDown,
   replicaRepairFor,
   type ReplicaRepair,
 } from './rules/following.ts';
-import type {PgStatus} from './rules/look.ts';
-import {newcomer} from './rules/mark.ts';
+import type {PgStatus} from './rules/status.ts';
+import {unpromotedMarker} from './rules/primary-marker.ts';
 import {connectionTo} from './rules/settings.ts';
 import {asPgFailure, PgFailure, type Server} from './server.ts';
 import {endUnusedServer, isUnusedServer, prepareNode} from './unused.ts';
 
-const upgradeRepair: ReplicaRepair = {way: 'keep', why: 'the primary has a newer major version'};
+const upgradeRepair: ReplicaRepair = {method: 'keep', why: 'the primary has a newer major version'};
 const logged = {action: 'start'} as const;
 /** A promotion that is in progress usually finishes within this time. */
 const promotionMs = 1_000;
@@ -54,7 +54,7 @@ export async function startInstance(server: Server): Promise<string> {
   const found = await findPostmaster(server);
   if (found?.isOurs === true) return 'PostgreSQL runs already';
   if (found !== null && !(await isUnusedServer(server))) throw new PgFailure('busy', foreignText);
-  memory.resting = null;
+  memory.shutDownPrimary = null;
   await writePgpass(server);
   await installFilesForStart(server);
   if (found !== null) await endUnusedServer(server, found);
@@ -69,21 +69,21 @@ export async function startInstance(server: Server): Promise<string> {
   if (data === 'outgrown') return repairReplica(server, leader!, upgradeRepair);
   await dropFormerSettings(server);
   // A primary from before ha gets a primary marker, which records that it has accepted writes.
-  if (data === 'newcomer') await writeMark(server, newcomer);
+  if (data === 'newcomer') await writeMark(server, unpromotedMarker);
   await signalStandby(server);
   // The standby gets no upstream until its history has been compared with the primary's.
   writeSettings(server, {awaited: allOf(server.others)});
   const own = await replicaStatusFromFiles(server);
   if (own.isClean && mayStayShutDown(own, server)) {
-    memory.resting = own;
+    memory.shutDownPrimary = own;
     return restingText;
   }
   // Compare the histories, and either repair the replica or choose its upstream.
   const primary = await primaryFor(server, own);
-  const repair = primary && ((await repairNeeded(server, own, primary)) ?? memory.mending);
-  memory.mending = null;
-  if (repair) return repairReplica(server, server.leader!, repair);
-  const source = primary === null ? await caughtUpTarget(server, own) : server.leader;
+  const repair = primary && ((await repairNeeded(server, own, primary)) ?? memory.pendingRepair);
+  memory.pendingRepair = null;
+  if (repair) return repairReplica(server, server.remotePrimary!, repair);
+  const source = primary === null ? await caughtUpTarget(server, own) : server.remotePrimary;
   if (source !== null) await follow(server, own, source);
   await launch(server);
   return 'PostgreSQL runs as a standby';
@@ -96,8 +96,8 @@ export const foreignText =
 export const restingText = 'PostgreSQL is shut down, and will start as the primary';
 
 /** Returns the primary's status, or null unless it accepts writes and runs the same database. */
-async function primaryFor(server: Server, {system}: Stored): Promise<PgStatus | null> {
-  if (server.leader === null) return null;
+async function primaryFor(server: Server, {system}: StatusFromFiles): Promise<PgStatus | null> {
+  if (server.remotePrimary === null) return null;
   let primary = null as PgStatus | PgFailure | null;
   await server.until(promotionMs, async () => {
     primary = await remotePrimaryStatus(server).catch(asPgFailure);
@@ -113,7 +113,7 @@ async function primaryFor(server: Server, {system}: Stored): Promise<PgStatus | 
  */
 async function repairNeeded(
   server: Server,
-  own: Stored,
+  own: StatusFromFiles,
   primary: PgStatus,
 ): Promise<ReplicaRepair | null> {
   const isBehind = own.position < primary.oldest;
@@ -127,7 +127,7 @@ async function repairNeeded(
  * node then follows it even before its promotion, because the new primary's commits will wait for
  * this standby.
  */
-async function caughtUpTarget(server: Server, own: Stored): Promise<string | null> {
+async function caughtUpTarget(server: Server, own: StatusFromFiles): Promise<string | null> {
   const {heir, record} = server.context.roles ?? {};
   // `heir` is the target. Following it removes the primary marker, which is still needed after a
   // failed switchover if there is no replication record, or if the last promotion was forced.
@@ -135,11 +135,11 @@ async function caughtUpTarget(server: Server, own: Stored): Promise<string | nul
     return null;
   const other = await server.look(heir).catch(asPgFailure);
   if (other instanceof PgFailure || other.system !== own.system) return null;
-  return other.position >= own.position && isPrefix(own, other) ? heir : null;
+  return other.position >= own.position && isWalPrefixOf(own, other) ? heir : null;
 }
 
 /** Configures the stopped replica to stream from `source`, and removes its primary marker. */
-async function follow(server: Server, own: Stored, source: string): Promise<void> {
+async function follow(server: Server, own: StatusFromFiles, source: string): Promise<void> {
   // If this fails, the probe creates the slot later.
   const slot = server.sql(source, renewSlots([server.node])).catch(asPgFailure);
   await Promise.all([slot, own.mark === null ? null : removeMark(server)]);
@@ -150,10 +150,10 @@ async function follow(server: Server, own: Stored, source: string): Promise<void
 async function repairReplica(
   server: Server,
   leader: string,
-  {way, why}: ReplicaRepair,
+  {method, why}: ReplicaRepair,
 ): Promise<string> {
   server.context.log(why);
-  if (way === 'rewind') {
+  if (method === 'rewind') {
     await awaitCheckpoint(server);
     const left = await rewind(server, leader).catch(asPgFailure);
     if (left === null) return `this copy was rewound, and follows ${leader}`;
@@ -161,7 +161,7 @@ async function repairReplica(
       `the rewind has not helped: ${left instanceof PgFailure ? left.message : left.why}`,
     );
   }
-  return cloneStandby(server, leader, way === 'keep' ? `kept-${dateNow()}` : 'old');
+  return cloneStandby(server, leader, method === 'keep' ? `kept-${dateNow()}` : 'old');
 }
 
 const dateNow = (): string => new Date().toISOString().replaceAll(/:|\..*/g, '');
@@ -236,7 +236,7 @@ const locationsCommand = `select pg_tablespace_location(oid) from pg_tablespace
 async function cloneStandby(server: Server, leader: string, aside: string): Promise<string> {
   const {data} = server.resource;
   const fresh = `${data}.new`;
-  server.memory.mending = null;
+  server.memory.pendingRepair = null;
   await halt(server);
   const {major} = await remotePrimaryStatus(server);
   const locations = (await server.sql(leader, [locationsCommand])).split('\n').filter(Boolean);

@@ -1,8 +1,8 @@
 /** Chooses the address from which a standby streams WAL. Every change restarts the WAL receiver. */
 
 import {readSettings} from './files.ts';
-import type {Copy} from './rules/following.ts';
-import {standbyOf, type PgStatus} from './rules/look.ts';
+import type {PgReplicaStatus} from './rules/following.ts';
+import {standbyOf, type PgStatus} from './rules/status.ts';
 import {slotOf, sourceIn} from './rules/settings.ts';
 import type {Server} from './server.ts';
 
@@ -10,8 +10,12 @@ import type {Server} from './server.ts';
  * Returns the address for `primary_conninfo`, and keeps the current one for as long as it works.
  * `primary` is the status of the current primary.
  */
-export async function streamAddress(server: Server, own: Copy, primary: PgStatus): Promise<string> {
-  const leader = server.leader!;
+export async function streamAddress(
+  server: Server,
+  own: PgReplicaStatus,
+  primary: PgStatus,
+): Promise<string> {
+  const leader = server.remotePrimary!;
   const route = server.routeTo(leader);
   const present = sourceIn(readSettings(server), server, leader);
   const best = server.hostOf(leader);

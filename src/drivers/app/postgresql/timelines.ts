@@ -8,7 +8,7 @@
  */
 
 import {dataBytes, list, readControl, type Control} from './files.ts';
-import {historyOf} from './rules/look.ts';
+import {historyOf} from './rules/status.ts';
 import {pageAddressAt, segmentName} from './rules/wal.ts';
 import type {Server} from './server.ts';
 

@@ -11,7 +11,7 @@ import {carriedKinds, changedNames, settingsFaultIn, type Carried} from './confi
 import {unfitSettings} from './config/check-host.ts';
 import {entriesIn, isOn, listIn, trialWords, type Entry} from './config/loading.ts';
 import {tlsFiles} from './loading.ts';
-import {exists, hasLibrary} from './offer.ts';
+import {exists, hasLibrary} from './client-environment.ts';
 import type {Postmaster} from './postmaster.ts';
 import {asPgFailure, PgFailure, type Server} from './server.ts';
 
@@ -66,7 +66,7 @@ async function inScratch<Value>(
       });
     return await work(folder);
   } finally {
-    const lasting = server.apart(10_000, new AbortController().signal);
+    const lasting = server.forBackground(10_000, new AbortController().signal);
     await lasting.run(['rm', '-rf', folder]).catch(asPgFailure);
   }
 }

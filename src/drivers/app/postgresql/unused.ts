@@ -7,8 +7,8 @@
 import {existsSync} from 'node:fs';
 import {dirname} from 'node:path';
 import {unitsOf} from './config/check-host.ts';
-import {dataBytes, hasFile, isNewcomer, list, readControl, type Control} from './files.ts';
-import {exists} from './offer.ts';
+import {dataBytes, hasFile, isUnmanagedPrimary, list, readControl, type Control} from './files.ts';
+import {exists} from './client-environment.ts';
 import {findPostmaster, halt, type Postmaster} from './postmaster.ts';
 import {asPgFailure, type Server} from './server.ts';
 
@@ -40,7 +40,7 @@ async function isFresh(server: Server, {timeline}: Control): Promise<boolean> {
 }
 
 async function mayBeUnused(server: Server): Promise<boolean> {
-  if (server.resource.carried === undefined || !(await isNewcomer(server))) return false;
+  if (server.resource.carried === undefined || !(await isUnmanagedPrimary(server))) return false;
   return !(await hasFile(server, 'recovery.signal')) && !(await hasFile(server, 'backup_label'));
 }
 

@@ -9,7 +9,7 @@ import {adjustSettings} from './files.ts';
 import {reload, type Postmaster} from './postmaster.ts';
 import {dropFormerSlots, holdSlot, limitSlots, prepareSlots} from './replication.ts';
 import {archiveSlot} from './rules/archive.ts';
-import type {PgStatus} from './rules/look.ts';
+import type {PgStatus} from './rules/status.ts';
 import {slotOf} from './rules/settings.ts';
 import type {Server, Target} from './server.ts';
 import {replaceStaleFailoverSlots, slotsOn, type Slot} from './slots.ts';
@@ -40,11 +40,11 @@ export async function maintainStandby(
   own: PgStatus,
   primary: PgStatus,
 ): Promise<void> {
-  if (own.receives) server.memory.doubtsBackup = false;
+  if (own.receives) server.memory.isBackupUnproven = false;
   await prepareSlots(server, here, own, primary);
   await holdSlot(server, here, own, [archiveSlot, primary.slots[archiveSlot] ?? null]);
   await noteGap(server, here, own, primary);
-  const wanted = (await slotsIfFailoverCapable(server, server.leader!, primary)).filter(
+  const wanted = (await slotsIfFailoverCapable(server, server.remotePrimary!, primary)).filter(
     (one) => one.failsOver,
   );
   const slots = await slotsOn(server, here);

@@ -6,7 +6,7 @@ import {randomUUID} from 'node:crypto';
 import {rmSync, symlinkSync} from 'node:fs';
 import {printable} from '../../../base/host/output.ts';
 import {put, type Control} from './files.ts';
-import {positionOf} from './rules/look.ts';
+import {positionOf} from './rules/status.ts';
 import {endOfRecord, lsnOf, segmentName} from './rules/wal.ts';
 import {PgFailure, type Server} from './server.ts';
 
@@ -63,7 +63,7 @@ async function withFiles<Value>(
   const linkTo = (position: number) => `${folder}/${segmentName(1, position, segmentBytes)}`;
   const zeros = linkTo(from + names.length * segmentBytes);
   const dump: Dump = async (start, ...options) => {
-    server.heedCancel();
+    server.throwIfCancelled();
     // Without a file name, pg_waldump would take the segment size from any file, even an empty one.
     const words = [`${programs}/pg_waldump`, ...options, '-s', lsnOf(start), linkTo(start), zeros];
     const said = await server.run(['sh', '-c', '"$@" 2>&1 | head -c 2000', 'sh', ...words]);

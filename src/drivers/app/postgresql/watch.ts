@@ -11,8 +11,8 @@ import type {ProbeOutcome} from '../../../failover/types.ts';
 import {isThere} from '../../kit/held-processes.ts';
 import {localPgStatus} from './health.ts';
 import type {Postmaster} from './postmaster.ts';
-import {standbyOf, type PgStatus} from './rules/look.ts';
-import {hangs, paceOf, pauseMs, watchMs} from './rules/pace.ts';
+import {standbyOf, type PgStatus} from './rules/status.ts';
+import {isStandbyStuck, paceOf, pauseMs, watchMs} from './rules/pace.ts';
 import {answerMs, type Server} from './server.ts';
 
 /** The polling stops if the next probe is overdue by this long. */
@@ -32,7 +32,7 @@ export function watchPrimary(server: Server, here: Postmaster): void {
   const {run} = memory;
   const isPolling = run.watch !== undefined;
   const untilMs = performance.now() + server.context.service.monitorMs + orphanMs;
-  run.watch = {untilMs, pid: here.pid, look: () => pollOnce(server.apart(answerMs), here)};
+  run.watch = {untilMs, pid: here.pid, look: () => pollOnce(server.forBackground(answerMs), here)};
   if (isPolling) return;
   const isWanted = (): boolean => run === memory.run && performance.now() < run.watch!.untilMs;
   const watch = async (): Promise<void> => {
@@ -63,9 +63,13 @@ async function pollOnce(server: Server, here: Postmaster): Promise<boolean> {
 }
 
 /** Returns true if `node` is a synchronous standby that is disconnected or stuck. */
-function blocksCommits({memory: {run, course}}: Server, own: PgStatus, node: string): boolean {
-  if (course?.awaited.copies.some((one) => one === node) !== true) return false;
-  return standbyOf(own, node)?.streams !== true || hangs(run.paces?.get(node), own, node);
+function blocksCommits(
+  {memory: {run, lastSettingsInputs}}: Server,
+  own: PgStatus,
+  node: string,
+): boolean {
+  if (lastSettingsInputs?.awaited.copies.some((one) => one === node) !== true) return false;
+  return standbyOf(own, node)?.streams !== true || isStandbyStuck(run.paces?.get(node), own, node);
 }
 
 /**
@@ -87,7 +91,7 @@ export async function probeOrReuse(
 ): Promise<ProbeOutcome> {
   const {memory, context, resource} = server;
   const {run} = memory;
-  const calm = (run.calm ??= new Map());
+  const calm = (run.healthyOutcomes ??= new Map());
   const [last, nowMs] = [calm.get(resource.rid), performance.now()];
   const grounds = JSON.stringify([context.roles, context.record]);
   // An outcome is reused only by a scheduled probe, and only if the roles and the replication
@@ -101,11 +105,11 @@ export async function probeOrReuse(
     if (seen === last.look && run.watch && isThere(run.watch.pid)) return last.outcome;
   }
   calm.delete(resource.rid);
-  const look = memory.looks.get('')?.look;
+  const look = memory.statusCache.get('')?.look;
   const outcome = await probe(server);
   // The new outcome is cached only if the status did not change during the probe, and neither a
   // test write nor a change of synchronous standbys is in progress.
-  const isStable = look === memory.looks.get('')?.look && !run.trial && !run.proposedMs;
+  const isStable = look === memory.statusCache.get('')?.look && !run.testWrite && !run.proposedMs;
   const isHealthy = outcome.state === 'up' && outcome.impaired !== true && look?.waits === false;
   if (isStable && isHealthy) calm.set(resource.rid, {grounds, look, outcome, atMs: nowMs});
   return outcome;

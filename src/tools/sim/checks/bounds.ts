@@ -29,7 +29,7 @@ export class Bounds implements Observer {
     const sizes = this.#ledger.world.daemon(node)?.queueSizes;
     const {length: services} = engine.services;
     this.#check(node, 'effects in one turn', effects.length, effectsMax);
-    this.#check(node, 'orders', engine.orders.size, ordersMax);
+    this.#check(node, 'orders', engine.commandsInProgress.size, ordersMax);
     this.#check(node, 'dirty services', engine.dirty.length, services);
     this.#check(node, 'unprocessed internal events', engine.internal.length, 0);
     this.#check(node, 'extra heartbeats queued', engine.burst.length, 2);

@@ -12,7 +12,7 @@ import type {DaemonEvent, Observer, Turn} from '../observer.ts';
 
 import type {Ledger} from './ledger.ts';
 import {isExcused, type Excuse, type Report} from './rule.ts';
-import {binds, stands} from '../../../state/order-row.ts';
+import {appliesToNode, isActiveDirective} from '../../../state/order-row.ts';
 import type {OrderRow} from '../../../state/saved-state.ts';
 
 const stopVerbs: ReadonlySet<Command['verb']> = new Set(['freeze-stop', 'stop', 'restart']);
@@ -223,7 +223,8 @@ export class FrozenSilence implements Observer {
       if (!this.#saved.has(`${node}/${id}`)) this.#saved.set(`${node}/${id}`, this.#ledger.turn);
     }
     for (const row of before) {
-      if (!stands(row) || row.service === undefined || rows.some((one) => one === row)) continue;
+      if (!isActiveDirective(row) || row.service === undefined || rows.some((one) => one === row))
+        continue;
       this.#overruled.set(`${node}/${row.service}`, this.#ledger.turn);
     }
   }
@@ -232,14 +233,14 @@ export class FrozenSilence implements Observer {
   #isLifted(node: NodeName, over: NodeName): boolean {
     const [own = [], theirs = []] = [node, over].map((one) => this.#orders.get(one));
     const {turn} = this.#ledger.heardMade(node, over);
-    const lifted = new Set(own.flatMap((row) => (stands(row) ? [] : row.id)));
+    const lifted = new Set(own.flatMap((row) => (isActiveDirective(row) ? [] : row.id)));
     const heard = theirs.filter(({id}) => this.#saved.get(`${over}/${id}`)! <= turn);
     return [...own, ...heard].every(
       (row) =>
-        !stands(row) ||
+        !isActiveDirective(row) ||
         row.kind !== 'freeze' ||
         row.service !== undefined ||
-        !binds(row, over) ||
+        !appliesToNode(row, over) ||
         lifted.has(row.id),
     );
   }

@@ -85,7 +85,7 @@ export class LeaseMonotony implements Observer {
     const sight = start?.sights.get(machine);
     const found = {ledger: this.#ledger, service: service.config, node: holder, sight};
     if (isExcused(earlyStart, found)) return;
-    const restMs = machine.virtualMs(new NodeLease(engine).untilMs(service)) - call.atMs;
+    const restMs = machine.virtualMs(new NodeLease(engine).mustBeStoppedMs(service)) - call.atMs;
     if (restMs <= 0) return;
     this.#report({
       rule: 'S5',

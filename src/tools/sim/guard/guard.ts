@@ -12,11 +12,11 @@ import type {
   ToStopHelper,
 } from '../../../guard/messages.ts';
 import type {Child} from '../../../guard/messages.ts';
-import {storeRequest, type RequestOrder} from '../../../guard/lease-request.ts';
+import {storeRequest, type LeaseRequestInstructions} from '../../../guard/lease-request.ts';
 import {GuardProcess, type Connection} from '../../../guard/process.ts';
 import {sharedSize, type SharedMemory} from '../../../guard/renewals.ts';
-import {serveStops, type StopOrder} from '../../../guard/stop-helper.ts';
-import type {Line, LineListener} from '../../../guard/supervisor.ts';
+import {serveStops, type StopInstructions} from '../../../guard/stop-helper.ts';
+import type {GuardConnection, GuardConnectionListener} from '../../../guard/supervisor.ts';
 import type {SimEtcd} from '../arbiter.ts';
 import type {SharedDisk} from '../disk.ts';
 import type {Life} from '../life.ts';
@@ -64,7 +64,9 @@ export class SimGuard {
         const say = (message: FromLeaseWatcher) => process.event(() => listener.hear(message));
         return {
           tell: (order) =>
-            life.later(loadMs, () => watch(order as WatchOrder | RequestOrder, on, {life, say})),
+            life.later(loadMs, () =>
+              watch(order as WatchOrder | LeaseRequestInstructions, on, {life, say}),
+            ),
           kill: () => {
             this.#watchers.delete(life);
             life.kill();
@@ -76,7 +78,7 @@ export class SimGuard {
   }
 
   /** Connects the daemon that runs in `life`. A guard that is not paused greets at once. */
-  connect(life: Life, listener: LineListener): Line {
+  connect(life: Life, listener: GuardConnectionListener): GuardConnection {
     const daemon: Connection = {
       say(message) {
         if ('hello' in message) line.hello = message.hello;
@@ -84,7 +86,7 @@ export class SimGuard {
       },
       close: () => life.event(() => listener.closed(line)),
     };
-    const line: Line & {hello: Hello | null} = {
+    const line: GuardConnection & {hello: Hello | null} = {
       pid: this.#pid,
       hello: null,
       memory: this.#memory,
@@ -142,7 +144,7 @@ function startStopHelper(
           runTriggers: (call) => scripts.runTriggers(call),
           parallelMax: plansParallelMax,
         }),
-      unpack: (parcel) => parcel as StopOrder,
+      unpack: (parcel) => parcel as StopInstructions,
       endStarts({name}, done) {
         const starting = on.machine.resourcesOf(name).filter((one) => one.running('start') > 0);
         for (const resource of starting) resource.endLeft();
@@ -157,7 +159,7 @@ function startStopHelper(
 }
 
 function watch(
-  order: WatchOrder | RequestOrder,
+  order: WatchOrder | LeaseRequestInstructions,
   {media: {disks, etcd}}: GuardMachine,
   {life, say}: {readonly life: SimProcess; readonly say: (message: FromLeaseWatcher) => void},
 ): void {

@@ -9,7 +9,7 @@
  * and is then retried. After two such rounds, the file is assumed to be in the archive.
  */
 
-import type {PgStatus} from './look.ts';
+import type {PgStatus} from './status.ts';
 
 /** The slot that retains unarchived WAL. No node's slot can have this name. */
 export const archiveSlot = 'ha__archive';

@@ -9,10 +9,10 @@
 
 import type {NodeName} from '../../../../base/common/ids.ts';
 import type {Roles} from '../../../../base/common/roles.ts';
-import type {PgStatus} from './look.ts';
+import type {PgStatus} from './status.ts';
 
 /** The part of a replica's status that is also available from its files, without a connection. */
-export type Copy = Pick<
+export type PgReplicaStatus = Pick<
   PgStatus,
   | 'system'
   | 'major'
@@ -31,7 +31,7 @@ export type Copy = Pick<
 >;
 
 /** Returns true if this status came from a server that accepts queries, and not from its files. */
-export const isOpen = (copy: Copy): copy is PgStatus => 'slots' in copy;
+export const isQueriedStatus = (copy: PgReplicaStatus): copy is PgStatus => 'slots' in copy;
 
 /** The local node, the service's other nodes, and their roles as the engine sees them. */
 interface NodeView {
@@ -45,7 +45,10 @@ interface NodeView {
  * become the primary again. Starting it as a standby in the meantime would run a recovery, which
  * empties the unlogged tables.
  */
-export function mayStayShutDown({mark}: Copy, {node, others, context: {roles}}: NodeView): boolean {
+export function mayStayShutDown(
+  {mark}: PgReplicaStatus,
+  {node, others, context: {roles}}: NodeView,
+): boolean {
   // A standby must run, and so must a primary that is switching over to another node (`heir`).
   if (mark === null || roles?.heir !== undefined) return false;
   const leader = roles?.primary ?? roles?.promoting ?? null;
@@ -68,7 +71,7 @@ export interface ReplicaRepair {
    * - `keep`: clone the primary again, and keep the old data directory permanently, because it may
    *   hold acknowledged commits that exist nowhere else.
    */
-  readonly way: 'rewind' | 'fetch' | 'keep';
+  readonly method: 'rewind' | 'fetch' | 'keep';
   readonly why: string;
 }
 
@@ -76,25 +79,25 @@ export interface ReplicaRepair {
  * Returns the repair that the replica needs, or null if it can follow the primary as it is. `own`
  * must have been read before `primary`, or it could appear to be ahead.
  */
-export function replicaRepairFor(own: Copy, primary: PgStatus): ReplicaRepair | null {
+export function replicaRepairFor(own: PgReplicaStatus, primary: PgStatus): ReplicaRepair | null {
   const isDivergent = hasDivergentTimeline(own, primary);
   if (isDivergent || isPastFork(own, primary)) {
     // The WAL that only this replica has can contain acknowledged commits if it ran as a primary
     // without a synchronous standby (`isAlone`), or if the new primary was promoted with `--force`.
     if (own.mark?.isAlone === true || primary.mark?.isForced === true) {
-      return {way: 'keep', why: 'this copy may have confirmed commits that the primary lacks'};
+      return {method: 'keep', why: 'this copy may have confirmed commits that the primary lacks'};
     }
     const why = 'this copy has unconfirmed changes that the primary lacks';
-    return {way: isDivergent ? 'fetch' : 'rewind', why};
+    return {method: isDivergent ? 'fetch' : 'rewind', why};
   }
   // The histories agree. A clone is still needed if the standby has asked for more WAL, and the
   // primary has already removed that WAL.
   if (!own.hasAsked || own.position >= primary.oldest) return null;
-  return {way: 'fetch', why: 'the primary no longer has the WAL that this copy lacks'};
+  return {method: 'fetch', why: 'the primary no longer has the WAL that this copy lacks'};
 }
 
 /** Returns true if `other` has all the WAL that `own` has replayed. */
-export function isPrefix(own: Copy, other: Copy): boolean {
+export function isWalPrefixOf(own: PgReplicaStatus, other: PgReplicaStatus): boolean {
   return !hasDivergentTimeline(own, other) && !isPastFork(own, other);
 }
 
@@ -103,10 +106,10 @@ export function isPrefix(own: Copy, other: Copy): boolean {
  * number is. Two replicas that are promoted one after the other can choose the same timeline
  * number, and neither PostgreSQL nor pg_rewind can then tell that the timelines differ.
  */
-function hasDivergentTimeline(own: Copy, primary: Copy): boolean {
+function hasDivergentTimeline(own: PgReplicaStatus, primary: PgReplicaStatus): boolean {
   // The marker names the first timeline that a replica created by its own promotion. If the local
   // timeline is 3 and both markers say 3, each replica has created a different timeline 3.
-  const createdTimelineItself = ({mark}: Copy): boolean =>
+  const createdTimelineItself = ({mark}: PgReplicaStatus): boolean =>
     mark !== null && mark.timeline > 0 && mark.timeline <= own.timeline;
   if (createdTimelineItself(own) && createdTimelineItself(primary)) return true;
   // Otherwise, each earlier timeline must end at the same position in both histories.
@@ -117,7 +120,7 @@ function hasDivergentTimeline(own: Copy, primary: Copy): boolean {
 }
 
 /** Returns true if `own` has replayed beyond the end of its timeline in the primary's history. */
-function isPastFork(own: Copy, primary: Copy): boolean {
+function isPastFork(own: PgReplicaStatus, primary: PgReplicaStatus): boolean {
   const ends = [...primary.history, {timeline: primary.timeline, end: primary.position}];
   return own.applied > (ends.find(({timeline}) => timeline === own.timeline)?.end ?? -1);
 }

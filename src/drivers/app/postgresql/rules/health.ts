@@ -1,6 +1,6 @@
 /** Decides when a running server counts as failed. All times are from the monotonic clock. */
 
-import type {PgStatus} from './look.ts';
+import type {PgStatus} from './status.ts';
 
 /**
  * A primary that cannot commit for this long fails over to a standby. The limit is generous because

@@ -9,7 +9,7 @@ import {choice, count, flag, object, orNull, text} from '../../../../base/common
 import type {Field} from '../../../../base/common/fields.ts';
 
 /** What a node's files show about its data directory. */
-export interface Stored {
+export interface DataDirectoryState {
   readonly system: string;
   /**
    * `unsignalled` means that the data last ran as a standby, but has no `standby.signal` now.
@@ -27,12 +27,12 @@ export interface Stored {
 }
 
 /** One daemon's report to the other nodes. `stored` is null if that node has no database. */
-export interface Told {
-  readonly stored: Stored | null;
+export interface DataDirectoryReport {
+  readonly stored: DataDirectoryState | null;
 }
 
 /** Validates a report that has arrived from another node. */
-export const told: Field<Told> = object({
+export const dataDirectoryReportField: Field<DataDirectoryReport> = object({
   stored: orNull(
     object({
       system: text(20),
@@ -50,19 +50,19 @@ export const told: Field<Told> = object({
 export interface Claim {
   readonly node: string;
   /** The first node in the service's `nodes`. */
-  readonly first: string;
+  readonly firstNode: string;
   /** The node that ran the service last, or null before its first start. */
-  readonly writer: string | null;
-  readonly own: Stored;
+  readonly lastPrimary: string | null;
+  readonly own: DataDirectoryState;
   /** The other nodes' reports, with null for a node that has not answered. */
-  readonly others: ReadonlyMap<string, Told | null>;
+  readonly others: ReadonlyMap<string, DataDirectoryReport | null>;
 }
 
 /** A reason why the local data cannot be taken as the original. */
 export interface Objection {
   readonly detail: string;
   /** True if the objection may go away shortly, so that waiting is worthwhile. */
-  readonly passes?: true;
+  readonly isTransient?: true;
 }
 
 /** An upper bound on the size of a shutdown checkpoint record, which is the last one in the WAL. */
@@ -70,10 +70,10 @@ const lastRecordBytes = 256;
 
 /** Returns the reason why the local data cannot be taken as the original, or null if it can. */
 export function adoptionObstacle(claim: Claim): Objection | null {
-  const {node, first, writer, own, others} = claim;
-  if (writer !== null && writer !== node) return {detail: `${writer} wrote last`};
+  const {node, firstNode, lastPrimary, own, others} = claim;
+  if (lastPrimary !== null && lastPrimary !== node) return {detail: `${lastPrimary} wrote last`};
   // Before the first start, the first node's data is the original unless a report contradicts that.
-  const isDefaultOriginal = writer === null && node === first;
+  const isDefaultOriginal = lastPrimary === null && node === firstNode;
   const copies = [...others].flatMap(([name, one]) => (one?.stored ? {name, ...one.stored} : []));
   for (const other of copies) {
     const detail = competingClaim(own, other, isDefaultOriginal);
@@ -84,15 +84,15 @@ export function adoptionObstacle(claim: Claim): Objection | null {
   const running = sameDatabase.find(({isForeign}) => isForeign);
   if (running !== undefined) {
     const detail = `PostgreSQL on ${running.name} runs without ha: stop it, and disable its unit`;
-    return {detail, passes: true};
+    return {detail, isTransient: true};
   }
   if (isDefaultOriginal) return null;
   // Any other node needs evidence: a standby of its database. Before the first start, every node
   // must also have answered.
   const [unanswered] = [...others].find(([, one]) => one === null) ?? [];
   const hasStandby = sameDatabase.some(({kind}) => kind === 'standby');
-  if (unanswered !== undefined && (writer === null || !hasStandby))
-    return {detail: `${unanswered} does not tell what it has`, passes: true};
+  if (unanswered !== undefined && (lastPrimary === null || !hasStandby))
+    return {detail: `${unanswered} does not tell what it has`, isTransient: true};
   // A database without a standby might just be the empty one that a package has created.
   return hasStandby ? null : {detail: 'no other node has a standby of it'};
 }
@@ -101,7 +101,11 @@ export function adoptionObstacle(claim: Claim): Objection | null {
  * Returns the reason why `other` could be the original instead of `own`, or null.
  * `isDefaultOriginal` is true on the first of `nodes` before the service has ever run.
  */
-function competingClaim(own: Stored, other: Stored, isDefaultOriginal: boolean): string | null {
+function competingClaim(
+  own: DataDirectoryState,
+  other: DataDirectoryState,
+  isDefaultOriginal: boolean,
+): string | null {
   if (other.kind === 'marked') return 'has the data that ha has used as the primary';
   if (other.system !== own.system)
     return other.kind === 'standby' ? 'has a standby of another database' : null;

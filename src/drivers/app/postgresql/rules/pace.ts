@@ -4,7 +4,7 @@
  * times are from the monotonic clock.
  */
 
-import {standbyOf, type PgStandbysStatus} from './look.ts';
+import {standbyOf, type PgStandbysStatus} from './status.ts';
 
 /** The interval at which the primary is polled. */
 export const watchMs = 1_000;
@@ -82,19 +82,23 @@ export function withLoss(pace: Pace, nowMs: number): Pace {
  * Returns the length of the standby's probation. Every loss of a synchronous standby stalls
  * commits, so a flapping standby must first show that it is stable.
  */
-export function trialMs({lostMs}: Pace, nowMs: number): number {
+export function probationLengthMs({lostMs}: Pace, nowMs: number): number {
   return probationsMs[lostMs.filter((ms) => nowMs - ms < forgetMs).length]!;
 }
 
 /** Returns true if the standby is still on probation, and so must not become synchronous yet. */
 export function isOnProbation(pace: Pace, nowMs: number): boolean {
-  return nowMs - (pace.wellSinceMs ?? nowMs) < trialMs(pace, nowMs);
+  return nowMs - (pace.wellSinceMs ?? nowMs) < probationLengthMs(pace, nowMs);
 }
 
 /**
  * Returns true if the standby is stuck. `primary` may be newer than `pace`, so this also checks
  * that the standby has not advanced since.
  */
-export function hangs(pace: Pace | undefined, primary: PgStandbysStatus, node: string): boolean {
+export function isStandbyStuck(
+  pace: Pace | undefined,
+  primary: PgStandbysStatus,
+  node: string,
+): boolean {
   return pace?.isStuck === true && standbyOf(primary, node)?.position === pace.position;
 }

@@ -11,14 +11,14 @@
 
 import {isCoveredBy, type CopyRecord} from '../../../../base/common/copy-record.ts';
 import type {NodeName} from '../../../../base/common/ids.ts';
-import {isPrefix, type Copy} from './following.ts';
-import {identityMismatch, type PgStatus} from './look.ts';
+import {isWalPrefixOf, type PgReplicaStatus} from './following.ts';
+import {identityMismatch, type PgStatus} from './status.ts';
 
 /** The local replica, together with everything that the decision about its promotion needs. */
 export interface Candidate {
   readonly node: NodeName;
   readonly nodes: readonly NodeName[];
-  readonly own: Copy;
+  readonly own: PgReplicaStatus;
   /** The status of each other server that has responded. */
   readonly others: ReadonlyMap<NodeName, PgStatus>;
   /** The replication record, or undefined if the service has none yet. */
@@ -30,14 +30,14 @@ export interface Candidate {
 }
 
 /** A reason to refuse a promotion. */
-export interface Doubt {
+export interface PromotionObstacle {
   /** `--force` overrides only `outdated`. */
   readonly code: 'outdated' | 'mismatch' | 'held-elsewhere';
   readonly detail: string;
 }
 
 /** Returns the reason why the local replica must not be promoted, or null if it may be. */
-export function promotionObstacle(candidate: Candidate): Doubt | null {
+export function promotionObstacle(candidate: Candidate): PromotionObstacle | null {
   const {own, others, record} = candidate;
   for (const [name, other] of others) {
     if (other.writes) return {code: 'held-elsewhere', detail: `PostgreSQL on ${name} writes`};
@@ -63,7 +63,7 @@ export function promotionObstacle(candidate: Candidate): Doubt | null {
  * timeline whenever another replica could have different WAL at the same positions, because only
  * the timeline then tells the two apart.
  */
-export function keepsTimeline(candidate: Candidate, isForcedWithNodesDown: boolean): boolean {
+export function mayKeepTimeline(candidate: Candidate, isForcedWithNodesDown: boolean): boolean {
   const {own, others} = candidate;
   if (isForcedWithNodesDown || promotionObstacle(candidate) !== null) return false;
   // A later timeline is already known here, so the current one has ended.
@@ -80,7 +80,7 @@ export function keepsTimeline(candidate: Candidate, isForcedWithNodesDown: boole
 function nodesAheadByRecord(candidate: Candidate, record: CopyRecord): readonly NodeName[] {
   const {node, own, others} = candidate;
   const {writer, copies} = record;
-  const source = sourceFor(candidate);
+  const source = catchUpSource(candidate);
   if (source !== undefined) return [source];
   // The last primary has every acknowledged commit, unless its data was replaced.
   if (node === writer)
@@ -94,7 +94,7 @@ function nodesAheadByRecord(candidate: Candidate, record: CopyRecord): readonly 
     if (other?.isSettled !== true || isEarlierPrimary(record, node, own)) return name === node;
     // A standby that has not started following the last primary has no WAL from its timeline.
     if (copies.includes(node) && other.timeline < own.timeline) return true;
-    return other.position <= own.position && isPrefix(other, own);
+    return other.position <= own.position && isWalPrefixOf(other, own);
   };
   // A record of version 0 comes from release 0.3, which did not report which standby it waited for.
   const acks = record.version === 0 ? Math.min(1, record.acks) : record.acks;
@@ -109,19 +109,19 @@ function nodesAheadByRecord(candidate: Candidate, record: CopyRecord): readonly 
  * Returns true if `other` is a standby that has replayed more WAL than the last primary (`own`)
  * still has. This happens when the primary's data has been restored from a backup.
  */
-function isStandbyAheadOfPrimary(own: Copy, other: PgStatus): boolean {
+function isStandbyAheadOfPrimary(own: PgReplicaStatus, other: PgStatus): boolean {
   // The marker is written before a promotion, so if it names a timeline that the WAL has not
   // reached, the promotion was interrupted. This replica had every acknowledged commit when that
   // promotion began, so any additional WAL on the standby was never acknowledged.
   if ((own.mark?.timeline ?? 0) > own.timeline) return false;
-  return other.mark === null && other.applied > own.position && isPrefix(own, other);
+  return other.mark === null && other.applied > own.position && isWalPrefixOf(own, other);
 }
 
 /**
  * Returns true if `node` was a primary before the last primary, and has not followed it since. Its
  * timeline may have the same number as the last primary's, but different contents.
  */
-function isEarlierPrimary({writer}: CopyRecord, node: NodeName, {mark}: Copy): boolean {
+function isEarlierPrimary({writer}: CopyRecord, node: NodeName, {mark}: PgReplicaStatus): boolean {
   return node !== writer && mark !== null;
 }
 
@@ -130,12 +130,14 @@ function isEarlierPrimary({writer}: CopyRecord, node: NodeName, {mark}: Copy): b
  * advanced node in the record whose WAL continues the local WAL. Catching up in this way allows any
  * standby to take over. A former primary gets no source, because its WAL must stay unchanged.
  */
-export function sourceFor({own, others, record}: Candidate): NodeName | undefined {
+export function catchUpSource({own, others, record}: Candidate): NodeName | undefined {
   if (record === undefined || own.mark !== null) return undefined;
   const sources = [record.writer, ...record.copies].filter((name) => {
     const other = others.get(name);
     if (other === undefined || other.writes || isEarlierPrimary(record, name, other)) return false;
-    return other.system === own.system && other.position > own.position && isPrefix(own, other);
+    return (
+      other.system === own.system && other.position > own.position && isWalPrefixOf(own, other)
+    );
   });
   const mostAdvancedFirst = (one: PgStatus, other: PgStatus): number =>
     other.timeline - one.timeline || other.position - one.position;
@@ -177,7 +179,7 @@ export function isFirstStart({own, others, hasRun}: Candidate): boolean {
  * Returns true if `own` was the primary more recently than `other`. The markers' epochs decide, but
  * the WAL must agree with them, because epochs restart from zero if all nodes lose their state.
  */
-function wroteAfter(own: Copy, other: PgStatus | undefined): boolean {
+function wroteAfter(own: PgReplicaStatus, other: PgStatus | undefined): boolean {
   if (own.mark === null || other === undefined) return false;
   if (own.mark.epoch <= (other.mark?.epoch ?? -1)) return false;
   // If the local promotion was interrupted before it created its timeline, only timelines count.

@@ -18,7 +18,7 @@ import {removed} from '../../ownership/own-conditions.ts';
 import {answer, reply} from '../../state/emit.ts';
 import {isAlive, type PeerRuntime} from '../../state/peer.ts';
 import type {ServiceRuntime} from '../../state/service.ts';
-import {claimOf, markDirty, type Engine, type Order} from '../../state/state.ts';
+import {claimOf, markDirty, type Engine, type CommandInProgress} from '../../state/state.ts';
 import type {Answer, Command} from '../../state/types.ts';
 import {instanceOn} from '../../state/instances.ts';
 import {orderingDelayMs} from './children-first.ts';
@@ -31,7 +31,7 @@ const slackMs = 30_000;
  * Returns how many ms one move of the service may take. It allows one start, two stops and two
  * probes of each resource, plus a margin.
  */
-export function orderBudgetMs({config}: ServiceRuntime): number {
+export function moveBudgetMs({config}: ServiceRuntime): number {
   return config.resources.reduce(
     (sum, {startMs, stopMs, probeMs}) => sum + startMs + 2 * stopMs + 2 * probeMs,
     slackMs,
@@ -39,7 +39,7 @@ export function orderBudgetMs({config}: ServiceRuntime): number {
 }
 
 /** Returns the refusal for a command that `exceedsCommandLimit` has rejected. */
-export function tooManyOrders(): Answer {
+export function tooManyCommandsAnswer(): Answer {
   return answer(exitCodes.busy, `${ordersMax} commands are already running; try again`);
 }
 
@@ -58,7 +58,10 @@ const waitingVerbs: ReadonlySet<Command['verb']> = new Set([
  * Returns true if the command must be refused, because its client would have to wait and the
  * maximum number of clients is already waiting. Call this before the command changes anything.
  */
-export function isOneTooMany({orders, standing, preparing}: Engine, command: Command): boolean {
+export function exceedsCommandLimit(
+  {commandsInProgress, standing, preparing}: Engine,
+  command: Command,
+): boolean {
   // Two more kinds of command keep their client waiting:
   // - A command such as `ha freeze` or `ha drain` that is addressed to a named node or to all nodes
   //   (`on`) waits until the peers have received it.
@@ -69,7 +72,7 @@ export function isOneTooMany({orders, standing, preparing}: Engine, command: Com
   // directives with the peers (`standing`), and the switchovers that wait for a readiness check
   // (`preparing`).
   const others = standing.awaited.length + standing.early.length + (preparing?.length ?? 0);
-  return waits && orders.size + others >= ordersMax;
+  return waits && commandsInProgress.size + others >= ordersMax;
 }
 
 /**
@@ -77,7 +80,7 @@ export function isOneTooMany({orders, standing, preparing}: Engine, command: Com
  * The command times out after twice `moveBudgetMs`, plus the time that the service may have to wait
  * for its parents and dependents.
  */
-export function openOrder(
+export function trackCommand(
   engine: Engine,
   service: ServiceRuntime,
   command: {
@@ -89,12 +92,12 @@ export function openOrder(
     readonly along?: readonly ServiceName[];
   },
 ): void {
-  engine.orders.set(command.id, {
+  engine.commandsInProgress.set(command.id, {
     along: [],
     ...command,
     service: service.config.name,
     startedMs: engine.nowMs,
-    deadlineMs: engine.nowMs + 2 * orderBudgetMs(service) + orderingDelayMs(engine, service),
+    deadlineMs: engine.nowMs + 2 * moveBudgetMs(service) + orderingDelayMs(engine, service),
     epoch: service.epoch,
   });
   markDirty(engine, service);
@@ -129,8 +132,8 @@ const peerReportWaitMsMax = 10_000;
  * gets a reply. Called at each heartbeat, because the engine otherwise only reviews services that
  * have changed.
  */
-export function wakeOverdue(engine: Engine): void {
-  for (const {service: name, deadlineMs} of engine.orders.values()) {
+export function wakeOverdueCommands(engine: Engine): void {
+  for (const {service: name, deadlineMs} of engine.commandsInProgress.values()) {
     const service = engine.nowMs < deadlineMs ? undefined : engine.byName.get(name);
     if (service !== undefined) markDirty(engine, service);
   }
@@ -140,13 +143,13 @@ export function wakeOverdue(engine: Engine): void {
  * Replies to a service's finished commands, and removes them from the list. Called after each
  * evaluation of the service.
  */
-export function settleOrders(engine: Engine, service: ServiceRuntime): void {
-  if (engine.orders.size === 0) return;
-  for (const command of engine.orders.values()) {
+export function replyToFinishedCommands(engine: Engine, service: ServiceRuntime): void {
+  if (engine.commandsInProgress.size === 0) return;
+  for (const command of engine.commandsInProgress.values()) {
     if (command.service !== service.config.name) continue;
     const ended = outcomeOf(engine, service, command);
     if (ended === null) continue;
-    engine.orders.delete(command.id);
+    engine.commandsInProgress.delete(command.id);
     reply(engine, command.id, ended);
   }
 }
@@ -154,7 +157,11 @@ export function settleOrders(engine: Engine, service: ServiceRuntime): void {
 /**
  * Returns the reply to a command if it has finished or timed out, or null if it is still running.
  */
-function outcomeOf(engine: Engine, service: ServiceRuntime, command: Order): Answer | null {
+function outcomeOf(
+  engine: Engine,
+  service: ServiceRuntime,
+  command: CommandInProgress,
+): Answer | null {
   if (engine.nowMs >= command.deadlineMs) {
     const what =
       command.verb === 'part' ? 'the command for the selected resources of' : command.verb;
@@ -184,7 +191,11 @@ function outcomeOf(engine: Engine, service: ServiceRuntime, command: Order): Ans
  * Returns the reply to a command that starts the service, or null while the start is still in
  * progress. If the start is blocked for a lasting reason, this function also cancels it.
  */
-function startOutcome(engine: Engine, service: ServiceRuntime, command: Order): Answer | null {
+function startOutcome(
+  engine: Engine,
+  service: ServiceRuntime,
+  command: CommandInProgress,
+): Answer | null {
   const {state, cause} = service;
   const name = command.service;
   if (state === 'STARTED' || state === 'FROZEN_START') {
@@ -223,7 +234,7 @@ function startOutcome(engine: Engine, service: ServiceRuntime, command: Order): 
   // For any other reason the command fails at once, and does not wait.
   withdrawStart(service);
   const exit = exitCodeOfRefusal(reason);
-  const runningPeer = runnerOf(engine, service);
+  const runningPeer = peerRunningService(engine, service);
   const hint = runningPeer === null ? '' : `; to move it: ha switch ${name} --to ${engine.node}`;
   return answer(exit, `${name} is not started: ${service.waiting.detail}${hint}`);
 }
@@ -240,7 +251,7 @@ function exitCodeOfRefusal(reason: ReasonCode): number {
 /** Returns the reply to a stop command, or null while the stop is still in progress. */
 export function stopOutcome(
   service: ServiceRuntime,
-  command: Pick<Order, 'service' | 'startedMs'>,
+  command: Pick<CommandInProgress, 'service' | 'startedMs'>,
 ): Answer | null {
   const {state} = service;
   // A stop of individual resources is still running.
@@ -256,7 +267,11 @@ export function stopOutcome(
 }
 
 /** Returns the reply to `ha switch`, or null while the switchover is still in progress. */
-function switchOutcome(engine: Engine, service: ServiceRuntime, command: Order): Answer | null {
+function switchOutcome(
+  engine: Engine,
+  service: ServiceRuntime,
+  command: CommandInProgress,
+): Answer | null {
   const name = command.service;
   if (service.state === 'STOP_FAILED') {
     return answer(exitCodes.failed, `${name} could not be stopped here: ${service.cause.detail}`);
@@ -291,8 +306,8 @@ function switchOutcome(engine: Engine, service: ServiceRuntime, command: Order):
       `${name} did not start on ${command.target ?? 'another node'}, so it runs here again`,
     );
   }
-  if (isOnItsWay(engine, service)) return null;
-  const runningPeer = service.state === 'STARTED' ? null : runnerOf(engine, service);
+  if (isServiceInTransit(engine, service)) return null;
+  const runningPeer = service.state === 'STARTED' ? null : peerRunningService(engine, service);
   if (runningPeer !== null) {
     const target = command.target ?? 'another node';
     const text = `${name} did not move to ${target}, and is running on ${runningPeer} again`;
@@ -327,10 +342,14 @@ function instanceSwitchOutcome(
  * Returns the reply to `ha switch` once the service runs on `node`. Returns null while the services
  * that must run on the same node (`along`) are still moving.
  */
-function groupOutcome(engine: Engine, {service, along}: Order, node: NodeName): Answer | null {
+function groupOutcome(
+  engine: Engine,
+  {service, along}: CommandInProgress,
+  node: NodeName,
+): Answer | null {
   const others = along.flatMap((name) => engine.byName.get(name) ?? []);
-  const notMoved = others.filter((one) => runnerOf(engine, one) !== node);
-  if (notMoved.some((one) => isOnItsWay(engine, one))) return null;
+  const notMoved = others.filter((one) => peerRunningService(engine, one) !== node);
+  if (notMoved.some((one) => isServiceInTransit(engine, one))) return null;
   const lines = [service, ...along].map((name) => {
     const hasStayed = notMoved.some(({config}) => config.name === name);
     return hasStayed
@@ -347,7 +366,7 @@ function groupOutcome(engine: Engine, {service, along}: Order, node: NodeName): 
 function restartAfterFailedSwitch(
   engine: Engine,
   service: ServiceRuntime,
-  command: Order,
+  command: CommandInProgress,
 ): Answer | null {
   const {config, pendingStart, waiting} = service;
   // A service with `orchestrate = ha` starts again by itself, unless it last ran here and this is
@@ -371,7 +390,7 @@ function restartAfterFailedSwitch(
  * report is not checked, so this also finds an old instance that kept running while its node was
  * unreachable. For a clone, only the node to which this instance is moving is considered.
  */
-export function runnerOf(
+export function peerRunningService(
   engine: Engine,
   service: ServiceRuntime,
   states: readonly ServiceState[] = ['STARTED'],
@@ -386,7 +405,7 @@ export function runnerOf(
 }
 
 /** True while the service is being moved, or while another node is starting or stopping it. */
-export function isOnItsWay(engine: Engine, service: ServiceRuntime): boolean {
+export function isServiceInTransit(engine: Engine, service: ServiceRuntime): boolean {
   const transitional = ['START_READY', 'STARTING', 'STOPPING'];
   const states = [...engine.peers.values()].map((peer) => claimOf(service, peer)?.state ?? '');
   return service.handTo !== 0 || states.some((state) => transitional.includes(state));

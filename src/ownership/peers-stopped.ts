@@ -9,36 +9,36 @@ import type {Verdict} from '../judge/types.ts';
 import {exitCodes} from '../base/common/exit-codes.ts';
 import type {NodeName} from '../base/common/ids.ts';
 import type {ServiceState} from '../base/common/words.ts';
-import {noteJudged, type Reading} from './evidence.ts';
+import {noteJudged, type TurnEvidence} from './evidence.ts';
 import {isDown} from '../state/claims.ts';
 import {cause} from '../state/emit.ts';
 import {isAlive, isOff, type Judged, type PeerRuntime, isTooOld} from '../state/peer.ts';
 import type {ServiceRuntime} from '../state/service.ts';
 import {claimOf, type Engine} from '../state/state.ts';
 import {isDownByReport, refuseWeakCrossSiteProof} from './other-site.ts';
-import {ours, no, stalled, type Over, type Refusal} from './refusal.ts';
+import {asLocalRefusal, no, stallRefusal, type StoppedPeer, type Refusal} from './refusal.ts';
 import {outlivesPeerLease, renewsLease, requestTakeoverClaim} from './arbiter.ts';
 import {fenceCooldownMs} from '../state/fences.ts';
 import {refuseUntilPeerProbe} from './fresh-probe.ts';
-import {refuseIfDirectivesMissing} from './orders-rule.ts';
+import {refuseIfDirectivesMissing} from './directives-rule.ts';
 import {tooOldText} from '../base/common/too-old.ts';
 
 /**
  * Checks that each other node of the service is either reachable and not running the service, or
  * proven to have stopped it. On success, `over` lists the nodes for which such a proof was used.
  */
-export function passPeers(
+export function checkPeersStopped(
   engine: Engine,
   service: ServiceRuntime,
-  reading: Reading,
-): Refusal | {readonly ok: true; readonly over: readonly Over[]} {
+  reading: TurnEvidence,
+): Refusal | {readonly ok: true; readonly over: readonly StoppedPeer[]} {
   const missingDirectives = refuseIfDirectivesMissing(engine);
   if (missingDirectives !== null) return missingDirectives;
-  const over: Over[] = [];
+  const over: StoppedPeer[] = [];
   for (const node of service.config.nodes) {
     const peer = engine.peers.get(node);
     if (peer === undefined) continue;
-    const outcome = passPeer({engine, service, peer, reading});
+    const outcome = checkPeerStopped({engine, service, peer, reading});
     if (outcome.ok) {
       if (outcome.judged !== null) over.push({peer, ...outcome.judged});
       continue;
@@ -47,7 +47,7 @@ export function passPeers(
     // flagged as local tells the other nodes that it is not.
     const runsOnPeer = outcome.cause.reason === 'peer-runs-it';
     return runsOnPeer && wouldSwitchoverLackProof(engine, service, reading)
-      ? ours(outcome)
+      ? asLocalRefusal(outcome)
       : outcome;
   }
   return {ok: true, over};
@@ -61,7 +61,7 @@ export function passPeers(
 function wouldSwitchoverLackProof(
   engine: Engine,
   service: ServiceRuntime,
-  reading: Reading,
+  reading: TurnEvidence,
 ): boolean {
   const unproven = unprovenPeers(engine, service, {reading, target: engine.node});
   return unproven.some(({peer, judged, weak}) => {
@@ -90,14 +90,14 @@ interface Unproven {
 export function unprovenPeers(
   engine: Engine,
   service: ServiceRuntime,
-  {reading, target}: {readonly reading: Reading; readonly target: NodeName},
+  {reading, target}: {readonly reading: TurnEvidence; readonly target: NodeName},
 ): readonly Unproven[] {
   const {config} = service;
   return config.nodes.flatMap((node): readonly Unproven[] => {
     const peer = engine.peers.get(node);
     if (peer === undefined || isAlive(peer)) return [];
     if (isDownByReport(engine, service, peer, target)) return [];
-    const judged = reading.judged(peer, config.name, config.serviceClass);
+    const judged = reading.judgePeer(peer, config.name, config.serviceClass);
     const {verdict} = judged;
     const weak = refuseWeakCrossSiteProof(engine, service, {peer, verdict, movesTo: target});
     return weak === null && verdict.decision === 'take' ? [] : [{peer, judged, weak}];
@@ -117,16 +117,16 @@ interface PeerQuestion {
   readonly engine: Engine;
   readonly service: ServiceRuntime;
   readonly peer: PeerRuntime;
-  readonly reading: Reading;
+  readonly reading: TurnEvidence;
 }
 
 type PeerAnswer = Refusal | {readonly ok: true; readonly judged: Judged | null};
 
 /**
- * Checks `peersOut` for one peer. On success, `judged` holds the verdict that proves that the peer
- * has stopped the service, or null if the peer's own report was enough.
+ * Checks `peersOut` for one peer. On success, `judged` holds the verdict that proves that the
+ * peer has stopped the service, or null if the peer's own report was enough.
  */
-export function passPeer(question: PeerQuestion): PeerAnswer {
+export function checkPeerStopped(question: PeerQuestion): PeerAnswer {
   const {engine, service, peer, reading} = question;
   const passedByReport = {ok: true, judged: null} as const;
   if (isAlive(peer))
@@ -139,7 +139,7 @@ export function passPeer(question: PeerQuestion): PeerAnswer {
     const hint = `to end the freeze: ha unfreeze ${service.config.name}`;
     return no('peer-frozen', `the service was frozen while it ran on ${peer.name}; ${hint}`);
   }
-  const judged = reading.judged(peer, service.config.name, service.config.serviceClass);
+  const judged = reading.judgePeer(peer, service.config.name, service.config.serviceClass);
   const {verdict} = judged;
   noteVerdict(engine, {service, peer, judged});
   const {reason} = verdict.cause;
@@ -147,7 +147,7 @@ export function passPeer(question: PeerQuestion): PeerAnswer {
   if (reason === 'arbiter-wait' || reason === 'disk-wait') requestTakeoverClaim(engine, peer);
   // After a stall of this daemon, the refusal carries a timer, because an unreachable peer sends no
   // heartbeat that would trigger the next check.
-  if (reading.own.stalled) return stalled(engine);
+  if (reading.own.stalled) return stallRefusal(engine);
   const refusal =
     refuseUnlessProven(question, verdict) ??
     refuseWeakCrossSiteProof(engine, service, {peer, verdict}) ??
@@ -161,7 +161,7 @@ function refuseUnlessProven({engine, peer}: PeerQuestion, verdict: Verdict): Ref
   const {cause: why} = verdict;
   const waitMs = why.reason === 'fenced-recently' ? fenceCooldownMs(engine, peer) : verdict.waitMs;
   const refusal = {ok: false, cause: why, waitMs, exit: exitCodes.noProof} as const;
-  return isProofUnderWay(engine, peer, verdict) ? refusal : ours(refusal);
+  return isProofUnderWay(engine, peer, verdict) ? refusal : asLocalRefusal(refusal);
 }
 
 /**
@@ -238,11 +238,13 @@ function refuseIfReportsUnreliable({engine, peer}: PeerQuestion): Refusal | null
     const why = cause('duplicate-node', detail);
     return {ok: false, cause: why, waitMs: youngMs, exit: exitCodes.failed};
   }
-  if (!peer.heardThisLife) {
-    return ours(no('peer-unheard', `${name} has not answered this daemon yet`));
+  if (!peer.wasEverConnected) {
+    return asLocalRefusal(no('peer-unheard', `${name} has not answered this daemon yet`));
   }
   if (peer.proven) return null;
-  return ours(no('one-way', `${name} has not acknowledged this node's recent heartbeats`));
+  return asLocalRefusal(
+    no('one-way', `${name} has not acknowledged this node's recent heartbeats`),
+  );
 }
 
 /** Refuses unless a reachable peer reports that it does not run the service. */

@@ -15,11 +15,11 @@
 import {backupMs, checkMs, lastStepsMs} from '../base/common/ending.ts';
 import {noKillTarget, type KillTarget} from '../base/common/kill-target.ts';
 import type {ServiceName} from '../base/common/ids.ts';
-import {canSuspend, removalOf, Suspension, type ResourcePorts} from './suspension.ts';
-import type {FoundHold, Grant, GuardNews, Term} from './types.ts';
+import {canSuspend, deferredAddressRemoval, Suspension, type ResourcePorts} from './suspension.ts';
+import type {PendingDeadline, LeaseExtension, GuardNews, ServiceDeadline} from './types.ts';
 
 /** The actions that the enforcer can take. None of these functions may throw or block. */
-export interface HoldPorts extends ResourcePorts {
+export interface EnforcerPorts extends ResourcePorts {
   /**
    * Begins the normal stop, whose progress is reported to `Guard.resourceStopped` and
    * `Guard.stopEnded`. Returns false if the stop cannot begin yet. In that case, call `Guard.tick`
@@ -31,8 +31,8 @@ export interface HoldPorts extends ResourcePorts {
 }
 
 /** The guard's state that all services share. Only the class `Guard` changes it. */
-export interface Situation {
-  readonly ports: HoldPorts;
+export interface SharedGuardState {
+  readonly ports: EnforcerPorts;
   /**
    * 0 in the guard process. The daemon runs the same code as a backup guard, whose clock is set
    * back by this many ms, so that it acts only if the real guard is late.
@@ -47,11 +47,11 @@ export interface Situation {
    * Checks that the main process of each resource is still in its cgroup. If one has left it, a
    * kill would miss that process, so the kill target is marked as incomplete.
    */
-  readonly verify: (service: ServiceName) => void;
+  readonly recheckMainProcesses: (service: ServiceName) => void;
   /** From this time on the daemon counts as absent. */
-  readonly absentMs: number;
+  readonly daemonAbsentMs: number;
   /** True from the start of a daemon until it first sends deadlines. */
-  readonly isExpecting: boolean;
+  readonly isDaemonStarting: boolean;
   /** True if the guard is allowed to reset the node. */
   readonly mayReset: boolean;
   /** True while all other nodes are off. */
@@ -60,12 +60,12 @@ export interface Situation {
    * No node can take over before this time. It comes from the lease watcher, a helper process that
    * checks for takeovers while all other nodes are off.
    */
-  readonly keptMs: number;
+  readonly noTakeoverBeforeMs: number;
   /**
    * The deadlines that the guard has gained by requesting a longer lease. With `lease = short`, a
    * healthy node has a short lease, and the guard requests the full-length one if the daemon fails.
    */
-  readonly grantedMs: Grant['untilMs'];
+  readonly grantedMs: LeaseExtension['untilMs'];
   /** When the guard last woke from a stall. */
   readonly wokeMs: number;
 }
@@ -102,10 +102,10 @@ const suspendedPollMs = 500;
  * `monitorSuspension` and `confirmKill`. Each returns when it must be called again, or Infinity if
  * it has nothing to do.
  */
-export class Hold {
+export class DeadlineEnforcer {
   readonly #service: ServiceName;
-  readonly #guard: Situation;
-  #deadline: Term;
+  readonly #guard: SharedGuardState;
+  #deadline: ServiceDeadline;
   /**
    * How far the enforcement has progressed:
    * - `held`: the guard has not acted.
@@ -140,7 +140,12 @@ export class Hold {
   /** When the node is reset if anything is left. */
   #resetMs = 0;
 
-  constructor(guard: Situation, service: ServiceName, deadline: Term, atMs: number) {
+  constructor(
+    guard: SharedGuardState,
+    service: ServiceName,
+    deadline: ServiceDeadline,
+    atMs: number,
+  ) {
     this.#guard = guard;
     this.#service = service;
     this.#deadline = deadline;
@@ -161,7 +166,7 @@ export class Hold {
    * `service`). The other scope, `addresses`, only requires that the IP addresses are removed.
    */
   get isPendingLease(): boolean {
-    const isSuspended = this.#phase === 'suspended' && this.#suspension!.isSettled;
+    const isSuspended = this.#phase === 'suspended' && this.#suspension!.hasTakenEffect;
     return this.#deadline.scope === 'service' && !this.isOver && !isSuspended;
   }
 
@@ -172,12 +177,12 @@ export class Hold {
 
   /** The deadline if it may still lead to a reset, else Infinity. */
   get resettableMs(): number {
-    const isSafe = this.isOver || this.#suspension?.isSettled === true;
+    const isSafe = this.isOver || this.#suspension?.hasTakenEffect === true;
     return this.#deadline.scope === 'service' && !isSafe ? this.endMs : Infinity;
   }
 
   /** The deadline and its state, as they are reported to a new daemon. */
-  get found(): FoundHold {
+  get found(): PendingDeadline {
     return {
       service: this.#service,
       endMs: this.endMs,
@@ -200,7 +205,7 @@ export class Hold {
    * Applies the new deadline that the daemon sent at `atMs`. `isResumed` is true if the daemon
    * permits a suspended service to resume.
    */
-  move(deadline: Term, atMs: number, isResumed: boolean): void {
+  applyNewDeadline(deadline: ServiceDeadline, atMs: number, isResumed: boolean): void {
     if (isResumed && (this.#phase === 'suspended' || this.#hasNotActed)) {
       this.#deadline = deadline;
       this.#phase = 'held';
@@ -217,7 +222,7 @@ export class Hold {
   }
 
   /** Ignores the new times, and only notes whether the service was taken over or must stop. */
-  #noteTakenOrStopping({isTaken, isStopping}: Term, atMs: number): void {
+  #noteTakenOrStopping({isTaken, isStopping}: ServiceDeadline, atMs: number): void {
     if (isTaken === true) this.#deadline = {...this.#deadline, isTaken};
     if (isStopping) this.#giveUpMs = Math.min(this.#giveUpMs, atMs);
   }
@@ -226,7 +231,7 @@ export class Hold {
    * Adopts the new times. If the guard's normal stop has failed and the new `stopMs` lies in the
    * future, the stop may be tried again then.
    */
-  #adoptTimes(deadline: Term, atMs: number): void {
+  #adoptTimes(deadline: ServiceDeadline, atMs: number): void {
     if (this.#phase === 'tried' && deadline.stopMs > atMs) this.#phase = 'held';
     this.#deadline = this.#hasNotActed ? this.#withExtensions(deadline) : deadline;
     this.#endStallDelay();
@@ -236,7 +241,7 @@ export class Hold {
    * Postpones the deadline to `untilMs`, the time before which the lease watcher has ruled out a
    * takeover. This also moves a deadline that has already passed, unless the guard has acted on it.
    */
-  keep(untilMs: number): void {
+  extendByWatcher(untilMs: number): void {
     if (!this.#hasNotActed || this.endMs >= untilMs) return;
     this.#deadline = this.#withExtensions(this.#deadline);
     if (this.#deadline.scope === 'service') this.#endStallDelay();
@@ -247,17 +252,17 @@ export class Hold {
    * A request that completed after the deadline does not count, because another node may by then
    * have looked for it, found none, and taken over.
    */
-  grant(atMs: number): void {
+  extendByLeaseRequest(atMs: number): void {
     if (this.#hasNotActed && atMs < this.endMs)
       this.#deadline = this.#withExtensions(this.#deadline);
   }
 
   /** Returns the deadline, postponed as far as the lease watcher or a lease request allows. */
-  #withExtensions(deadline: Term): Term {
-    const {keptMs, grantedMs} = this.#guard;
+  #withExtensions(deadline: ServiceDeadline): ServiceDeadline {
+    const {noTakeoverBeforeMs, grantedMs} = this.#guard;
     const endMs = Math.max(
       grantedMs[deadline.scope],
-      deadline.scope === 'service' ? keptMs : -Infinity,
+      deadline.scope === 'service' ? noTakeoverBeforeMs : -Infinity,
     );
     if (endMs <= deadline.endMs) return deadline;
     return {...deadline, stopMs: deadline.stopMs + (endMs - deadline.endMs), endMs};
@@ -290,7 +295,7 @@ export class Hold {
    * Applies to the backup guard an action that the real guard has reported, so that the backup
    * guard does not repeat it.
    */
-  settle(kind: GuardNews['kind'], nowMs: number): void {
+  mirrorRealGuard(kind: GuardNews['kind'], nowMs: number): void {
     if (kind === 'stopping') return;
     if (kind === 'suspended') this.#awaitKillTargets(nowMs);
     else if (kind !== 'resumed') this.#phase = 'over';
@@ -320,19 +325,19 @@ export class Hold {
    * `isResumed` is true, as after `ha freeze` or `ha daemon stop --keep`. Otherwise they are
    * killed, because nobody would resume them later.
    */
-  letGo(isResumed: boolean): void {
+  release(isResumed: boolean): void {
     if (this.#phase === 'suspended' && isResumed) this.#resume(0);
     else if (this.#phase === 'suspended') this.#suspension!.killFrozen();
     else if (this.#phase === 'held' && this.#resumeMs !== null) this.#resume(0);
   }
 
   /** Resumes, stops, suspends or kills the service if one of these actions is due. */
-  tend(nowMs: number): number {
+  enforceDeadline(nowMs: number): number {
     if (!this.#hasNotActed && !this.isInStop) return Infinity;
     if (this.#deadline.scope === 'addresses') return this.#enforceAddressDeadline(nowMs);
     if (nowMs < this.#delayedUntilMs) return this.#delayedUntilMs;
     if (nowMs >= this.#deadline.stopMs && this.#expectsMainProcesses)
-      this.#guard.verify(this.#service);
+      this.#guard.recheckMainProcesses(this.#service);
     // A service that is already suspended is not killed merely because a new daemon has not sent
     // its kill targets yet.
     const canSuspendAll = canSuspend(this.#killTargets.values());
@@ -380,10 +385,10 @@ export class Hold {
    */
   #beginStopIfDue(nowMs: number): number {
     const {stopMs, endMs, isStopping} = this.#deadline;
-    const {isExpecting, absentMs, ports} = this.#guard;
+    const {isDaemonStarting, daemonAbsentMs, ports} = this.#guard;
     // A daemon that is just starting gets half of the stop time to renew the lease.
-    const usualBeginMs = isExpecting ? (stopMs + endMs) / 2 : stopMs;
-    const beginMs = isStopping ? Math.max(stopMs, absentMs) : usualBeginMs;
+    const usualBeginMs = isDaemonStarting ? (stopMs + endMs) / 2 : stopMs;
+    const beginMs = isStopping ? Math.max(stopMs, daemonAbsentMs) : usualBeginMs;
     if (this.#phase !== 'held') return endMs;
     if (nowMs < beginMs) return Math.min(beginMs, endMs);
     if (ports.stop(this.#service)) {
@@ -430,16 +435,16 @@ export class Hold {
    * Monitors a suspension. The service is killed if the suspension has lasted too long, if a
    * process does not pause in time, or if a paused process runs again.
    */
-  watch(nowMs: number): number {
+  monitorSuspension(nowMs: number): number {
     if (this.#phase !== 'suspended') return Infinity;
     const suspension = this.#suspension!;
     if (nowMs >= this.#giveUpMs) return this.#kill(nowMs);
     if (nowMs >= this.#nextCheckMs) {
       // Something that still runs is tolerated only while the pause is first taking effect.
-      if (suspension.isNothingRunning()) suspension.isSettled = true;
-      else if (suspension.isSettled || nowMs >= this.#pauseDueMs) return this.#kill(nowMs);
+      if (suspension.isNothingRunning()) suspension.hasTakenEffect = true;
+      else if (suspension.hasTakenEffect || nowMs >= this.#pauseDueMs) return this.#kill(nowMs);
       const soonMs = Math.min(nowMs + pollMs, this.#pauseDueMs);
-      this.#nextCheckMs = suspension.isSettled ? nowMs + suspendedPollMs : soonMs;
+      this.#nextCheckMs = suspension.hasTakenEffect ? nowMs + suspendedPollMs : soonMs;
     }
     return Math.min(this.#nextCheckMs, this.#giveUpMs);
   }
@@ -471,7 +476,8 @@ export class Hold {
     // The reset normally follows `checkMs` after the kill. After a failed attempt to pause the
     // processes, the earlier reset time stands, but a kill that can succeed gets at least
     // `killMsMin`.
-    if (suspension?.isSettled !== false || this.#hasMissedDeadline) this.#resetMs = nowMs + checkMs;
+    if (suspension?.hasTakenEffect !== false || this.#hasMissedDeadline)
+      this.#resetMs = nowMs + checkMs;
     else if (!hasIncompleteTarget(suspension.killTargets))
       this.#resetMs = Math.max(this.#resetMs, nowMs + killMsMin);
     // Kill the processes of every resource first. Each check then removes the addresses on its
@@ -484,7 +490,7 @@ export class Hold {
         ? ports.kill({...killTarget, addresses: []})
         : () => null;
       const unkillable = killsProcesses && !killTarget.isWhole ? 'only its own stop ends it' : null;
-      const removal = removalOf(ports, killTarget);
+      const removal = deferredAddressRemoval(ports, killTarget);
       this.#leftoverChecks.set(rid, () => {
         const address = removal();
         return processesLeft() ?? address ?? unkillable;
@@ -497,7 +503,7 @@ export class Hold {
    * After the kill, waits until nothing of the service is left. If that takes too long, it resets
    * the node, or reports the leftovers if a reset is not allowed.
    */
-  check(nowMs: number): number {
+  confirmKill(nowMs: number): number {
     if (this.#phase !== 'ending') return Infinity;
     const {ports, mayReset} = this.#guard;
     const killTargets = this.#guard.killTargets.get(this.#service);

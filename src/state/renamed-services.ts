@@ -11,7 +11,7 @@
  */
 
 import type {ServiceConfig} from '../config/types.ts';
-import type {Ask, GuardOrder, GuardReport} from '../guard/types.ts';
+import type {LeaseRequestTimes, GuardOrder, GuardReport} from '../guard/types.ts';
 import type {ServiceName} from '../base/common/ids.ts';
 import type {ServiceRuntime} from './service.ts';
 import type {Engine} from './state.ts';
@@ -42,7 +42,7 @@ export function serviceOnHost(engine: Engine, name: ServiceName): ServiceRuntime
 }
 
 /** Returns the current name of the service that the runner or the guard knows as `name`. */
-export function engineName(engine: Engine, name: ServiceName): ServiceName {
+export function currentNameOf(engine: Engine, name: ServiceName): ServiceName {
   return serviceOnHost(engine, name)?.config.name ?? name;
 }
 
@@ -52,7 +52,7 @@ type Translate = (name: ServiceName) => ServiceName;
 /** Translates the service names in an input to the names that the engine uses. */
 export function fromHost(engine: Engine, input: Input): Input {
   if (engine.byOldName.size === 0) return input;
-  const translate: Translate = (name) => engineName(engine, name);
+  const translate: Translate = (name) => currentNameOf(engine, name);
   if (input.type === 'guard') return {...input, report: reportWithNames(input.report, translate)};
   if (input.type === 'plan-progress')
     return {...input, progress: translated(input.progress, translate)};
@@ -101,7 +101,7 @@ function orderWithNames(order: GuardOrder, translate: Translate): GuardOrder {
   const {terms, resumed, released, ...rest} = order;
   return {
     // This makes the compiler reject any new list field, because it could hold names to translate.
-    ...(rest satisfies Record<string, number | boolean | Ask>),
+    ...(rest satisfies Record<string, number | boolean | LeaseRequestTimes>),
     terms: terms.map((term) => ({...term, services: term.services.map(translate)})),
     ...(resumed && {resumed: resumed.map(translate)}),
     released: released === 'others' ? released : released.map(translate),

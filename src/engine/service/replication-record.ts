@@ -38,7 +38,7 @@ import {isAlive, type PeerRuntime} from '../../state/peer.ts';
 import type {ServiceRuntime} from '../../state/service.ts';
 import {claimOf, markDirty, type Engine} from '../../state/state.ts';
 import {
-  eachAlone,
+  singleNodeQuorums,
   noteStored,
   otherNodes,
   requestStoreRead,
@@ -59,7 +59,7 @@ const copyingOf = ({replica, config}: ServiceRuntime): Copying | null => replica
  * Returns true if the primary never waits for the replica on `node`, because that node is at the
  * other site. A start on such a node compares replication positions instead of using the record.
  */
-export function isUnawaited(service: ServiceRuntime, node: NodeName): boolean {
+export function isOffSiteAsyncReplica(service: ServiceRuntime, node: NodeName): boolean {
   const {writer = node} = service.replica.record ?? {};
   const staysOnSite = copyingOf(service)?.feeds.every((feed) => feed.staysOnSite) === true;
   return staysOnSite && isAcross(service.config, writer, node);
@@ -69,9 +69,12 @@ export function isUnawaited(service: ServiceRuntime, node: NodeName): boolean {
  * Returns true if, as far as this node knows, no other node could take the service over without
  * losing data. `to` is the target of a switchover, if there is one.
  */
-export function lacksCopy(service: ServiceRuntime, to: NodeName | null = null): boolean {
+export function lacksCurrentReplica(service: ServiceRuntime, to: NodeName | null = null): boolean {
   const {replica, copies, state} = service;
-  if (copyingOf(service)?.isSynchronous !== true || (to !== null && isUnawaited(service, to)))
+  if (
+    copyingOf(service)?.isSynchronous !== true ||
+    (to !== null && isOffSiteAsyncReplica(service, to))
+  )
     return false;
   // `isInterrupted` means that replication was just interrupted, with an effect that is not known
   // yet. On a passive node, `ahead` is the last primary if the local replica is behind it.
@@ -84,12 +87,14 @@ export function lacksCopy(service: ServiceRuntime, to: NodeName | null = null): 
  * Returns true if the service runs here with synchronous replication, and a replica that should be
  * synchronous is not yet in the record.
  */
-export function awaitsCopy(engine: Engine, service: ServiceRuntime): boolean {
+export function awaitsSyncReplica(engine: Engine, service: ServiceRuntime): boolean {
   if (!runs(service.state) || copyingOf(service)?.isSynchronous !== true) return false;
   const isMissingFromRecord = (node: NodeName): boolean =>
     isReachable(engine, node) && service.replica.record?.copies.includes(node) !== true;
   return otherNodes(engine, service).some(
-    (node) => !isUnawaited(service, node) && (lacksCopy(service) || isMissingFromRecord(node)),
+    (node) =>
+      !isOffSiteAsyncReplica(service, node) &&
+      (lacksCurrentReplica(service) || isMissingFromRecord(node)),
   );
 }
 
@@ -101,7 +106,7 @@ export function awaitsCopy(engine: Engine, service: ServiceRuntime): boolean {
  * be promoted under an older record. The same applies unless this node is the primary of an
  * `awaited` service.
  */
-export function recordToSend(
+export function recordForDriver(
   engine: Engine,
   service: ServiceRuntime,
 ): Pick<Grounds, 'record' | 'alone'> {
@@ -179,7 +184,10 @@ export function beginRecord(engine: Engine, service: ServiceRuntime): void {
 }
 
 /** Notes whether the progress of a start means that data may already have been written. */
-export function noteCopyStep(service: ServiceRuntime, {rid, action, phase}: PlanProgress): void {
+export function noteStartMayHaveWritten(
+  service: ServiceRuntime,
+  {rid, action, phase}: PlanProgress,
+): void {
   const {start} = service.copies;
   const feed = copyingOf(service)?.feeds.find((one) => one.rid === rid);
   if (start === null || feed === undefined || action !== 'start') return;
@@ -240,7 +248,10 @@ export function noteReports(engine: Engine, service: ServiceRuntime, probe: Serv
  * of the interruption. A mirror reports `unknown` while its writes are blocked on a lost replica,
  * and such a probe leaves the flag set.
  */
-export function clearReplicationCut(service: ServiceRuntime, {resources}: ServiceProbe): void {
+export function clearReplicationInterrupted(
+  service: ServiceRuntime,
+  {resources}: ServiceProbe,
+): void {
   const isBlockedMirror = ({rid, kind}: Feed): boolean =>
     kind === 'mirror' && resources.some((one) => one.rid === rid && one.state === 'unknown');
   service.copies.isInterrupted &&= copyingOf(service)?.feeds.some(isBlockedMirror) === true;
@@ -261,7 +272,7 @@ export function onCopied(engine: Engine, copied: Copied): void {
  * Updates the record and announces it to the peers. Call this whenever the service is evaluated.
  * Returns true if the driver may now wait for fewer replicas than before.
  */
-export function tendRecord(engine: Engine, service: ServiceRuntime): boolean {
+export function maintainReplicationRecord(engine: Engine, service: ServiceRuntime): boolean {
   const copying = copyingOf(service);
   const {copies} = service;
   if (copying !== null) settleDoubts(engine, service);
@@ -342,8 +353,8 @@ function updateRecord(engine: Engine, service: ServiceRuntime, copying: Copying)
   if (isNewStart || record.version === 0 || !isSameQuorum(quorum, record)) {
     // A peer that has not seen the new record could still be promoted under the replaced one, so
     // remember the replaced quorum. If it is unknown, assume the worst case, in which each replica
-    // may consider itself up to date (`eachAlone`).
-    const replaced = isNewStart || record.version === 0 ? eachAlone(others) : [record];
+    // may consider itself up to date (`singleNodeQuorums`).
+    const replaced = isNewStart || record.version === 0 ? singleNodeQuorums(others) : [record];
     const earlierQuorums = [
       ...copies.earlierQuorums.filter((one) => !isSameQuorum(one, replaced[0] ?? one)),
       ...replaced,
@@ -411,7 +422,7 @@ function mayHaveNewerPrimary(engine: Engine, service: ServiceRuntime): boolean {
   // The guard, which enforces the lease, has suspended the service or has begun to stop it.
   const hasGuardIntervened =
     service.lease.suspension !== null || guard.doomed.has(service.config.name);
-  const wasJustStalled = nowMs < guard.trustedMs + config.timing.deadMs;
+  const wasJustStalled = nowMs < guard.stallGraceUntilMs + config.timing.deadMs;
   return (
     nodeLease.mustBeginStop(service) ||
     (nodeLease.appliesTo(service) && (hasGuardIntervened || wasJustStalled))

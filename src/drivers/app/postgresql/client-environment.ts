@@ -16,9 +16,26 @@ import {listeningFault, serviceAddresses} from './listening.ts';
 import {checkedSettings, tlsFiles} from './loading.ts';
 import type {Postmaster} from './postmaster.ts';
 import {isOn, listIn, valueIn, type Settings} from './config/loading.ts';
-import {admissionFault, factsCommand, followerFault, offeredBy} from './rules/offer.ts';
-import {publishCommand, publishedCommand, settingsFault, sortingFault} from './rules/offer.ts';
-import type {Facts, Database, DatabaseWithNeeds, Offer, Pair, Published} from './rules/offer.ts';
+import {
+  clientAuthFault,
+  environmentQuery,
+  replicationAuthFault,
+  clientEnvironmentFrom,
+} from './rules/client-environment.ts';
+import {
+  publishCommand,
+  publicationQuery,
+  settingsFault,
+  collationFault,
+} from './rules/client-environment.ts';
+import type {
+  EnvironmentQueryResult,
+  Database,
+  DatabaseWithNeeds,
+  ClientEnvironment,
+  EnvironmentPair,
+  PublicationQueryResult,
+} from './rules/client-environment.ts';
 import {asPgFailure, PgFailure, type Server} from './server.ts';
 
 /** The primary reviews its own files at this interval, and after every reload. */
@@ -26,8 +43,8 @@ const reviewMs = 30_000;
 
 interface Inspection {
   readonly settings: Settings;
-  readonly facts: Facts;
-  readonly offer: Offer;
+  readonly facts: EnvironmentQueryResult;
+  readonly offer: ClientEnvironment;
   /** The directories in which the server looks for libraries. */
   readonly folders: readonly string[];
   /** A fault of this server that does not depend on a comparison with other nodes. */
@@ -40,20 +57,20 @@ interface Inspection {
  */
 async function inspectEnvironment(server: Server, here: Postmaster): Promise<Inspection | string> {
   const {settings, fault: loading} = await checkedSettings(server, here);
-  const answer = await server.sql(here, [factsCommand]).catch(asPgFailure);
+  const answer = await server.sql(here, [environmentQuery]).catch(asPgFailure);
   if (answer instanceof PgFailure) {
     // These SQLSTATEs mean a system error, a configuration file error, or a denied permission.
     if (/^(?:58|F0|42501)/.test(answer.state ?? '')) return loading ?? answer.message;
     throw answer;
   }
-  const facts = JSON.parse(answer) as Facts;
+  const facts = JSON.parse(answer) as EnvironmentQueryResult;
   const path = valueIn(settings, 'dynamic_library_path').split(':');
   const folders = [...new Set(['$libdir', ...path])]
     .map((one) => one.replace(/^\$libdir/, facts.libraryFolder))
     .filter((one) => one.startsWith('/'));
   const lists = folders.map((one) => onDisk(`list ${one}`, () => readdir(one)));
   const offer = {
-    ...offeredBy(settings, facts),
+    ...clientEnvironmentFrom(settings, facts),
     libraries: (await Promise.all(lists)).flatMap((names) => names ?? []),
     certified: namesValidFor(facts.certificate, serviceAddresses(server)),
     addresses: addressesOf(server),
@@ -150,7 +167,7 @@ export function reviewInBackground(
     if (text !== review.published) await own.sql(here, [publishCommand(own.resource.data, text)]);
     review.published = text;
   };
-  void work(server.apart(server.resource.probeMs))
+  void work(server.forBackground(server.resource.probeMs))
     // The probe itself reports a server that does not respond.
     .catch(() => undefined)
     .finally(() => (review.dueMs = performance.now() + reviewMs));
@@ -158,16 +175,21 @@ export function reviewInBackground(
 }
 
 /** Returns the reason why this standby would not serve all of the primary's clients, or null. */
-export async function shortfall(server: Server, here: Postmaster): Promise<string | null> {
+export async function whyClientsWouldFail(
+  server: Server,
+  here: Postmaster,
+): Promise<string | null> {
   const {resource, context, node} = server;
-  const leader = server.leader!;
+  const leader = server.remotePrimary!;
   const found = await inspectEnvironment(server, here);
   if (typeof found === 'string') return found;
   if (found.fault !== null) return found.fault;
-  const {base64, inserts} = JSON.parse(await server.sql(leader, [publishedCommand])) as Published;
+  const {base64, inserts} = JSON.parse(
+    await server.sql(leader, [publicationQuery]),
+  ) as PublicationQueryResult;
   const primary = decodeEnvironment(base64);
   if (primary === null) return null;
-  const pair: Pair = {own: found.offer, primary, leader};
+  const pair: EnvironmentPair = {own: found.offer, primary, primaryNode: leader};
   const role = resource.replicationUser;
   const hosts = [...resource.addresses].flat().concat(pair.own.addresses, primary.addresses);
   // pg_hba.conf is compared only within a site, because the other site has different clients.
@@ -175,8 +197,8 @@ export async function shortfall(server: Server, here: Postmaster): Promise<strin
   // With `hba_file` all nodes have the same file, which differs only while they are loading it.
   const mayDiffer = resource.carried?.hba === undefined;
   const fault =
-    (isSameSite && mayDiffer ? admissionFault(pair, {role, hosts}) : null) ??
-    followerFault(pair, role) ??
+    (isSameSite && mayDiffer ? clientAuthFault(pair, {role, hosts}) : null) ??
+    replicationAuthFault(pair, role) ??
     settingsFault(pair, (name) => found.settings.rows.some((row) => row.name === name));
   if (fault !== null) return fault;
   const missingLibraries = primary.libraries.filter((name) => !pair.own.libraries.includes(name));
@@ -186,7 +208,7 @@ export async function shortfall(server: Server, here: Postmaster): Promise<strin
   const isThorough = missingLibraries.length > 0 || context.isForMove === true;
   const databases = found.facts.databases.map(({oid, name, stamp}): Database => ({
     name,
-    stamp: `${oid} ${stamp} ${missingLibraries.length}`,
+    changeKey: `${oid} ${stamp} ${missingLibraries.length}`,
     inserts: inserts[oid] ?? 0,
   }));
   for (const one of await needsOfDatabases(server, here, databases, isThorough)) {
@@ -200,9 +222,9 @@ export async function shortfall(server: Server, here: Postmaster): Promise<strin
  * Decodes the primary's published client environment. Returns null if there is none, or if the file
  * is half written.
  */
-function decodeEnvironment(base64: string | null): Offer | null {
+function decodeEnvironment(base64: string | null): ClientEnvironment | null {
   try {
-    return JSON.parse(Buffer.from(base64 ?? '', 'base64').toString()) as Offer;
+    return JSON.parse(Buffer.from(base64 ?? '', 'base64').toString()) as ClientEnvironment;
   } catch {
     return null; // The comparison is skipped, which is not a fault.
   }
@@ -211,7 +233,11 @@ function decodeEnvironment(base64: string | null): Offer | null {
 /**
  * Returns what this host lacks for one database (a locale, library or collation version), or null.
  */
-async function unmetNeed({needs}: DatabaseWithNeeds, pair: Pair, folders: readonly string[]) {
+async function unmetNeed(
+  {needs}: DatabaseWithNeeds,
+  pair: EnvironmentPair,
+  folders: readonly string[],
+) {
   if (typeof needs === 'string')
     return `does not open there: install its locale, and restart PostgreSQL (${needs})`;
   const {libraries} = pair.primary;
@@ -222,5 +248,5 @@ async function unmetNeed({needs}: DatabaseWithNeeds, pair: Pair, folders: readon
     if (!(await hasLibrary(name, folders)))
       return `needs the library ${name}, which is missing there: install its package`;
   }
-  return sortingFault(pair, needs);
+  return collationFault(pair, needs);
 }

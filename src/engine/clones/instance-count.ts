@@ -10,7 +10,7 @@
 
 import type {NodeName} from '../../base/common/ids.ts';
 import {isPlacedByLoad} from '../../config/options/placement.ts';
-import type {Reading} from '../../ownership/evidence.ts';
+import type {TurnEvidence} from '../../ownership/evidence.ts';
 import {hasProbed} from '../../ownership/fresh-probe.ts';
 import {peersOf} from '../../ownership/instance.ts';
 import type {StartRequest, Preferences} from '../../ownership/start-request.ts';
@@ -46,7 +46,7 @@ const clonePreferences: Preferences = {
 export function proposeHere(
   engine: Engine,
   service: ServiceRuntime,
-  reading: Reading,
+  reading: TurnEvidence,
 ): Refusal | null {
   const {flex} = service.config;
   if (flex === undefined) return proposeStart(engine, service, reading);
@@ -97,7 +97,7 @@ function refuseIfEnough({engine, service}: StartRequest): Refusal | null {
 function probeWaitMs(engine: Engine, service: ServiceRuntime, peer: PeerRuntime): number {
   if (!isAlive(peer)) return 0;
   const {state = 'UNKNOWN', sinceMs} = claimOf(service, peer) ?? {};
-  const isKnown = state !== 'UNKNOWN' && peer.heardThisLife;
+  const isKnown = state !== 'UNKNOWN' && peer.wasEverConnected;
   if (isKnown && hasProbed(service, peer)) return 0;
   const beganMs = Math.max(
     isKnown ? 0 : (sinceMs ?? peer.daemonSinceMs),

@@ -4,9 +4,9 @@
  * follows another primary. The other nodes read it through their PostgreSQL connection.
  */
 
-export const markFile = 'ha-wrote';
+export const primaryMarkerFile = 'ha-wrote';
 
-export interface Mark {
+export interface PrimaryMarker {
   /** The epoch of the last promotion, or 0 if ha has never promoted this database. */
   readonly epoch: number;
   /** The first timeline that this data has started since it was last a standby, or 0 if unknown. */
@@ -18,13 +18,18 @@ export interface Mark {
 }
 
 /** The marker for an existing database that ha takes over and has not promoted yet. */
-export const newcomer: Mark = {epoch: 0, timeline: 0, isAlone: true, isForced: false};
+export const unpromotedMarker: PrimaryMarker = {
+  epoch: 0,
+  timeline: 0,
+  isAlone: true,
+  isForced: false,
+};
 
 /**
  * Formats the marker. The text has a fixed length so that the file can be overwritten in place,
  * which works even on a full disk.
  */
-export function markText({epoch, timeline, isAlone, isForced}: Mark): string {
+export function markText({epoch, timeline, isAlone, isForced}: PrimaryMarker): string {
   const words = [epoch, timeline, isAlone ? 'alone' : 'shared', isForced ? 'forced' : 'proved'];
   return `${words.join(' ').padEnd(47)}\n`;
 }
@@ -33,7 +38,7 @@ export function markText({epoch, timeline, isAlone, isForced}: Mark): string {
  * Parses the marker, and returns null if the file is missing or empty. The script of earlier
  * releases wrote only the epoch, so missing fields get the defaults that preserve the most data.
  */
-export function readMark(text: string | null): Mark | null {
+export function readMark(text: string | null): PrimaryMarker | null {
   if (text === null || text === '') return null;
   const [epoch, timeline, sharing, basis] = text.trim().split(' ');
   const count = (word = ''): number => (/^\d{1,15}$/.test(word) ? Number(word) : 0);

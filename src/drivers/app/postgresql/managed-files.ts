@@ -47,7 +47,7 @@ async function nodeIpsOf(server: Server): Promise<readonly string[]> {
  */
 export function installFilesInBackground(server: Server): Promise<void> {
   const {resource, memory, folder} = server;
-  const state = memory.carrying;
+  const state = memory.managedFiles;
   if (resource.carried === undefined) state.fault = null;
   if (resource.carried === undefined) return state.work;
   const texts = activeContents(server);
@@ -57,7 +57,7 @@ export function installFilesInBackground(server: Server): Promise<void> {
   Object.assign(state, {texts, key, dueMs: Infinity});
   const work = async (): Promise<void> => {
     // A start or a stop must not cancel this work, because the next start needs its result.
-    const own = server.apart(workMs, new AbortController().signal);
+    const own = server.forBackground(workMs, new AbortController().signal);
     try {
       state.fault = await installIfValid(own, texts);
     } catch (error) {
@@ -70,13 +70,13 @@ export function installFilesInBackground(server: Server): Promise<void> {
 
 /** Waits for the installation before a start. Throws if there are no valid files to start with. */
 export async function installFilesForStart(server: Server): Promise<void> {
-  const state = server.memory.carrying;
+  const state = server.memory.managedFiles;
   if (server.resource.carried === undefined) return;
   // The failed validation is retried at once, because a missing package may have been installed
   // since.
   if (state.fault !== null && state.good === null) state.dueMs = 0;
   await server.context.deadline.race(installFilesInBackground(server), null, server.context.signal);
-  server.heedCancel();
+  server.throwIfCancelled();
   if (state.good === null) throw new PgFailure('mismatch', state.fault ?? 'its files are not read');
 }
 
@@ -85,7 +85,7 @@ export async function installFilesForStart(server: Server): Promise<void> {
  * `texts` were not used, or null.
  */
 async function installIfValid(server: Server, texts: Carried | undefined): Promise<string | null> {
-  const state = server.memory.carrying;
+  const state = server.memory.managedFiles;
   const sources = await nodeIpsOf(server);
   const former = await lastValidContents(server);
   if (texts === undefined || isDeepStrictEqual(texts, former)) {
@@ -121,7 +121,7 @@ async function install(server: Server, texts: Carried, sources: readonly string[
   );
   const owner = changed.length === 0 ? 0 : Number(await server.run(['id', '-u']));
   for (const name of changed) put(path(name), copies[name]!, owner);
-  memory.carrying.good = texts;
+  memory.managedFiles.good = texts;
   if (!adjustSettings(server) && changed.length === 0) return;
   const here = await findPostmaster(server);
   if (here?.isOurs === true) reload(here);
@@ -137,7 +137,7 @@ function savedContentsPath({host, resource}: Server): string | null {
  * Returns the last contents that PostgreSQL has accepted, from memory or from the state directory.
  */
 async function lastValidContents(server: Server): Promise<Carried | null> {
-  const [{good}, path] = [server.memory.carrying, savedContentsPath(server)];
+  const [{good}, path] = [server.memory.managedFiles, savedContentsPath(server)];
   if (good !== null || path === null) return good;
   const read = onDisk(path, async () => JSON.parse(await readFile(path, 'utf8')) as Carried);
   return read.catch(() => null); // The files are then checked again.
@@ -158,7 +158,7 @@ async function saveValidContents(server: Server, texts: Carried): Promise<void> 
  * need a restart.
  */
 export async function validateManagedFiles(server: Server, texts: Carried = {}): Promise<Tried> {
-  const state = server.memory.carrying;
+  const state = server.memory.managedFiles;
   await state.work;
   const former = await lastValidContents(server);
   if (isDeepStrictEqual(texts, former)) return {faults: [], restart: null};

@@ -4,15 +4,15 @@
  * - The resources' readiness. In a "round", the driver of each resource is asked whether the
  *   resource could start here, for example whether its disk is visible. This file schedules the
  *   rounds and stores their results. A round never starts or stops anything.
- * - The failure mark (`retry.mark`), which records that the service has failed on this node. This
- *   file clears it when it expires, or when there is evidence that the cause is gone.
+ * - The failure mark (`retry.failureMark`), which records that the service has failed on this node.
+ *   This file clears it when it expires, or when there is evidence that the cause is gone.
  */
 
 import {backoff} from '../../base/common/backoff.ts';
 import type {ServiceName} from '../../base/common/ids.ts';
 import {weakestOf, type Check} from '../../base/common/readiness.ts';
 import {standbyOf} from '../resources/resource-plans.ts';
-import {runnerOf} from '../service/orders.ts';
+import {peerRunningService} from '../service/commands-in-progress.ts';
 import {requestProbe} from '../service/plans.ts';
 import {onObstacle} from '../service/retry.ts';
 import {claimsToRun, isDown} from '../../state/claims.ts';
@@ -58,17 +58,17 @@ function mayBeginRound({
   // answer, and the probe may hang on the failed primary.
   if (ready.election !== undefined && isVacant(ready.election.roles)) return true;
   // Always allow the round that tests whether a refused start has become possible.
-  return retry.obstacle?.isAsked === true || (!probes.isRunning && config.nodes.length > 1);
+  return retry.obstacle?.isCheckPending === true || (!probes.isRunning && config.nodes.length > 1);
 }
 
 /** Begins a round of readiness checks for the service if one is due. */
-export function askResources(engine: Engine, service: ServiceRuntime): void {
+export function beginReadinessRoundIfDue(engine: Engine, service: ServiceRuntime): void {
   const {ready, retry, config, planCount} = service;
   scheduleAfterEvents(engine, service);
   if (ready.asked !== null || !mayBeginRound(service)) return;
   // After a resource has refused a start, the retry logic asks whether the obstacle is gone. That
   // round covers `only` the refusing resources, and ignores the schedule.
-  const only = retry.obstacle?.isAsked === true ? retry.obstacle.refusedBy : null;
+  const only = retry.obstacle?.isCheckPending === true ? retry.obstacle.refusedBy : null;
   if (only === null && engine.nowMs < ready.dueMs) return;
   const rolesField = ready.election && {roles: ready.election.roles};
   ready.asked = {sinceMs: engine.nowMs, planCount, only, ...rolesField};
@@ -93,7 +93,7 @@ function scheduleAfterEvents(engine: Engine, service: ServiceRuntime): void {
   const {ready, planCount, config} = service;
   // Compare with the situation of the last round. `planCount` grows with each local start or stop.
   const {about} = ready;
-  const runner = runnerOf(engine, service, ['STARTED', 'FROZEN_START']) ?? about.runner;
+  const runner = peerRunningService(engine, service, ['STARTED', 'FROZEN_START']) ?? about.runner;
   if (about.planCount !== planCount) {
     ready.answers.clear();
     ready.beganMs = -Infinity;
@@ -149,8 +149,8 @@ export function onReadyResult(
 
 /**
  * Clears the failure mark when a round passes after an earlier round has detected the fault
- * (`isSeen`). If the rounds have passed all along, they cannot see the cause of the failure, so
- * another pass proves nothing.
+ * (`isDetectedByChecks`). If the rounds have passed all along, they cannot see the cause of the
+ * failure, so another pass proves nothing.
  */
 function clearMarkIfRecovered(
   engine: Engine,
@@ -158,11 +158,13 @@ function clearMarkIfRecovered(
   checks: readonly Check[],
 ): void {
   const {retry} = service;
-  if (retry.mark === null || checks.length === 0) return;
+  if (retry.failureMark === null || checks.length === 0) return;
   // `word` is the worst result of the round, or undefined if all resources have passed.
   const word = weakestOf(checks)?.word;
-  if (word === 'not-ready') setFailureMark(service, {...retry.mark, isSeen: true});
-  else if (word === undefined && retry.mark.isSeen) setFailureMark(service, null);
+  if (word === 'not-ready')
+    setFailureMark(service, {...retry.failureMark, isDetectedByChecks: true});
+  else if (word === undefined && retry.failureMark.isDetectedByChecks)
+    setFailureMark(service, null);
   persistChanged(engine, service);
 }
 
@@ -170,22 +172,25 @@ function clearMarkIfRecovered(
  * How long a failure mark lasts, in ms. Often only a start on this node could show that the cause
  * is gone, and there may never be one, so the mark must expire.
  */
-export const markMs = 300_000;
+export const failureMarkLifetimeMs = 300_000;
 
 /**
  * Returns when the failure mark expires. Returns Infinity if there is no mark, or if the service is
  * configured to keep it until an operator runs `ha clear`.
  */
-function failureMarkExpiresMs({retry: {mark}, config}: ServiceRuntime): number {
-  if (mark === null || isUntilCleared(config)) return Infinity;
-  return mark.sinceMs + (config.retry === undefined ? config.failureMemoryMs : markMs);
+function failureMarkExpiresMs({retry: {failureMark}, config}: ServiceRuntime): number {
+  if (failureMark === null || isUntilCleared(config)) return Infinity;
+  return (
+    failureMark.sinceMs +
+    (config.retry === undefined ? config.failureMemoryMs : failureMarkLifetimeMs)
+  );
 }
 
 /**
  * Clears the failure mark if it has expired, or if the same fault has come and gone on the node
  * that now runs the service.
  */
-export function expireMark(engine: Engine, service: ServiceRuntime): void {
+export function clearObsoleteFailureMark(engine: Engine, service: ServiceRuntime): void {
   if (engine.nowMs < failureMarkExpiresMs(service) && !trackRecoveryOnOwner(engine, service))
     return;
   setFailureMark(service, null);
@@ -201,16 +206,17 @@ export function expireMark(engine: Engine, service: ServiceRuntime): void {
  * need no longer count as failed.
  */
 function trackRecoveryOnOwner(engine: Engine, service: ServiceRuntime): boolean {
-  const {mark} = service.retry;
-  // A hard failure such as a crash (`hasEnded`) may well have a local cause, so the owner's
+  const {failureMark} = service.retry;
+  // A hard failure such as a crash (`isHardFailure`) may well have a local cause, so the owner's
   // recovery says nothing about it.
-  if (mark === null || mark.hasEnded === true) return false;
-  const runner = runnerOf(engine, service, ['STARTED', 'FROZEN_START']);
+  if (failureMark === null || failureMark.isHardFailure === true) return false;
+  const runner = peerRunningService(engine, service, ['STARTED', 'FROZEN_START']);
   if (runner === null) return false;
   // The owner is healthy. That is a recovery only if we have seen it fail before.
-  if (service.ready.heard.get(runner)?.claim.hasFailed !== true) return mark.sharedWith === runner;
+  if (service.ready.heard.get(runner)?.claim.hasFailed !== true)
+    return failureMark.sharedWith === runner;
   // The owner is failing too. Remember that, and wait for its recovery.
-  setFailureMark(service, {...mark, sharedWith: runner});
+  setFailureMark(service, {...failureMark, sharedWith: runner});
   return false;
 }
 
@@ -243,7 +249,7 @@ function pauseMs(service: ServiceRuntime, {sinceMs}: Question): number {
 const queuedMsMax = 30_000;
 
 /** Returns the time at which the running round becomes overdue, or Infinity if none is running. */
-export function overdueMs({ready: {asked}, config}: ServiceRuntime): number {
+export function roundOverdueMs({ready: {asked}, config}: ServiceRuntime): number {
   if (asked === null) return Infinity;
   return asked.sinceMs + queuedMsMax + Math.max(0, ...config.resources.map(({probeMs}) => probeMs));
 }
@@ -261,5 +267,5 @@ export function readyDueMs(service: ServiceRuntime): number {
 function roundDueMs(service: ServiceRuntime): number {
   const {asked, dueMs, sent} = service.ready;
   if (asked === null) return mayBeginRound(service) ? dueMs : Infinity;
-  return sent.word === 'ready' && isDown(service.state) ? overdueMs(service) : Infinity;
+  return sent.word === 'ready' && isDown(service.state) ? roundOverdueMs(service) : Infinity;
 }

@@ -13,14 +13,14 @@ import type {HoldElsewhere} from '../state/inventory.ts';
 import {isAlive, isOff, type PeerRuntime} from '../state/peer.ts';
 import type {ServiceRuntime} from '../state/service.ts';
 import type {Engine} from '../state/state.ts';
-import type {Reading} from './evidence.ts';
-import {passPeer, confirmDeadHint} from './pass-peers.ts';
-import {ours, type Refusal} from './refusal.ts';
+import type {TurnEvidence} from './evidence.ts';
+import {checkPeerStopped, confirmDeadHint} from './peers-stopped.ts';
+import {asLocalRefusal, type Refusal} from './refusal.ts';
 
 interface Question {
   readonly engine: Engine;
   readonly service: ServiceRuntime;
-  readonly reading: Reading;
+  readonly reading: TurnEvidence;
   /**
    * True if the start would happen on another node. A resource that is local to this node, such as
    * a port, is then no obstacle.
@@ -76,7 +76,7 @@ function hasPeerReleased(
   const [own, needed] = [holder, service].map(({config}) =>
     proofRank(proofNeeded[config.serviceClass]),
   );
-  return own! >= needed! && passPeer({engine, service: holder, peer, reading}).ok;
+  return own! >= needed! && checkPeerStopped({engine, service: holder, peer, reading}).ok;
 }
 
 /** Finds a service by its current name or by a former one. */
@@ -89,7 +89,7 @@ function serviceOf(
 
 /** Builds the refusal for a resource that another service still holds. */
 function heldRefusal(detail: string): Refusal {
-  return ours({
+  return asLocalRefusal({
     ok: false,
     cause: cause('thing-held', detail),
     waitMs: null,

@@ -45,7 +45,7 @@ function searchLeadMs(config: ClusterConfig): number {
  * Sends an expectation to the service's drivers if a start here is likely, and repeats it while
  * that remains so. An expectation is never withdrawn, but expires after `expectationLifetimeMs`.
  */
-export function tendExpectation(engine: Engine, service: ServiceRuntime): void {
+export function announceLikelyStart(engine: Engine, service: ServiceRuntime): void {
   const {ready, config} = service;
   const found = hasAddress(config) ? expectationOf(engine, service) : null;
   const last = ready.expected;

@@ -30,19 +30,19 @@ import {runsOnlyStandbyResources, probeAnew, setInventory} from './items.ts';
  * no inventory, as in release 0.3, the whole service is assumed to run as the last active
  * configuration (`was`) defined it.
  */
-export function openInventory(
+export function restoreInventory(
   engine: Engine,
   service: ServiceRuntime,
   {facts, was}: {readonly facts: ServiceFacts; readonly was: ServiceConfig | undefined},
 ): void {
   // An inventory that was saved before the last reboot is void.
   const saved = facts.inventoryBoot === engine.bootId ? readItems(facts.inventory) : null;
-  const {startedAs, config, held} = service;
+  const {startedAs, config, stoppedByOperator} = service;
   const hasRun = facts.bootId === engine.bootId && facts.lastAction === 'started';
-  // `held` lists the resources that an operator has stopped. `startedAs` has the definitions of a
-  // service that was started under a former name.
+  // `stoppedByOperator` lists the resources that an operator has stopped. `startedAs` has the
+  // definitions of a service that was started under a former name.
   const resources = (hasRun && saved === null ? (was ?? config).resources : [])
-    .filter(({rid}) => !held.has(rid))
+    .filter(({rid}) => !stoppedByOperator.has(rid))
     .map((one): ResourceConfig => {
       const own = startedAs?.resources.find(({rid}) => rid === one.rid);
       return own === undefined ? one : {...own, older: 'renamed'};
@@ -128,7 +128,7 @@ export function renameInventory(
  * start until the peer reports that the object is free. The hold must be presumed, because a peer
  * that has not reloaded yet does not know of the move, and so reports no hold itself.
  */
-export function presumeHolds(engine: Engine, before: ClusterConfig): void {
+export function presumeHoldsOnPeers(engine: Engine, before: ClusterConfig): void {
   if (before === engine.config) return;
   const currentName = (name: ServiceName): ServiceName =>
     engine.byOldName.get(name)?.config.name ?? name;
@@ -157,14 +157,14 @@ export function presumeHolds(engine: Engine, before: ClusterConfig): void {
       }),
     );
   });
-  if (addHoldsElsewhere(engine, holds)) engine.announce = true;
+  if (updatePeerHolds(engine, holds)) engine.announce = true;
 }
 
 /**
  * Updates the saved list of holds on other nodes: adds `added`, and removes those for which
  * `isReleased` is true. Returns true if the list has changed.
  */
-export function addHoldsElsewhere(
+export function updatePeerHolds(
   engine: Engine,
   added: readonly HoldElsewhere[],
   isReleased: (hold: HoldElsewhere) => boolean = () => false,

@@ -10,14 +10,14 @@
  */
 
 import type {Cause} from '../../base/common/words.ts';
-import {settleAwaited} from '../orders/awaited.ts';
-import {peersLackingOrders, noteAgreed, takeParcel} from '../orders/exchange.ts';
-import {obeyKeeps, obeyNodeOrders} from '../orders/obey-node.ts';
-import {obeyOrders, thawSilentPeers} from '../orders/obey-service.ts';
+import {sendAwaitedReplies} from '../orders/awaited.ts';
+import {peersLackingOrders, updateAgreedVersion, takeParcel} from '../orders/exchange.ts';
+import {applyKeepOrders, obeyNodeOrders} from '../orders/obey-node.ts';
+import {obeyOrders, updateUnreachablePeersAfterUnfreeze} from '../orders/obey-service.ts';
 import {liftOf, writeRows} from '../orders/write.ts';
 import {cause, notice, persistChanged, record} from '../../state/emit.ts';
 import {ordersAbout, standingOrders, type OrderChange} from '../../state/order-record.ts';
-import {binds} from '../../state/order-row.ts';
+import {appliesToNode} from '../../state/order-row.ts';
 import type {StandingOrder} from '../../state/saved-state.ts';
 import type {ServiceRuntime} from '../../state/service.ts';
 import {dateOf, markAllDirty, markDirty, type Engine} from '../../state/state.ts';
@@ -32,19 +32,19 @@ import {isAlive} from '../../state/peer.ts';
  * commands that were waiting for them. Called once per turn. After a stall of the daemon, it is
  * called only once all services have been checked.
  */
-export function tendOrders(engine: Engine): void {
+export function processOrders(engine: Engine): void {
   const {standing, nowMs} = engine;
   // `dueMs` is reached when a parcel is complete, the record has changed, or an order expires.
   if (nowMs >= standing.dueMs) {
     mergeParcels(engine);
     liftExpiredOrders(engine);
     // Update how much of our record each peer is known to have.
-    for (const peer of standing.peers.values()) noteAgreed(engine, peer);
+    for (const peer of standing.peers.values()) updateAgreedVersion(engine, peer);
   }
   // Run the postponed `unfreeze` and `undrain` commands, and apply the `--keep` and `confirm-dead`
   // orders.
   runPostponedLifts(engine);
-  obeyKeeps(engine);
+  applyKeepOrders(engine);
   obeyConfirmations(engine);
   // The services in `stopsMs` delay their stop until all reachable peers have the stop order, or
   // until a time limit. Re-evaluate those whose wait is over. `peersLackingOrders` returns the
@@ -56,7 +56,7 @@ export function tendOrders(engine: Engine): void {
     else if (isDue) markDirty(engine, service);
   }
   // Reply to the commands whose order has reached all reachable nodes.
-  settleAwaited(engine);
+  sendAwaitedReplies(engine);
 }
 
 /** Merges each completely received parcel into the record, and applies the resulting changes. */
@@ -122,9 +122,9 @@ function applyChanges(engine: Engine, changes: readonly OrderChange[], liftCause
     if (name === undefined || service === undefined) continue;
     // `obeyOrders` unfreezes a service only if `applied` shows that an order froze it. That entry
     // may be missing if the service has not been probed since this daemon started, so add it.
-    // `binds` returns true if an order applies to the given node.
+    // `appliesToNode` returns true if an order applies to the given node.
     const {applied} = engine.standing;
-    if (before !== null && binds(before, engine.node) && !applied.has(name))
+    if (before !== null && appliesToNode(before, engine.node) && !applied.has(name))
       applied.set(name, before.id);
     obeyOrders(engine, service, liftCause);
     if (before !== null) updateUnreachableNodeAfterUnfreeze(engine, service, before);
@@ -144,12 +144,12 @@ function updateUnreachableNodeAfterUnfreeze(
   // For a failover service, `latch` names the peer that has reported the service as frozen while
   // running, or as failed to stop. For a clone (`flex`), the order itself names the node.
   const node = service.config.flex === undefined ? service.holders.latch?.node : before.node;
-  if (node === undefined || !binds(before, node)) return;
+  if (node === undefined || !appliesToNode(before, node)) return;
   const peer = engine.peers.get(node);
   if (peer !== undefined && isAlive(peer)) return;
   const remaining = ordersAbout(engine.standing.record, service.config.name);
-  if (remaining.some((order) => binds(order, node))) return;
-  thawSilentPeers(engine, service);
+  if (remaining.some((order) => appliesToNode(order, node))) return;
+  updateUnreachablePeersAfterUnfreeze(engine, service);
   persistChanged(engine, service);
   markDirty(engine, service);
 }

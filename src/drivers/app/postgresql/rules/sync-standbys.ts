@@ -6,11 +6,11 @@
 
 import {allOf, implies, type Quorum} from '../../../../base/common/copy-record.ts';
 import type {NodeName} from '../../../../base/common/ids.ts';
-import {isSyncStandby, standbyOf, type PgStandbysStatus, type PgStatus} from './look.ts';
+import {isSyncStandby, standbyOf, type PgStandbysStatus, type PgStatus} from './status.ts';
 import {namesOf} from './settings.ts';
 
 /** The quorum of a primary without synchronous standbys. */
-export const nobody = allOf([]);
+export const noSyncStandbys = allOf([]);
 
 /** The part of a primary's status that is needed to choose its synchronous standbys. */
 export type SyncRepStatus = PgStandbysStatus & Pick<PgStatus, 'names' | 'commitLevel' | 'mark'>;
@@ -55,7 +55,7 @@ export function chooseSyncQuorum(primary: SyncRepStatus, peers: SyncRepPeers): Q
 }
 
 /** The quorum that is configured, and the one that is verified. */
-export interface Waiting {
+export interface SyncQuorums {
   /** The quorum in `synchronous_standby_names`. */
   readonly awaited: Quorum;
   /**
@@ -76,9 +76,9 @@ export interface Waiting {
  */
 export function stepToward(
   wanted: Quorum,
-  {awaited, shown}: Waiting,
+  {awaited, shown}: SyncQuorums,
   record: Quorum | undefined,
-): Waiting & {readonly told: Quorum} {
+): SyncQuorums & {readonly told: Quorum} {
   const mayChange = implies(wanted, awaited) || (record !== undefined && implies(wanted, record));
   const next = mayChange ? wanted : awaited;
   return {awaited: next, shown: commonGuarantee(shown, next), told: commonGuarantee(shown, wanted)};
@@ -98,14 +98,14 @@ function commonGuarantee(one: Quorum, other: Quorum): Quorum {
  * Returns the name of a setting that keeps commits from waiting for `awaited`, or null if they wait
  * as ha has configured.
  */
-export function overridden(primary: SyncRepStatus, awaited: Quorum): string | null {
+export function overriddenSyncSetting(primary: SyncRepStatus, awaited: Quorum): string | null {
   if (primary.names !== namesOf(awaited)) return 'synchronous_standby_names';
   return ['on', 'remote_apply'].includes(primary.commitLevel) ? null : 'synchronous_commit';
 }
 
 /** Returns true if enough synchronous standbys are streaming, and have the WAL up to `position`. */
-export function isCovered(primary: PgStatus, awaited: Quorum, position = 0): boolean {
-  if (awaited.acks === 0 || overridden(primary, awaited) !== null) return false;
+export function isQuorumStreaming(primary: PgStatus, awaited: Quorum, position = 0): boolean {
+  if (awaited.acks === 0 || overriddenSyncSetting(primary, awaited) !== null) return false;
   return (
     awaited.copies.filter((node) => isSyncStandby(primary, node, position)).length >= awaited.acks
   );

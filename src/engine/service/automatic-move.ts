@@ -25,7 +25,8 @@ export function whyNoAutomaticMove(engine: Engine, service: ServiceRuntime): str
   if (leaving !== 'no') return 'this daemon is shutting down';
   if (nowMs < stall.graceEndsMs) return 'this daemon has just resumed after a stall';
   if (service.freeze !== null) return `${name} is frozen`;
-  if (service.held.size > 0) return `an operator has stopped ${[...service.held].join(', ')}`;
+  if (service.stoppedByOperator.size > 0)
+    return `an operator has stopped ${[...service.stoppedByOperator].join(', ')}`;
   // Finally, a dependent service or a `stop_requires` condition may forbid the stop.
   return (
     whyDependentBlocksStop(engine, service, {moves: true}) ??
@@ -37,9 +38,9 @@ export function whyNoAutomaticMove(engine: Engine, service: ServiceRuntime): str
 /**
  * Returns true if a command, action or move is in progress, so that an automatic move must wait.
  */
-export function isBusy({orders, moves}: Engine, service: ServiceRuntime): boolean {
-  const {plan, sidePlan, pendingStart, handTo, leftover, freezeAfterStart, dual} = service;
-  const hasOpenCommand = [...orders.values()].some(
+export function isBusy({commandsInProgress, moves}: Engine, service: ServiceRuntime): boolean {
+  const {plan, sidePlan, pendingStart, handTo, leftover, freezeAfterStart, isSplitBrain} = service;
+  const hasOpenCommand = [...commandsInProgress.values()].some(
     (order) => order.service === service.config.name,
   );
   const isStartingOrStopping = plan !== null && !plan.repair;
@@ -50,7 +51,8 @@ export function isBusy({orders, moves}: Engine, service: ServiceRuntime): boolea
   // daemon.
   const isActive =
     isStartingOrStopping || hasSideAction || pendingStart.kind !== null || leftover !== null;
-  // A freeze is pending, there is a split brain (`dual`), or a switchover has begun (`handTo`).
-  const isChanging = freezeAfterStart !== null || dual || handTo !== 0;
+  // A freeze is pending, there is a split brain (`isSplitBrain`), or a switchover has begun
+  // (`handTo`).
+  const isChanging = freezeAfterStart !== null || isSplitBrain || handTo !== 0;
   return hasOpenCommand || isActive || isChanging || moves.length > 0;
 }

@@ -39,8 +39,8 @@ export function isFrozenPeer({standing}: Engine, {name, frozen}: PeerRuntime): b
  */
 export function isFrozenThere(engine: Engine, peer: PeerRuntime, service: ServiceRuntime): boolean {
   if (!isFrozenPeer(engine, peer)) return false;
-  const {pendingStart: ordered, holders, owner} = service;
-  if (ordered.isExplicit) return false;
+  const {pendingStart, holders, owner} = service;
+  if (pendingStart.isExplicit) return false;
   const state = claimOf(service, peer)?.state;
   if (state !== undefined && state !== 'UNKNOWN') return !isDown(state) && state !== 'START_READY';
   // The peer has reported no usable state. Assume that the service runs there if that peer was the

@@ -28,7 +28,7 @@ import type {Cause} from '../../base/common/words.ts';
 /** Returns the initial state for one service, in which nothing is known yet. */
 export function createReach(): ReachRuntime {
   return {
-    word: 'unknown',
+    reported: 'unknown',
     detail: '',
     isUnreachableNow: false,
     isInterfaceDown: false,
@@ -62,30 +62,30 @@ const reportValidDeads = 2;
 /** Stores the daemon's report on the network interfaces that clients use. */
 export function onInterfaces(engine: Engine, input: Input & {readonly type: 'interfaces'}): void {
   engine.interfaces = new Map(input.words.map(({device, fault}) => [device, fault]));
-  tendReach(engine);
+  updateClientReach(engine);
 }
 
 /**
  * Checks whether clients can reach the services here. Called at each heartbeat, and after each
  * report about the interfaces.
  */
-export function tendReach(engine: Engine): void {
-  for (const service of engine.services) tendReachOf(engine, service);
+export function updateClientReach(engine: Engine): void {
+  for (const service of engine.services) updateClientReachOf(engine, service);
 }
 
 /** Updates whether clients can reach one service here, and announces a change. */
-export function tendReachOf(engine: Engine, service: ServiceRuntime): void {
+export function updateClientReachOf(engine: Engine, service: ServiceRuntime): void {
   const {reach, config} = service;
-  if ((config.track ?? config.trackChecks) === undefined && reach.word === 'unknown') return;
-  const {word, isUnreachableNow: wasUnreachable, isInterfaceDown: wasInterfaceDown} = reach;
+  if ((config.track ?? config.trackChecks) === undefined && reach.reported === 'unknown') return;
+  const {reported, isUnreachableNow: wasUnreachable, isInterfaceDown: wasInterfaceDown} = reach;
   applyObservation(
     engine,
     writable(reach),
     addTrackChecks(service, observeNetwork(engine, config.track)),
   );
-  if (reach.word !== word) announceService(engine, service);
+  if (reach.reported !== reported) announceService(engine, service);
   const isSame =
-    reach.word === word &&
+    reach.reported === reported &&
     reach.isUnreachableNow === wasUnreachable &&
     reach.isInterfaceDown === wasInterfaceDown;
   if (!isSame) markDirty(engine, service);
@@ -110,7 +110,7 @@ function addTrackChecks(service: ServiceRuntime, network: Observation): Observat
 interface Observation {
   readonly word: Reach;
   readonly detail: string;
-  readonly isCut?: true;
+  readonly isInterfaceDown?: true;
 }
 
 /** Returns whether clients can reach this node now, judged by its interfaces and ping targets. */
@@ -120,7 +120,7 @@ function observeNetwork(engine: Engine, track: TrackConfig | undefined): Observa
   // reported yet.
   const faults = track.devices.map((device) => engine.interfaces.get(device));
   const fault = faults.find((one) => typeof one === 'string');
-  if (typeof fault === 'string') return {word: 'unreachable', detail: fault, isCut: true};
+  if (typeof fault === 'string') return {word: 'unreachable', detail: fault, isInterfaceDown: true};
   const ping = track.usesPing ? observePings(engine) : null;
   if (ping !== null && ping.word !== 'reachable') return ping;
   return {word: faults.includes(undefined) ? 'unknown' : 'reachable', detail: ''};
@@ -149,17 +149,17 @@ function observePings(engine: Engine): Observation | null {
 function applyObservation(engine: Engine, reach: ReachRuntime, seen: Observation): void {
   const {nowMs} = engine;
   const isUnreachable = seen.word === 'unreachable';
-  const isInterfaceDown = seen.isCut === true;
+  const isInterfaceDown = seen.isInterfaceDown === true;
   if (isInterfaceDown && !reach.isInterfaceDown) countInterfaceFailure(engine, reach);
   if (!isInterfaceDown && reach.isInterfaceDown) reach.backMs = nowMs;
   reach.isInterfaceDown = isInterfaceDown;
   reach.isUnreachableNow = isUnreachable;
   const holdDownLeftMs = reach.backMs + holdDownMs(engine, reach) - nowMs;
   const isHeldDown = seen.word === 'reachable' && holdDownLeftMs > 0;
-  reach.word = isHeldDown ? 'unreachable' : seen.word;
+  reach.reported = isHeldDown ? 'unreachable' : seen.word;
   if (isUnreachable) reach.detail = seen.detail;
   else if (!isHeldDown) reach.detail = '';
-  if (reach.word === 'unreachable') reach.sinceMs ??= nowMs;
+  if (reach.reported === 'unreachable') reach.sinceMs ??= nowMs;
   else reach.sinceMs = null;
 }
 
@@ -184,7 +184,7 @@ function holdDownMs({config}: Engine, {losses}: ReachRuntime): number {
  * Stores whether clients can reach a service on another node. Called for each service in each
  * heartbeat.
  */
-export function hearReach(
+export function storePeerReach(
   engine: Engine,
   service: ServiceRuntime,
   {peer, word}: {readonly peer: PeerRuntime; readonly word: Reach},
@@ -212,7 +212,7 @@ export function forgetReach(engine: Engine, node: NodeName): void {
 }
 
 /** Records why the service stays here although clients cannot reach it, and when to check again. */
-export function awaitClients(
+export function noteWhyUnreachableStays(
   service: ServiceRuntime,
   waiting: Cause | null,
   dueMs: number | null = null,
@@ -230,7 +230,7 @@ export function noteLeaving({reach}: ServiceRuntime, isMovingAway: boolean): voi
 /** Counts a move that was made because clients could not reach the service. */
 export function noteMove({nowMs}: Engine, service: ServiceRuntime): void {
   const reach = writable(service.reach);
-  reach.moves = movesKept(nowMs, reach) + 1;
+  reach.moves = recentMoveCount(nowMs, reach) + 1;
   reach.movedMs = nowMs;
 }
 
@@ -241,7 +241,7 @@ export function noteMove({nowMs}: Engine, service: ServiceRuntime): void {
 const movesKeptMs = 24 * 3_600_000;
 
 /** Returns the number of recent moves that count for the backoff. */
-export function movesKept(nowMs: number, {moves, movedMs}: ReachRuntime): number {
+export function recentMoveCount(nowMs: number, {moves, movedMs}: ReachRuntime): number {
   return nowMs - movedMs < movesKeptMs ? moves : 0;
 }
 
@@ -250,7 +250,7 @@ export function movesKept(nowMs: number, {moves, movedMs}: ReachRuntime): number
  * is no recent report.
  */
 export function reachOn(engine: Engine, service: ServiceRuntime, node: NodeName): Reach {
-  if (node === engine.node) return service.reach.word;
+  if (node === engine.node) return service.reach.reported;
   const heard = service.reach.heard.get(node);
   if (heard === undefined) return 'unknown';
   return engine.nowMs - heard.atMs < reportValidMs(engine) ? heard.word : 'unknown';

@@ -17,10 +17,10 @@ import {
   type Rule,
 } from '../config/admission.ts';
 import {isOn, listIn, valueIn, type Settings} from '../config/loading.ts';
-import {preparedPrefix} from './look.ts';
+import {preparedPrefix} from './status.ts';
 
 /** One server's client environment, in the form in which it is published and compared. */
-export interface Offer {
+export interface ClientEnvironment {
   /** The rules of pg_hba.conf. */
   readonly rules: readonly Rule[];
   /** The lines of pg_ident.conf to which these rules refer. */
@@ -45,7 +45,7 @@ export interface Offer {
  * The file in which the primary publishes its client environment. Backups and pg_rewind skip this
  * directory.
  */
-export const offerFile = 'pg_stat_tmp/ha-offer';
+export const publicationFile = 'pg_stat_tmp/ha-offer';
 /**
  * SQL for the start of that file: the format version and the server's start time. A file with any
  * other header is left over from an earlier run, and is ignored.
@@ -54,14 +54,14 @@ const fileHeader = `'1 ' || extract(epoch from pg_postmaster_start_time())`;
 
 /** Returns SQL with which the primary writes its encoded client environment to that file. */
 export function publishCommand(data: string, base64: string): string {
-  return `copy (select ${fileHeader} || ' ${base64}') to '${data}/${offerFile}'`;
+  return `copy (select ${fileHeader} || ' ${base64}') to '${data}/${publicationFile}'`;
 }
 
 const textOf = (path: string): string =>
   `encode(pg_read_binary_file(${path}, 0, 2000000, true), 'escape')`;
 
 /** The result of `publicationQuery`. */
-export interface Published {
+export interface PublicationQueryResult {
   /** The primary's encoded `ClientEnvironment`, or null if it has published none (release 0.3). */
   readonly base64: string | null;
   /** The number of rows that have been inserted into each database, by its OID. */
@@ -69,13 +69,13 @@ export interface Published {
 }
 
 /** The query with which a standby reads the published file from the primary. */
-export const publishedCommand = `${preparedPrefix}select jsonb_build_object(
+export const publicationQuery = `${preparedPrefix}select jsonb_build_object(
   'base64', case when starts_with(found, ${fileHeader} || ' ') then split_part(found, ' ', 3) end,
   'inserts', (select jsonb_object_agg(datid, tup_inserted) from pg_stat_database))
-  from ${textOf(`'${offerFile}'`)} found`;
+  from ${textOf(`'${publicationFile}'`)} found`;
 
 /** The raw result of `environmentQuery`, from which the local `ClientEnvironment` is built. */
-export interface Facts extends Pick<Offer, 'sorting'> {
+export interface EnvironmentQueryResult extends Pick<ClientEnvironment, 'sorting'> {
   /** The rules of pg_hba.conf. A line that does not load has no type. */
   readonly rules: readonly (Rule | (Pick<Rule, 'file' | 'line'> & {readonly type: null}))[];
   /** The contents of pg_ident.conf. */
@@ -84,8 +84,8 @@ export interface Facts extends Pick<Offer, 'sorting'> {
   readonly certificate: string | null;
   readonly libraryFolder: string;
   /**
-   * The databases. `stamp` is the modification time of the database's `pg_proc` file, which changes
-   * within a few minutes after a function is created.
+   * The databases. `stamp` is the modification time of the database's `pg_proc` file, which
+   * changes within a few minutes after a function is created.
    */
   readonly databases: readonly {oid: string; name: string; stamp: string | null}[];
 }
@@ -96,7 +96,7 @@ const sortsByLocale = (name: string): string => `${name} !~ '^(C|POSIX)([.]|$)'`
  * Queries the local server for its client environment. It omits a rule's error text and most of its
  * options, because they may contain a password.
  */
-export const factsCommand = `select jsonb_build_object(
+export const environmentQuery = `select jsonb_build_object(
   'rules', array(select jsonb_build_object('line', line_number, 'type', type,
     'file', coalesce(to_jsonb(rule) ->> 'file_name', current_setting('hba_file')),
     'databases', database, 'users', user_name, 'address', address, 'mask', netmask,
@@ -127,7 +127,7 @@ export interface Needs {
 export interface Database {
   readonly name: string;
   /** The database is queried again whenever this value changes. */
-  readonly stamp: string;
+  readonly changeKey: string;
   /**
    * The number of inserted rows. A change causes a new query only before a switchover, or if this
    * host lacks a library that the primary has.
@@ -190,10 +190,10 @@ export const comparedNames = Object.keys(comparedSettings);
  * Builds the part of a `ClientEnvironment` that comes from the server's settings and from the query
  * result. The caller adds the libraries, the certificate's names and the addresses.
  */
-export function offeredBy(
+export function clientEnvironmentFrom(
   settings: Settings,
-  facts: Facts,
-): Pick<Offer, 'rules' | 'maps' | 'settings' | 'custom' | 'sorting'> {
+  facts: EnvironmentQueryResult,
+): Pick<ClientEnvironment, 'rules' | 'maps' | 'settings' | 'custom' | 'sorting'> {
   const rules = facts.rules.filter((rule) => rule.type !== null);
   const used = new Set(rules.flatMap(({method}) => /\bmap=(\S+)/.exec(method)?.[1] ?? []));
   const maps = wordsIn(facts.ident ?? '').filter(([map]) => used.has(map!));
@@ -208,44 +208,53 @@ export function offeredBy(
 }
 
 /** The client environments of the local standby and the primary, with the primary's node name. */
-export interface Pair {
-  readonly own: Offer;
-  readonly primary: Offer;
-  readonly leader: string;
+export interface EnvironmentPair {
+  readonly own: ClientEnvironment;
+  readonly primary: ClientEnvironment;
+  readonly primaryNode: string;
 }
 
 /**
  * Returns an error text if the standby would authenticate the primary's clients differently, or
  * null. `insiders` identifies the connections between the cluster's own nodes.
  */
-export function admissionFault({own, primary, leader}: Pair, insiders: Insiders): string | null {
+export function clientAuthFault(
+  {own, primary, primaryNode}: EnvironmentPair,
+  insiders: Insiders,
+): string | null {
   const rule = unmatchedRule(primary.rules, own.rules, insiders);
   if (rule !== undefined) {
-    const theirs = `${rule.file}:${rule.line} on ${leader}`;
+    const theirs = `${rule.file}:${rule.line} on ${primaryNode}`;
     return `its pg_hba.conf differs for the clients of ${theirs}: make the files agree, and reload`;
   }
   const map = primary.maps.find((line) => !own.maps.includes(line));
   if (map === undefined) return null;
-  return `its pg_ident.conf lacks the line "${map}" of ${leader}: add it, and reload`;
+  return `its pg_ident.conf lacks the line "${map}" of ${primaryNode}: add it, and reload`;
 }
 
 /** Returns an error text if the current primary could not connect here as a standby, or null. */
-export function followerFault({own, primary, leader}: Pair, role: string): string | null {
+export function replicationAuthFault(
+  {own, primary, primaryNode}: EnvironmentPair,
+  role: string,
+): string | null {
   const lines = missingReplicationRules(own.rules, role, primary.addresses);
   if (lines.length === 0) return null;
-  return `${leader} could not follow it: add "${lines.join('" and "')}" to its pg_hba.conf`;
+  return `${primaryNode} could not follow it: add "${lines.join('" and "')}" to its pg_hba.conf`;
 }
 
 /** Returns an error text if the standby's settings or certificate fall short of the primary's. */
-export function settingsFault({own, primary, leader}: Pair, hasName: (name: string) => boolean) {
+export function settingsFault(
+  {own, primary, primaryNode}: EnvironmentPair,
+  hasName: (name: string) => boolean,
+) {
   for (const [name, serves] of Object.entries(comparedSettings)) {
     const [here, there] = [own.settings[name], primary.settings[name]];
     if (here === undefined || there === undefined || serves(here, there)) continue;
-    return `it has ${name} = '${here}', but ${leader} has '${there}': set the same on both`;
+    return `it has ${name} = '${here}', but ${primaryNode} has '${there}': set the same on both`;
   }
   const custom = primary.custom.find((name) => !hasName(name));
   if (custom !== undefined)
-    return `it lacks the setting ${custom} of ${leader}: add it, and reload`;
+    return `it lacks the setting ${custom} of ${primaryNode}: add it, and reload`;
   if (primary.certified === null) return null;
   const remedy = 'replace its ssl_cert_file, and reload';
   if (own.certified === null) return `its certificate is not valid now: ${remedy}`;
@@ -257,13 +266,16 @@ export function settingsFault({own, primary, leader}: Pair, hasName: (name: stri
  * Returns an error text if a collation provider has different versions on the two nodes. An index
  * that was built with another version can miss rows.
  */
-export function sortingFault({own, primary, leader}: Pair, {sorting}: Needs): string | null {
+export function collationFault(
+  {own, primary, primaryNode}: EnvironmentPair,
+  {sorting}: Needs,
+): string | null {
   for (const provider of sorting) {
     const [here, there] = [own.sorting[provider] ?? null, primary.sorting[provider] ?? null];
     if (here === null || there === null || here === there) continue;
     return (
       `is sorted by version ${there} of ${provider === 'i' ? 'ICU' : 'the C library'} on ` +
-      `${leader}, but by ${here} there: install the same, or move by --force and reindex`
+      `${primaryNode}, but by ${here} there: install the same, or move by --force and reindex`
     );
   }
   return null;

@@ -4,7 +4,7 @@
  * are WAL positions (LSNs), expressed as a number of bytes.
  */
 
-import {markFile, readMark, type Mark} from './mark.ts';
+import {primaryMarkerFile, readMark, type PrimaryMarker} from './primary-marker.ts';
 import {sharedLimits} from './settings.ts';
 
 /** Identifies the database cluster to which a replica belongs. */
@@ -41,7 +41,7 @@ export interface PgStatus extends Identity {
    * The primary marker, a file that the data has from its promotion until it follows another
    * primary (see primary-marker.ts). It is null on an ordinary standby.
    */
-  readonly mark: Mark | null;
+  readonly mark: PrimaryMarker | null;
   /** True if the standby has replayed its local WAL, and has asked a primary for more. */
   readonly hasAsked: boolean;
   /** True if the standby has replayed its local WAL, so `position` covers all that it has. */
@@ -128,7 +128,7 @@ const syncWaits = `from pg_stat_get_activity(null) where wait_event = 'SyncRep'`
  */
 export const changeDetectionQuery = `${preparedPrefix}select pg_current_wal_flush_lsn(),
   pg_current_wal_insert_lsn(), pg_conf_load_time(), pg_postmaster_start_time(),
-  ${fileText(`'${markFile}'`)},
+  ${fileText(`'${primaryMarkerFile}'`)},
   array(select row(pid, state, sent_lsn, flush_lsn, sync_state) from pg_stat_get_wal_senders()),
   array(select row(query_start,
     query_start < now() - interval '1s') ${syncWaits}),
@@ -168,7 +168,7 @@ export function pgStatusQueries(role: string | null): readonly string[] {
     'oldest', (select min(substr(name, 9) collate "C") from pg_ls_waldir()
       where name ~ '^[0-9A-F]{24}$'),
     'segmentBytes', pg_size_bytes(current_setting('wal_segment_size')),
-    'mark', ${fileText(`'${markFile}'`)},
+    'mark', ${fileText(`'${primaryMarkerFile}'`)},
     'hasAsked', pg_last_wal_receive_lsn() is not null,
     'isSettled', pg_last_wal_receive_lsn() is not null or exists(select from pg_stat_activity
       where backend_type = 'startup' and wait_event = 'RecoveryRetrieveRetryInterval'),
