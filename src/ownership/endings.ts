@@ -74,8 +74,9 @@ export function recordDeathConfirmation(
  * shows a daemon on it. This is safe because the node had a different configuration until now, and
  * so cannot have started a service.
  *
- * If the cluster uses leases, the confirmation gets no boot id. It then counts only while this node
- * can see the leases, and does not replace this node's own lease (see `isEndingOutdated`).
+ * An operator's confirmation carries this machine's boot id, and until the next boot it lets this
+ * node run services even without a lease. If the cluster uses leases, this automatic confirmation
+ * gets no boot id, so it counts only while this node can see the leases (see `isEndingOutdated`).
  */
 export function confirmDeadUntilJoined(engine: Engine, peer: PeerRuntime): void {
   const bootId = leasesOf(engine.config).length === 0 ? engine.bootId : '';
@@ -218,10 +219,11 @@ export function endsWithCleanShutdown(engine: Engine, peer: PeerRuntime): boolea
 /**
  * Returns true if the peer's ending cannot be relied on, because a later daemon on the peer could
  * have taken the service over unnoticed. To take over on an expired lease, that daemon must write
- * to the shared disks and to the witness, or reach a majority of the nodes. So an ending stays
- * valid while this node can see one of these.
+ * to the shared disks and to the witness, or reach a majority of the nodes. This node would notice
+ * that if it can read the disks or the witness, or has quorum, and an ending stays valid for as
+ * long as that is so.
  *
- * A confirmation stays valid even if this node sees none of them, because its purpose is to work
+ * A confirmation stays valid even without such access, because its purpose is to work
  * without a lease. That holds only until this machine reboots, because the peer may have returned
  * and taken over while this machine was off.
  */

@@ -22,8 +22,9 @@ import {readsSlotOf} from './slot-trust.ts';
 
 /**
  * Returns the time after which the peer can no longer rely on any acknowledgement, or Infinity if
- * the peer may have the long lease. Reading a disk heartbeat that is older than one which we have
- * already received does not move this time.
+ * the peer may have the long lease. The time counts from the peer's last sign of life. It counts
+ * from a later moment if this node began to watch a link or disk only later, or if a third node has
+ * received a newer heartbeat from the peer.
  */
 export function shortEndMs(engine: Engine, peer: PeerRuntime): number {
   const {config, media} = engine;
@@ -72,8 +73,9 @@ export function shortEvidence(engine: Engine, peer: PeerRuntime): Pick<PeerEvide
  */
 function findsNoRequest(engine: Engine, peer: PeerRuntime, endMs: number): boolean {
   const {peerView, nowMs, ownLease, config} = engine;
-  // `askedOn` lists the disks with a request from the peer's guard process. `askedSequence` is our
-  // first heartbeat with our own request, and `readSequence` the one on the disk during the read.
+  // `peer.askedOn` lists the disks on which the peer's guard has stored a request. A read counts
+  // only if our own slot already held our own request, that is, if the heartbeat in that slot
+  // (`readSequence`) was not older than our first request (`askedSequence`).
   if (ownLease.isShort || config.disks.some(({id}) => peer.askedOn.has(id))) return false;
   return readsSlotOf(engine, peer, ({id, readMs, readSequence = 0}) => {
     const hasSlot = peerView.health(peer.name, id, nowMs).watchedMs > 0;
@@ -83,7 +85,8 @@ function findsNoRequest(engine: Engine, peer: PeerRuntime, endMs: number): boole
 
 /**
  * Returns true if a majority has reported after `endMs` that it has received no request from the
- * peer. The peer had no quorum at that moment, and a lease that has ended stays ended.
+ * peer. `nonGrantingPeers` selects those nodes. The peer therefore had no quorum at that moment,
+ * and a lease that has ended stays ended.
  */
 function isMissedByMajority(engine: Engine, peer: PeerRuntime, endMs: number): boolean {
   const {config, peerView, nowMs} = engine;
@@ -101,8 +104,9 @@ function isMissedByMajority(engine: Engine, peer: PeerRuntime, endMs: number): b
 
 /**
  * Returns the third nodes that cannot have granted the peer the long lease, each with its report. A
- * grant requires the acknowledgement of a later round of heartbeats than the one with the request.
- * So a third node still counts if it has received one round more than this node.
+ * round is one heartbeat on each link. To grant the long lease, a node must acknowledge a round
+ * after the one that first carried the request. This node has seen no request, so a third node that
+ * is at most one round ahead of it cannot have granted one.
  */
 function nonGrantingPeers(
   {peers, config}: Engine,

@@ -138,8 +138,9 @@ export interface LeasesLeft {
   /** Until when the witness allows this node to run services. Null if there was no witness. */
   readonly arbiterMs: number | null;
   /**
-   * The same times, but without the lease that a newly started daemon is only presumed to have, so
-   * that a reload does not turn a presumed lease into a real one. Absent if nothing was presumed.
+   * A newly started daemon is presumed to hold a lease until it has obtained one. These are the
+   * same times without that presumption, so that a reload does not turn a presumed lease into a
+   * real one. Absent if nothing was presumed.
    */
   readonly proven?: LeasesLeft;
 }
@@ -154,8 +155,8 @@ export interface OwnLease {
   /** Why the lease is long. Empty if it is short, or if no short lease is configured. */
   why: string;
   /**
-   * The peers, disks and witness that may believe that our lease is short. They grant no long
-   * lease. While the lease is short, all of them are listed.
+   * The peers, disks and witness that have not received our request for the long lease, and so
+   * grant only the short one. While the lease is short there is no request, so all are listed.
    */
   readonly unaware: Set<string>;
   /**

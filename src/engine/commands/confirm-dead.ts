@@ -88,9 +88,11 @@ export function obeyConfirmations(engine: Engine): void {
 }
 
 /**
- * Applies a confirmation from another node if that is safe, and returns false if the peer has
- * proved to be alive. This node may have received the peer's last heartbeat a moment later than the
- * confirming node did. A sign of life that is older than the confirmation therefore only delays it.
+ * Applies a confirmation from another node if that is safe. Returns true if the confirmation
+ * stands, even if it cannot be applied yet. Returns false if it must be lifted, because the peer
+ * has shown a new sign of life or still seems alive after `patienceMs`. This node may have received
+ * the peer's last heartbeat a moment later than the confirming node did. A sign of life that is
+ * older than the confirmation therefore only delays it.
  */
 function applyForeignConfirmation(
   engine: Engine,
@@ -107,9 +109,10 @@ function applyForeignConfirmation(
   }
   // The confirmation does not cover a daemon that the peer has started since.
   if (incarnation < lastIncarnation(engine, peer)) return true;
-  // The confirmation replaces the lease only if it comes from a node that has not rebooted since
-  // (`isVouched`), because only such a node would have noticed the peer's return. Otherwise it is
-  // stored with an empty boot id, which never matches.
+  // The confirmation lets this node run services without a lease only if the peer's return would
+  // have been noticed. That is so if the node that sent it has not rebooted since it learned of it
+  // (`isVouched`), or if this node already holds such a confirmation. Otherwise it is stored with
+  // an empty boot id, which never matches.
   const replacesLease = learned.isVouched || isExcludedAsDead(engine, peer);
   standing.learned.delete(id);
   markOrderCarriedOut(engine, order);

@@ -2,10 +2,11 @@
  * Measures the response times of the fence devices, so that the fencing delay can be short in a
  * cluster without leases. A *call* is one `status` request to a device.
  *
- * When two nodes lose contact, one of them waits until the other would have powered it off
- * (service/fence-turn.ts). The other node would use this node's fence device for that, so this node
- * also times its own device. Only measurements made since the peer's last heartbeat can shorten the
- * delay, because a device may have become slow.
+ * When node1 and node2 lose contact, node1 may have the first turn to fence. node2 then waits until
+ * node1 would have powered it off (service/fence-turn.ts). That time depends on the device that
+ * controls node2's power, so each node also times the device that controls its own power. Only
+ * measurements made since the peer's last heartbeat can shorten the delay, because a device may
+ * have become slow.
  */
 
 import {powerDeviceOf} from '../../config/times/fence-time.ts';

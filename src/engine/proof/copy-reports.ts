@@ -9,8 +9,8 @@
  *
  * For example, the primary node1 loses contact with its standby node2, drops it from the record,
  * and continues alone. That is safe only if node2 has *promised* (`readsStore`) to read the record
- * from the disks or the witness before it promotes itself. Until node2 has done so, it keeps a
- * *doubt* about node1, which blocks the promotion (ownership/doubts.ts).
+ * from the disks or the witness before it promotes itself. Until node2 has read it there, it keeps
+ * a *doubt* about node1, which blocks the promotion (ownership/doubts.ts).
  */
 
 import type {StoredCopies} from '../../arbitration/arbiter.ts';
@@ -81,9 +81,9 @@ export function updateCopyReport(engine: Engine, service: ServiceRuntime): boole
   };
   copies.hasPromised ||= word.readsStore === true;
   const starts = state === 'START_READY' || state === 'STARTING';
-  // peer 0.4: Such a peer may really run release 0.3, which ignores records. It understands only
-  // one flag, `warnsOldPeer`, which says that some replica is not up to date. The flag applies only
-  // to synchronous replication (`isSynchronous`).
+  // peer 0.4: A peer that sends no record may run release 0.3, which ignores records. It
+  // understands only a flag that says that some replica is not up to date, and `warnsOldPeer` makes
+  // our heartbeats set that flag. It applies only to synchronous replication (`isSynchronous`).
   const isOldPeerBehind = (node: NodeName): boolean =>
     !copies.heard.has(node) && (record === null || !isComplete(record, node));
   const mustWarnOldPeer =
@@ -140,7 +140,8 @@ export function onPeerReplicaReport(
   // Ignore the peer's promise to read the stored record (`readsStore`) if the report may be old,
   // because the peer may have withdrawn it in a heartbeat to our previous daemon.
   const report = reported && (isCurrent ? reported : {...reported, readsStore: undefined});
-  // `isLeased` means that the peer may rely on our promise, so that our doubt about it must remain.
+  // If the peer could drop our replica from the record without telling us (`isLeased`), this
+  // heartbeat does not end our doubt about what the peer has written.
   const mayWrite = report !== undefined && config.nodes.includes(peer.name);
   const isLeased = mayWrite && mayContinueWithoutUs(engine, service, peer);
   const heard = {nowMs: engine.nowMs, isLeased};
@@ -183,8 +184,8 @@ export function onPeerReplicaReport(
 /**
  * Derives a record from the report of a peer that sends none.
  *
- * peer 0.4: Such a peer may really run release 0.3, in which the flag `unable` on a running service
- * means that the replicas are behind.
+ * peer 0.4: A peer that sends no record may run release 0.3, in which the flag `unable` on a
+ * running service means that the replicas are behind.
  */
 function deriveLegacyRecord(
   engine: Engine,
@@ -237,7 +238,8 @@ function adoptIfNewer(
     isUnsure: replica.isUnsure || ((listsThisNode || mayHaveLostStoredRecord) && hasMissedRecords),
   });
   // `earlierQuorums` lists the replica sets of earlier records on which another node might still
-  // base a promotion. If this node was the primary, those records are unknown, so assume the worst.
+  // base a promotion. If the adopted record names this node as the primary, this node has forgotten
+  // its own records, so assume the worst.
   copies.earlierQuorums =
     record.writer === engine.node ? singleNodeQuorums(otherNodes(engine, service)) : [];
   // Repeat the readiness check, because the drivers assess their replicas against the last primary.

@@ -1,6 +1,8 @@
 /**
- * Tracks the delivery of this node's request for the long lease (see own-lease.ts), and tells the
- * witness (`arbiter`) whether this node has the short or the long lease.
+ * A healthy node holds a short lease, so that its services fail over quickly after a crash. A node
+ * in trouble requests the long lease instead, to ride out the fault (own-lease.ts). This file
+ * tracks the delivery of that request, and tells the witness (`arbiter`) whether this node has the
+ * short or the long lease.
  *
  * The set `ownLease.unaware` lists the peers, disks and witness that may still take our lease to be
  * the short one. Each of them grants the long lease only once it has received the request.
@@ -42,8 +44,9 @@ export function noteRequestStored(engine: Engine, id: string): void {
 }
 
 /**
- * Returns the request that updates our entry `term` in the witness, which says whether our lease is
- * short. Returns null if no update is needed. The field `life` is this daemon's incarnation.
+ * Returns the etcd transaction that stores in the witness whether our lease is short. The entry is
+ * named `term`, in the sense of a lease's duration, not of an election term. Returns null if no
+ * update is needed. The field `life` is this daemon's incarnation.
  */
 export function leaseLengthRequest(engine: Engine): ArbiterQuestion | null {
   const {ownLease, arbiter, config, incarnation: life} = engine;

@@ -40,8 +40,9 @@ export function chooseLeaseLength(engine: Engine, beat: boolean): void {
     ownLease.why = '';
     return ownLease.isShort ? requestLongLease(engine) : undefined;
   }
-  // Note whether a peer's acknowledgement is overdue, and postpone the time at which the guard
-  // would request the long lease in place of a hung daemon (`guardAsksMs`).
+  // Record whether a peer's acknowledgement is overdue. If this daemon hangs, the guard process
+  // requests the long lease for it at the time `ownLease.guardAsksMs`, so each new acknowledgement
+  // postpones that time.
   const acknowledgedMs = lastAcknowledgedMs(engine);
   if (nowMs >= acknowledgedMs + overdueMs(config)) ownLease.overdueMs = nowMs;
   ownLease.guardAsksMs = Math.max(ownLease.guardAsksMs, acknowledgedMs + guardAsksMs(config));
@@ -126,11 +127,12 @@ function whyUnsuspendable(engine: Engine, services: readonly ServiceRuntime[]): 
 
 /**
  * Returns true if it is safe to return to the short lease. That requires that no earlier, longer
- * lease is still in effect, and that no pending disk write could overwrite a future request.
+ * lease is still in effect, and that all earlier disk writes have finished. A write that finished
+ * late could erase the next request for the long lease.
  */
 function mayShorten({ownLease, media, peers, leasesLeft, lastLease, nowMs}: Engine): boolean {
   // A longer lease may remain from the time when a peer was confirmed dead (`graceAfterReturn`),
-  // from before a reload (`captureLeaseExpiries`), or from being the last running node
+  // from before a reload (`leasesLeft`), or from being the last running node
   // (`lastLease`).
   const sparedMs = [...peers.values()].map(
     ({graceAfterReturn}) => graceAfterReturn?.quorumMs ?? -Infinity,

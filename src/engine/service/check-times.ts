@@ -1,4 +1,7 @@
-/** Computes when the next regular health check of each resource of a service is due. */
+/**
+ * Computes when the next regular health check of each resource of a service is due. A *check* asks
+ * one resource whether it is up, whereas a *probe* asks all resources of the service at once.
+ */
 
 import {intervalOf} from '../../config/service/repair-policy.ts';
 import type {ResourceConfig} from '../../config/types.ts';
@@ -20,9 +23,9 @@ export function isRunning({state}: Pick<ServiceRuntime, 'state'>): boolean {
  * Returns when the next regular check of `resource` is due, or Infinity if none is.
  *
  * On a node where the service is stopped, all resources are probed together at long intervals, and
- * are not checked individually. The exception is a standby resource, which runs on passive nodes
- * too. It is checked individually if it has its own interval, if it is running but failed its last
- * check, or while the active node is asking for a fresh result.
+ * are not checked individually. The exception is a resource with `standby = yes`, which runs on
+ * passive nodes too. It is checked individually if it has its own interval, if it is running but
+ * failed its last check, or while the active node is asking for a fresh result.
  */
 export function dueMsOf(service: ServiceRuntime, resource: ResourceConfig): number {
   const {config, probes, plan, leftover, lease} = service;

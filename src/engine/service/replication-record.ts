@@ -102,9 +102,9 @@ export function awaitsSyncReplica(engine: Engine, service: ServiceRuntime): bool
  * Returns the record that tells the primary's driver which replicas its commits must wait for.
  * `alone` is set if they need to wait for none.
  *
- * Returns an empty object, which gives the driver no new instruction, while some node could still
- * be promoted under an older record. The same applies unless this node is the primary of an
- * `awaited` service.
+ * Only the primary of a synchronously replicated service (kind `awaited`) gets a record, and only
+ * once no node can be promoted under an older one. Otherwise the result is an empty object, which
+ * gives the driver no new instruction.
  */
 export function recordForDriver(
   engine: Engine,
@@ -218,8 +218,8 @@ export function restoreRecordAfterFailedStart(
     isBlank: true,
     ...allOf(otherNodes(engine, service)),
   };
-  // The higher epoch makes the restored record replace the one of the failed start. Version 0 marks
-  // a record that its `writer` has not made.
+  // The higher epoch makes the restored record replace the one of the failed start. Version 0 shows
+  // that this node has reissued the record on behalf of the former primary (its `writer`).
   publish(engine, service, {...before, epoch: service.epoch + 1, version: 0}, []);
 }
 
@@ -450,7 +450,7 @@ function quorumOfFeed(
         others.filter((node) => {
           const peer = engine.peers.get(node)!;
           if (peer.state === 'joining') return isNamed(node);
-          // peer 0.4: Such a peer may really run release 0.3, which does not report whether its
+          // peer 0.4: An older peer may run release 0.3, which does not report whether its
           // standby follows the primary.
           const follows = heard.get(node)?.follows ?? claimOf(service, peer) !== undefined;
           return isAlive(peer) && !peer.leaving && (follows || isNamed(node));
@@ -522,8 +522,8 @@ function dropHarmlessEarlierQuorums(engine: Engine, service: ServiceRuntime): vo
     // the peer has announced that it reads the stored record before any takeover.
     if (copies.heard.has(peer.name))
       return (isStored && hasPromisedToRead(engine, service, peer)) || announcesRecord(peer);
-    // peer 0.4: Such a peer may really run release 0.3, which ignores records. It learns that its
-    // replica is behind only from the flag `warnsOldPeer`.
+    // peer 0.4: An older peer may run release 0.3, which ignores records. It learns that its
+    // replica is behind only from the heartbeat flag that `warnsOldPeer` sets.
     const isSent =
       copies.warnsOldPeer && hasReceivedStates(engine, peer, copies.sent?.sequence ?? 0);
     return isComplete(record, peer.name) || (isAlive(peer) && isSent);
