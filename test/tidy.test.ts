@@ -179,6 +179,12 @@ describe('text', () => {
     expect(checkWidth([sample('src/a.ts', ...lines)])).toHaveLength(1);
   });
 
+  test('comments do not count towards the length of a file, but empty lines do', () => {
+    const fileWith = (line: string) => sample('src/a.ts', ...Array<string>(500).fill('x'), line);
+    expect(checkLength([fileWith('// A comment.')])).toEqual([]);
+    expect(checkLength([fileWith('\n// A comment.')])).toHaveLength(1);
+  });
+
   test('a missing, a foreign and a doubled dependency are found', () => {
     const manifest = sample('package.json', '{"dependencies": {"a": "1", "b": "1"}}');
     const page = sample('docs/dependencies.md', '| `b` | x |', '| `c` | x |', '| `b` | y |');
