@@ -263,7 +263,8 @@ export const defaultKeys = {
     },
   ),
   parents: key.instances(
-    'The services that this service [depends on](configuration.md#dependencies-between-services). ' +
+    'The services that this service ' +
+      '[depends on](configuration.md#dependencies-between-services). ' +
       'It starts only after them. `db` means that `db` may run on any node, `db@node1` that it ' +
       'must run on node1, and `db@{nodename}` that it must run on the same node as this ' +
       'service.',
@@ -286,7 +287,8 @@ export const defaultKeys = {
       'stops too, and later starts again on the same node as that service. A restart or a ' +
       'repair of a listed service does not stop it. Set the key in only one of the two ' +
       'services, because neither starts if each lists the other. With `db:standby`, the ' +
-      'service runs only [on a node with a standby](clones.md#an-address-for-read-only-clients) of `db`.',
+      'service runs only ' +
+      '[on a node with a standby](clones.md#an-address-for-read-only-clients) of `db`.',
     {agree: true, suffix: standbySuffix},
   ),
   hard_anti_affinity: key.names(
@@ -307,7 +309,8 @@ export const defaultKeys = {
     {agree: true},
   ),
   drpnode: key.names(
-    'The preferred node at the [disaster site](disaster-recovery.md#a-disaster-recovery-site). It ' +
+    'The preferred node at the ' +
+      '[disaster site](disaster-recovery.md#a-disaster-recovery-site). It ' +
       "starts the service only on an operator's command.",
     {emptyIsMissing: true, agree: true},
   ),

@@ -111,7 +111,7 @@ export const safetyCodes = {
     'Make the stop faster, or make the lease more than twice as long as the stop.',
   ),
   HA_CONF_GUARD_RESETS: warning(
-    "The guard cannot terminate one of a service's resources, so it resets the node if the " +
+    'The guard cannot terminate some resource of the service, so it resets the node if the ' +
       'stop does not finish in time.',
     'Make sure that the stop finishes within the time reserved for it at the end of the ' +
       'lease. To forbid the reset, set guard_reset = no.',

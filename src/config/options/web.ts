@@ -25,7 +25,8 @@ export const webKeys = {
     {choices: ['everyone', 'token'], default: 'everyone', scoped: true},
   ),
   orders: key.boolean(
-    'Whether clients with a token may send [operator commands](reference/http.md#operator-commands).',
+    'Whether clients with a token may send ' +
+      '[operator commands](reference/http.md#operator-commands).',
     {default: false, scoped: true},
   ),
   names: key.text(

@@ -78,7 +78,8 @@ const usedKeys = {
     {...own, otherwise: 'yes with the tag `encap`'},
   ),
   standby: key.boolean(
-    'With `yes`, this is a [standby resource](#standby-resources), which runs on every node, even ' +
+    'With `yes`, this is a ' +
+      '[standby resource](#standby-resources), which runs on every node, even ' +
       'where the service is stopped.',
     {otherwise: '`always_on`', scoped: true},
   ),

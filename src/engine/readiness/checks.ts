@@ -147,7 +147,9 @@ function failureChecks({node, nowMs}: Engine, service: ServiceRuntime): readonly
     {
       about: 'failure',
       word: 'not-ready',
-      detail: `it has failed there (${failureMark.detail}), and nothing shows that the cause is gone`,
+      detail:
+        `it has failed there (${failureMark.detail}), ` +
+        'and nothing shows that the cause is gone',
       remedy: `ha clear ${service.config.name} --node ${node}`,
       ageMs: nowMs - failureMark.sinceMs,
       isMendedByMove: true,

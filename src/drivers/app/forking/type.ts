@@ -100,7 +100,7 @@ const keys = {
   ),
   check: key.verb(
     'How to check the application. The values are those of `start`, and the script is called ' +
-      'with `status`. Exit code 0 means up, 1 or 3 means down, and any other code means ' +
+      'with `status`. Its exit code 0 means up, 1 or 3 means down, and any other code means ' +
       'unknown.',
     {otherwise: 'no', scoped: true},
   ),

@@ -100,7 +100,8 @@ export async function seemsStandby(server: Server): Promise<boolean> {
 
 /** Overwrites the primary marker in place, and flushes it to disk. */
 export async function writeMark(server: Server, mark: PrimaryMarker): Promise<void> {
-  const script = `printf %s "$2" 1<>"$1/${primaryMarkerFile}" && sync "$1/${primaryMarkerFile}" "$1"`;
+  const marker = `"$1/${primaryMarkerFile}"`;
+  const script = `printf %s "$2" 1<>${marker} && sync ${marker} "$1"`;
   await server.run(['sh', '-c', script, 'sh', server.resource.data, markText(mark)]);
 }
 
