@@ -7,7 +7,7 @@ export const safetyCodes = {
     'Two sections claim the same resource, such as an address, a device or a port. If the ' +
       'active configuration already has this error, the daemon keeps using that ' +
       'configuration and raises an alarm.',
-    'Give each service its own address, device or port, or remove one of the two ' + 'sections.',
+    'Give each service its own address, device or port, or remove one of the two sections.',
   ),
   HA_CONF_CLONE: error(
     'A service with topology = flex has a resource or a key that requires a single active node.',

@@ -58,6 +58,17 @@ import {nextCheckMs} from '../service/check-times.ts';
 import {requestStoreRead} from '../proof/copy-reports.ts';
 import {maintainReplicationRecord} from '../service/replication-record.ts';
 
+/**
+ * Applies what operators have changed: a rename, directives such as a freeze, and the removal of
+ * nodes. Under a freeze of this node, the service may become exempt from the lease.
+ */
+function applyOperatorChanges(engine: Engine, service: ServiceRuntime): void {
+  adoptNewNameIfDown(engine, service);
+  obeyOrders(engine, service);
+  updateLeaseExemption(engine, service);
+  keepFormerNodes(engine, service);
+}
+
 /** Evaluates the service once. `reading` caches this step's view of the leases and the peers. */
 export function reviewService(
   engine: Engine,
@@ -69,13 +80,8 @@ export function reviewService(
   // has been renewed since.
   const leaseLost = service.lease.isLost;
   service.lease.noteLost(false);
-  // First apply what operators have changed: a rename, directives such as a freeze, and the removal
-  // of nodes. Under a freeze of this node, the service may become exempt from the lease.
   clearWaitTimers(engine, service);
-  adoptNewNameIfDown(engine, service);
-  obeyOrders(engine, service);
-  updateLeaseExemption(engine, service);
-  keepFormerNodes(engine, service);
+  applyOperatorChanges(engine, service);
   // Start the probes, checks and role hooks that are due, and notice a move that was made by hand.
   tendTakeoverCheck(engine, service);
   tendReprobe(engine, service);
