@@ -171,8 +171,8 @@ export const copying = (kind: CopyKind, reaches: Feed['reaches'] = () => true): 
     {kind, reaches: () => false},
     {kind, reaches},
   ];
-  const isWhole = kind === 'awaited' || kind === 'mirror';
-  return set(({service}) => service.replica, {copyingOf: () => ({kind, isWhole, feeds})});
+  const isSynchronous = kind === 'awaited' || kind === 'mirror';
+  return set(({service}) => service.replica, {copyingOf: () => ({kind, isSynchronous, feeds})});
 };
 export const recordOf = (
   writer: NodeName,
