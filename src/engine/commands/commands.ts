@@ -1,7 +1,7 @@
 /**
- * Handles commands from operators and other nodes, such as `ha start`, `ha stop` and `ha clear`.
- * Each command is validated, recorded in the journal with its sender, and passed to the service's
- * state machine.
+ * Handles commands from operators and other nodes, such as `ha start`, `ha stop SVC` and `ha
+ * clear`. Each command is validated, recorded in the journal with its sender, and passed to the
+ * service's state machine.
  *
  * Every handler receives `asked`, which identifies the request to reply to and its sender. A
  * command that takes time ends with `trackCommand`, which delays the reply until the action has
@@ -334,8 +334,8 @@ function onRestart(
 }
 
 /**
- * Handles `ha stop`, which works as in OpenHA: the service stops on this node. What follows depends
- * on the service:
+ * Handles `ha stop SVC`, which works as in OpenHA: the service stops on this node. What follows
+ * depends on the service:
  * - If another node can take over the service, that node starts it.
  * - If no other node can, the service is frozen, so that it does not start again by itself.
  * - If the service was already frozen, it stays frozen.
@@ -355,8 +355,8 @@ function onStop(
   const why = cause('operator-order', `stop by ${asked.actor}`);
   const isAtRecoverySite = isDisasterNode(service.config, engine.node);
   const movesByItself = service.config.orchestrate === 'ha' && !isAtRecoverySite;
-  // If the service does not run here, there is nothing to stop or hand over. `ha stop` then only
-  // prevents this node from starting the service.
+  // If the service does not run here, there is nothing to stop or hand over. `ha stop SVC` then
+  // only prevents this node from starting the service.
   const isHere = activeStates.includes(service.state);
   const mayHandOver = service.freeze === null && movesByItself && isHere;
   const target = mayHandOver ? chooseTarget(engine, service, null, 'not-ready') : null;
@@ -384,7 +384,7 @@ function onStop(
   trackCommand(engine, service, {...asked, verb: 'stop', target: null});
 }
 
-/** Returns the freeze that `ha stop` imposes if no other node can take over. */
+/** Returns the freeze that `ha stop SVC` imposes if no other node can take over. */
 function freezeForStop(engine: Engine, asked: CommandSender): FreezeInfo {
   const since = dateOf(engine, engine.nowMs);
   const why = 'an operator stopped the service, and no other node could take over';

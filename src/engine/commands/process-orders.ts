@@ -1,8 +1,8 @@
 /**
  * Maintains the record of orders, which are the operator directives that all nodes store: freezes,
- * stops, drains, `ha confirm-dead`, and the maintenance that `ha daemon stop --keep` announces. It
- * merges the orders received from other nodes, lets temporary orders expire, and applies the
- * changes.
+ * stops, drains, `ha confirm-dead NODE`, and the maintenance that `ha daemon stop --keep`
+ * announces. It merges the orders received from other nodes, lets temporary orders expire, and
+ * applies the changes.
  *
  * `engine.standing` holds the record and the state of its replication. Peers send changed rows of
  * the record in "parcels" (orders/exchange.ts). To "lift" an order is to cancel it. A change is a
