@@ -23,7 +23,7 @@ import {buildView, serviceView} from './status/view-builder.ts';
 import type {EngineView} from '../state/view.ts';
 import {beginChange} from './change/change.ts';
 import {isTooOld} from '../state/peer.ts';
-import {lacksCurrentReplica} from './service/replication-record.ts';
+import {lacksCurrentReplica} from './service/replication-status.ts';
 
 export {admit, type Admission} from './change/admit.ts';
 export {waitText} from './status/change-view.ts';

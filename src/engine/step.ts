@@ -71,7 +71,7 @@ import {beginFailbacks} from './commands/failback.ts';
 import {tendPlannedMoves} from './commands/planned-moves.ts';
 import {checkInvariants} from '../ownership/invariants.ts';
 import {doubtRecordsIfLeaseLost} from './proof/copy-reports.ts';
-import {onCopied} from './service/replication-record.ts';
+import {onCopied} from './service/replication-quorum.ts';
 
 /** Runs one step for the input, and returns its effects. */
 export function takeStep(engine: Engine, input: Input, nowMs: number): readonly Effect[] {

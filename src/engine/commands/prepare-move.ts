@@ -10,7 +10,7 @@
 
 import {exitCodes} from '../../base/common/exit-codes.ts';
 import type {NodeName} from '../../base/common/ids.ts';
-import {lacksCurrentReplica} from '../service/replication-record.ts';
+import {lacksCurrentReplica} from '../service/replication-status.ts';
 import {lossOn, unreadyOn, unreadyText} from '../placement/ready-nodes.ts';
 import {companionsOf} from '../placement/relations.ts';
 import {targetsOf} from '../service/hand-over.ts';

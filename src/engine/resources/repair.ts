@@ -37,7 +37,7 @@ import {setFreeze} from '../../ownership/epoch.ts';
 import {StartRequest} from '../../ownership/start-request.ts';
 import {no} from '../../ownership/refusal.ts';
 import {hasRoles} from '../../base/common/roles.ts';
-import {lacksCurrentReplica} from '../service/replication-record.ts';
+import {lacksCurrentReplica} from '../service/replication-status.ts';
 import {readyOn} from '../placement/ready-nodes.ts';
 import {refuseIfResourceHeld} from '../../ownership/held-resources.ts';
 import {idleTexts, type RepairPolicy} from '../../config/service/repair-policy.ts';

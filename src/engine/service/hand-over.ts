@@ -11,7 +11,7 @@ import {exitCodes} from '../../base/common/exit-codes.ts';
 import {siteNodes} from '../../config/times/sites.ts';
 import type {NodeName} from '../../base/common/ids.ts';
 import {announceService} from '../../state/claims.ts';
-import {lacksCurrentReplica} from './replication-record.ts';
+import {lacksCurrentReplica} from './replication-status.ts';
 import {TurnEvidence} from '../../ownership/evidence.ts';
 import {isAble} from '../placement/candidates.ts';
 import {unprovenPeers} from '../../ownership/peers-stopped.ts';

@@ -12,7 +12,7 @@
 
 import {proofRank} from '../../judge/types.ts';
 import {isDisasterNode, mainNodes} from '../../config/times/sites.ts';
-import {isOffSiteAsyncReplica, lacksCurrentReplica} from '../service/replication-record.ts';
+import {isOffSiteAsyncReplica, lacksCurrentReplica} from '../service/replication-status.ts';
 import {TurnEvidence} from '../../ownership/evidence.ts';
 import {unprovenPeers} from '../../ownership/peers-stopped.ts';
 import {lastOwner} from '../../ownership/epoch.ts';

@@ -30,7 +30,7 @@ import {notePlanEnd} from '../inventory/items.ts';
 import {
   restoreRecordAfterFailedStart,
   noteStartMayHaveWritten,
-} from '../service/replication-record.ts';
+} from '../service/replication-start.ts';
 
 /** Handles the progress of one step, by recording it and showing it to the waiting clients. */
 export function onPlanProgress(engine: Engine, {seen, ...progress}: PlanProgress): void {

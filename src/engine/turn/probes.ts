@@ -17,12 +17,9 @@ import {isDisasterNode} from '../../config/times/sites.ts';
 import {countsAtAll, isUnproven} from '../../failover/merge-probes.ts';
 import type {ResourceProbe, ServiceProbe} from '../../failover/types.ts';
 import type {ServiceName} from '../../base/common/ids.ts';
-import {
-  awaitsSyncReplica,
-  clearReplicationInterrupted,
-  noteReports,
-  maintainReplicationRecord,
-} from '../service/replication-record.ts';
+import {awaitsSyncReplica} from '../service/replication-status.ts';
+import {clearReplicationInterrupted, noteReports} from '../service/replication-quorum.ts';
+import {maintainReplicationRecord} from '../service/replication-record.ts';
 import {cause, notice} from '../../state/emit.ts';
 import {TurnEvidence} from '../../ownership/evidence.ts';
 import {noteHealth} from '../resources/health.ts';

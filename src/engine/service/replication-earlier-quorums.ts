@@ -1,0 +1,86 @@
+/**
+ * Decides when the primary no longer has to honor an older replication record.
+ *
+ * A record contains a *quorum*: a list of replicas (`copies`), of which at least `acks` have every
+ * confirmed write. A peer is promoted according to the newest record that it knows. So if the
+ * primary drops a replica from the record, its commits must keep waiting for that replica until no
+ * peer can act on the older record. `copies.earlierQuorums` lists the quorums of such records, and
+ * is reduced in these steps:
+ * 1. Determine whether the new record is stored where a peer can read it after this node has
+ *    failed.
+ * 2. Find the peers that are unaware of the new record. A peer is not among them if it repeats the
+ *    record in its heartbeats, if the record is stored and the peer has promised to read it before
+ *    a takeover, or if the peer is known to be down.
+ * 3. Keep an earlier quorum only if the new record does not imply it, and an unaware peer could be
+ *    promoted under it.
+ *
+ * For example, the network between node1 and its standby node2 fails, and node1 publishes a record
+ * without node2. Once that record is on the heartbeat disk, which node2 has promised to read before
+ * a takeover, the earlier quorum is dropped and node1 can commit alone.
+ *
+ * `copies.heard` holds what each peer announces about its replica, and `copies.sent` is what this
+ * node has announced.
+ */
+
+import {implies, isComplete, isCoveredBy, type Quorum} from '../../base/common/copy-record.ts';
+import {isLeasedByMajority} from '../../config/times/inequalities.ts';
+import {hasPromisedToRead} from '../../ownership/doubts.ts';
+import {NodeLease} from '../../ownership/node-lease.ts';
+import {hasReceivedStates} from '../../state/claims.ts';
+import {persistChanged} from '../../state/emit.ts';
+import {isAlive, type PeerRuntime} from '../../state/peer.ts';
+import type {ServiceRuntime} from '../../state/service.ts';
+import type {Engine} from '../../state/state.ts';
+import {isNodeDown} from './replication-status.ts';
+
+/**
+ * Removes from `copies.earlierQuorums` the older records under which no node can be promoted any
+ * more.
+ */
+export function dropHarmlessEarlierQuorums(engine: Engine, service: ServiceRuntime): void {
+  const {copies, replica} = service;
+  if (copies.earlierQuorums.length === 0) return;
+  const record = replica.record!;
+  const peers = [...engine.peers.values()];
+  const announcesRecord = ({name}: PeerRuntime): boolean => {
+    const {epoch, version} = copies.heard.get(name)?.record ?? {};
+    return epoch === record.epoch && version === record.version;
+  };
+  // The new record counts as stored once it is on the heartbeat disks and the witness, where a peer
+  // can read it after this node has failed. If a majority of the nodes grants the leases, it counts
+  // as stored once a majority announces it.
+  const isStored =
+    (isLeasedByMajority(engine.config)
+      ? 2 * (peers.filter(announcesRecord).length + 1) > peers.length + 1
+      : copies.sent?.stored === 'yes') &&
+    // The stored record counts only while this node holds its lease, because a delayed write may
+    // have reached the disk or witness after a takeover.
+    !new NodeLease(engine).mustBeginStop(service);
+  const cannotUseOlderRecord = (peer: PeerRuntime): boolean => {
+    // A node that is down will return with a new daemon, which promotes nothing until it has
+    // received this node's record.
+    if (isNodeDown(engine, peer.name)) return true;
+    // A peer knows the record if it announces it. It is also enough that the record is stored, if
+    // the peer has announced that it reads the stored record before any takeover.
+    if (copies.heard.has(peer.name))
+      return (isStored && hasPromisedToRead(engine, service, peer)) || announcesRecord(peer);
+    // peer 0.4: An older peer may run release 0.3, which ignores records. It learns that its
+    // replica is behind only from the heartbeat flag that `warnsOldPeer` sets.
+    const isSent =
+      copies.warnsOldPeer && hasReceivedStates(engine, peer, copies.sent?.sequence ?? 0);
+    return isComplete(record, peer.name) || (isAlive(peer) && isSent);
+  };
+  // Keep an earlier quorum if the new record does not imply it, and a peer that is unaware of the
+  // new record could be promoted under it.
+  const unaware = peers.filter((peer) => !cannotUseOlderRecord(peer)).map(({name}) => name);
+  // Include the nodes that are down, because one of them may return and compare its position with
+  // that of a node that is unaware of the new record.
+  const downNodes = peers.map(({name}) => name).filter((name) => isNodeDown(engine, name));
+  const mayAllowPromotion = (one: Quorum): boolean =>
+    unaware.some((name) => one.copies.includes(name)) &&
+    isCoveredBy(one, [...unaware, ...downNodes]);
+  copies.earlierQuorums = copies.earlierQuorums.filter(
+    (one) => !implies(record, one) && mayAllowPromotion(one),
+  );
+  if (copies.earlierQuorums.length === 0) persistChanged(engine, service);
+}

@@ -1,0 +1,140 @@
+/**
+ * Works out which replicas have every write that the primary on this node has confirmed. The result
+ * becomes the next replication record, which decides which nodes may be promoted.
+ *
+ * The result is a *quorum*: a list of replicas (`copies`), of which at least `acks` have every
+ * confirmed write. `allOf(nodes)` is the quorum in which all the listed nodes do. A *feed* is a
+ * resource that replicates data. The quorum is computed in three steps:
+ * 1. Each feed reports on its replicas, in a probe (`noteReports`) or after a scheduled transfer
+ *    (`onCopied`). The last report of each feed is kept in `service.copies.reports`.
+ * 2. `quorumOfFeed` corrects a feed's report by what this node knows about the peers.
+ * 3. `intersectQuorums` combines the quorums of all feeds into one.
+ *
+ * For example, DRBD on node1 reports that node2 is up to date, and node2 is then fenced. Step 2
+ * drops node2 at once, and only a new report from DRBD can add it again.
+ *
+ * The kind of a feed is `awaited` (synchronous, as in PostgreSQL), `mirror` (synchronous, as in
+ * DRBD), `agent` (an asynchronous OCF agent) or `scheduled` (periodic transfers, such as rsync).
+ * `heard` holds what each peer announces about its replica, and `start.successors` lists the peers
+ * that were up to date when the service started here and have not received a transfer since.
+ */
+
+import {allOf, type Copied, type Quorum} from '../../base/common/copy-record.ts';
+import type {NodeName} from '../../base/common/ids.ts';
+import type {ServiceProbe} from '../../failover/types.ts';
+import type {Feed} from '../../state/copies.ts';
+import {isAlive} from '../../state/peer.ts';
+import type {ServiceRuntime} from '../../state/service.ts';
+import {claimOf, markDirty, type Engine} from '../../state/state.ts';
+import {otherNodes} from '../proof/copy-reports.ts';
+import {copyingOf, isReachable, isNodeDown} from './replication-status.ts';
+
+/** The quorum that names no replica. */
+const emptyQuorum = allOf([]);
+
+/**
+ * Stores what each replication resource has reported about the replicas in a probe. If a resource
+ * reports nothing, its previous report remains in effect.
+ */
+export function noteReports(engine: Engine, service: ServiceRuntime, probe: ServiceProbe): void {
+  for (const {rid, kind} of copyingOf(service)?.feeds ?? []) {
+    const {state, shared, behind, quorum} = probe.resources.find((one) => one.rid === rid) ?? {};
+    // A resource reports an explicit `quorum`, or that no replica is up to date (`behind`), or that
+    // all are (`shared`).
+    const isShared = shared === true || (kind === 'mirror' && state === 'up');
+    // A report that the data is `shared` does not name any nodes. Apply it only to nodes that are
+    // reachable or already in the record, so that it never adds an unreachable node.
+    const others = otherNodes(engine, service).filter(
+      (node) => isReachable(engine, node) || service.replica.record?.copies.includes(node) === true,
+    );
+    const report = quorum ?? (behind === true ? emptyQuorum : isShared ? allOf(others) : undefined);
+    if (report !== undefined) service.copies.reports.set(rid, report);
+  }
+}
+
+/**
+ * Clears `isInterrupted`, the flag for interrupted replication, once a probe has shown the effect
+ * of the interruption. A mirror reports `unknown` while its writes are blocked on a lost replica,
+ * and such a probe leaves the flag set.
+ */
+export function clearReplicationInterrupted(
+  service: ServiceRuntime,
+  {resources}: ServiceProbe,
+): void {
+  const isBlockedMirror = ({rid, kind}: Feed): boolean =>
+    kind === 'mirror' && resources.some((one) => one.rid === rid && one.state === 'unknown');
+  service.copies.isInterrupted &&= copyingOf(service)?.feeds.some(isBlockedMirror) === true;
+}
+
+/** Notes that a scheduled transfer from this node has succeeded, so its target is up to date. */
+export function onCopied(engine: Engine, copied: Copied): void {
+  const service = engine.byName.get(copied.service);
+  if (service === undefined || service.replica.record?.writer !== engine.node) return;
+  const {reports, start} = service.copies;
+  const {copies} = reports.get(copied.rid) ?? service.replica.record;
+  reports.set(copied.rid, allOf([...new Set([...copies, copied.to])]));
+  if (start !== null) start.successors = start.successors.filter((node) => node !== copied.to);
+  markDirty(engine, service);
+}
+
+/**
+ * Returns the quorum that one replication resource currently guarantees. `base` is used until that
+ * resource has sent its first report.
+ */
+export function quorumOfFeed(
+  engine: Engine,
+  service: ServiceRuntime,
+  {feed, base}: {readonly feed: Feed; readonly base: Quorum},
+): Quorum {
+  const {reports, start, heard} = service.copies;
+  const report = reports.get(feed.rid) ?? (feed.isDoubted === true ? emptyQuorum : base);
+  const others = otherNodes(engine, service);
+  const isNamed = (node: NodeName): boolean => report.copies.includes(node);
+  // Correct the resource's report by what this node knows about the peers.
+  switch (feed.kind) {
+    case 'agent':
+      // A standby counts while its node is reachable, once it has attached to this primary.
+      return allOf(
+        others.filter((node) => {
+          const peer = engine.peers.get(node)!;
+          if (peer.state === 'joining') return isNamed(node);
+          // peer 0.4: An older peer may run release 0.3, which does not report whether its
+          // standby follows the primary.
+          const follows = heard.get(node)?.follows ?? claimOf(service, peer) !== undefined;
+          return isAlive(peer) && !peer.leaving && (follows || isNamed(node));
+        }),
+      );
+    case 'scheduled': {
+      // A replica that has received a transfer since the start counts again when its node returns.
+      // A replica that has not is dropped when its node goes down.
+      const isLost = (node: NodeName): boolean =>
+        isNodeDown(engine, node) && !!start?.successors.includes(node);
+      const kept = others.filter((node) => isNamed(node) && !isLost(node));
+      reports.set(feed.rid, allOf(kept));
+      const has = (node: NodeName): boolean =>
+        kept.includes(node) || !feed.reaches(engine.node, node);
+      return allOf(others.filter((node) => has(node) && !isNodeDown(engine, node)));
+    }
+    case 'awaited':
+    case 'mirror': {
+      // A node that is down misses writes, so drop it. Only a new report can add it again.
+      const isGone = (node: NodeName): boolean =>
+        !others.includes(node) || isNodeDown(engine, node);
+      if (report.acks < report.copies.length || !report.copies.some(isGone)) return report;
+      const remaining = allOf(report.copies.filter((node) => !isGone(node)));
+      reports.set(feed.rid, remaining);
+      return remaining;
+    }
+  }
+}
+
+/**
+ * Combines the quorums of several replication resources into one. Replication positions cannot be
+ * compared across resources, so a replica counts only if it has every write of every resource.
+ */
+export function intersectQuorums(reports: readonly Quorum[]): Quorum {
+  if (reports.length === 1) return reports[0]!;
+  const has = (node: NodeName): boolean =>
+    reports.every(({copies, acks}) => acks === copies.length && copies.includes(node));
+  return allOf(reports[0]!.copies.filter(has));
+}

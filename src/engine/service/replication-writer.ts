@@ -1,0 +1,84 @@
+/**
+ * Decides whether this node may write the next replication record of a service that runs here.
+ *
+ * The record names the primary (`writer`) and its up-to-date replicas, and decides which nodes may
+ * be promoted. The record with the higher *epoch* wins, and the epoch grows with each start of the
+ * service. A former primary must not replace the record of its successor, because its own outdated
+ * data would then count as the newest. The first of these rules that applies decides:
+ * 1. If there is no record, or this node has started the service (`owner`) in a later epoch than
+ *    that of the record, it writes the record in the service's epoch.
+ * 2. If the record is this node's own, the node continues it in the same epoch. The exception is a
+ *    record that another node contests while all other nodes report the service as down.
+ * 3. If all other nodes are reachable and report the service as down, and no other primary can have
+ *    run since this node's lease expired, this node replaces the record under a higher epoch.
+ * 4. Otherwise this node writes no record.
+ *
+ * For example, the primary on node1 is paused, and node2 takes over and is later stopped. When
+ * node1 resumes, it finds node2's record and sees the service down on node2. But its lease has
+ * expired in the meantime, so rule 3 does not apply, and node2's record stays.
+ *
+ * The *guard* is the process that suspends or stops services when this node's lease expires. A
+ * *stall* is a period in which the daemon did not run.
+ */
+
+import {isRival, type CopyRecord} from '../../base/common/copy-record.ts';
+import type {NodeName} from '../../base/common/ids.ts';
+import {NodeLease} from '../../ownership/node-lease.ts';
+import {isDown} from '../../state/claims.ts';
+import type {ServiceRuntime} from '../../state/service.ts';
+import {claimOf, type Engine} from '../../state/state.ts';
+import {otherNodes} from '../proof/copy-reports.ts';
+import {isReachable} from './replication-status.ts';
+
+/**
+ * Returns the epoch and the writer for the next record of a service that runs here. Returns null if
+ * the newest record belongs to another primary and this node must not replace it.
+ */
+export function nextEpochAndWriter(
+  engine: Engine,
+  service: ServiceRuntime,
+): Pick<CopyRecord, 'epoch' | 'writer'> | null {
+  const {record} = service.replica;
+  const {node: writer} = engine;
+  if (record === null || (service.owner && service.epoch > record.epoch)) {
+    return {epoch: service.epoch, writer};
+  }
+  // The record is contested if another node has written a record in the same epoch.
+  const isContested = [...service.copies.heard.values()].some((one) => isRival(record, one.record));
+  // If every other node is reachable and reports the service as down, this node's data is the
+  // authoritative one, so it may replace a record of another primary.
+  const reportsDown = (node: NodeName): boolean =>
+    isReachable(engine, node) && isDown(claimOf(service, engine.peers.get(node)!)?.state);
+  const isDownElsewhere =
+    service.state === 'STARTED' && otherNodes(engine, service).every(reportsDown);
+  // Normally this node continues its own record. Replacing a contested record or that of another
+  // primary needs a higher epoch.
+  if (record.writer === writer && !(isContested && isDownElsewhere))
+    return {epoch: record.epoch, writer};
+  if (!isDownElsewhere || mayHaveNewerPrimary(engine, service)) return null;
+  service.copies.start = null;
+  service.copies.reports.clear();
+  return {epoch: record.epoch + 1, writer};
+}
+
+/**
+ * Returns true if another primary may have started after this node's lease expired, and so may have
+ * newer writes than this node.
+ *
+ * A valid lease does not rule that out: the other primary may have stopped again, and then renewed
+ * this node's lease by acknowledging a heartbeat. So the result is also true if the guard has acted
+ * on an expired lease, and shortly after a stall of this daemon, when it is not yet known whether
+ * the lease expired during the stall.
+ */
+function mayHaveNewerPrimary(engine: Engine, service: ServiceRuntime): boolean {
+  const {guard, config, nowMs} = engine;
+  const nodeLease = new NodeLease(engine);
+  // The guard, which enforces the lease, has suspended the service or has begun to stop it.
+  const hasGuardIntervened =
+    service.lease.suspension !== null || guard.doomed.has(service.config.name);
+  const wasJustStalled = nowMs < guard.stallGraceUntilMs + config.timing.deadMs;
+  return (
+    nodeLease.mustBeginStop(service) ||
+    (nodeLease.appliesTo(service) && (hasGuardIntervened || wasJustStalled))
+  );
+}
