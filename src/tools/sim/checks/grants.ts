@@ -17,7 +17,8 @@ import type {NodeName, ServiceName} from '../../../base/common/ids.ts';
 import type {Observer, ScriptCall, Turn} from '../observer.ts';
 import type {Ledger} from './ledger.ts';
 import {flexService, isExcused, repair, startsService} from './rule.ts';
-import type {Excuse, Report, RuleId} from './rule.ts';
+import type {Excuse, Report} from './rule.ts';
+import type {RuleId} from './rule-id.ts';
 
 /** A tolerance in ms. It allows for a heartbeat in transit, and for an engine that runs late. */
 const slackMs = 100;

@@ -45,7 +45,8 @@ import {checkRecovery} from './recovery.ts';
 import {Restless, restarts} from './restless.ts';
 import {Restraint, undamped} from './restraint.ts';
 import {Retries} from './retries.ts';
-import {flexService, type Report, type RuleId, type Violation} from './rule.ts';
+import {flexService, type Report, type Violation} from './rule.ts';
+import type {RuleId} from './rule-id.ts';
 import {BySite, unordered} from './by-site.ts';
 import {SingleEffect, type Witnesses} from './single-effect.ts';
 import {StopOrder} from './stop-order.ts';
@@ -53,7 +54,8 @@ import {unresolved} from './suspect.ts';
 import {checksOfCopies, untraced, unwritten} from './writes.ts';
 
 export {isSameDefect} from './rule.ts';
-export type {RuleId, Violation} from './rule.ts';
+export type {Violation} from './rule.ts';
+export type {RuleId} from './rule-id.ts';
 
 /** All exceptions of each rule. The manual prints them from here. */
 export const excusesOf: Readonly<Record<RuleId, readonly object[]>> = {

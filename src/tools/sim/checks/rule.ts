@@ -1,57 +1,8 @@
 import type {ServiceConfig} from '../../../config/types.ts';
 import type {ActionPlan} from '../../../failover/types.ts';
 import type {NodeName, ServiceName} from '../../../base/common/ids.ts';
-
-/** docs/internals/safety-evidence.md describes the rules. */
-export type RuleId =
-  | 'S1'
-  | 'S2'
-  | 'S3'
-  | 'S4'
-  | 'S5'
-  | 'S6'
-  | 'S7'
-  | 'S8'
-  | 'S9'
-  | 'S10'
-  | 'S11'
-  | 'S12'
-  | 'S13'
-  | 'S14'
-  | 'S15'
-  | 'S16'
-  | 'S17'
-  | 'S18'
-  | 'S19'
-  | 'S20'
-  | 'S21'
-  | 'S22'
-  | 'S23'
-  | 'S24'
-  | 'L1'
-  | 'L2'
-  | 'L3'
-  | 'L4'
-  | 'L5'
-  | 'L6'
-  | 'L7'
-  | 'L8'
-  | 'L9'
-  | 'L10'
-  | 'L11'
-  | 'L12'
-  | 'L13'
-  | 'L14'
-  | 'L15'
-  | 'L16'
-  | 'L17'
-  | 'L18'
-  | 'L19'
-  | 'L20'
-  | 'L21'
-  | 'L22'
-  | 'X1'
-  | 'X2';
+import {isWithdrawn, noteApplied} from './coverage.ts';
+import type {RuleId} from './rule-id.ts';
 
 /** A broken rule. It ends the run. */
 export interface Violation {
@@ -81,8 +32,14 @@ export interface RemediedExcuse<Case> extends Excuse<Case> {
   readonly remedy: string;
 }
 
+/**
+ * Returns true if one of the exceptions covers the case, and notes which one did (coverage.ts).
+ * Checks must apply their exceptions through this function, or they would not be measured.
+ */
 export function isExcused<Case>(excuses: readonly Excuse<Case>[], found: Case): boolean {
-  return excuses.some(({covers}) => covers(found));
+  const excuse = excuses.find((one) => !isWithdrawn(one) && one.covers(found));
+  if (excuse !== undefined) noteApplied(excuse);
+  return excuse !== undefined;
 }
 
 export const flexService: Excuse<{readonly service: Pick<ServiceConfig, 'flex'>}> = {
