@@ -18,6 +18,7 @@ import {problemsOf} from '../../../operator/status/problems.ts';
 import {isProtected} from '../../../operator/status/unguarded.ts';
 import type {Observer, Turn} from '../observer.ts';
 import type {World} from '../world.ts';
+import {noteJudged} from './coverage.ts';
 import {isExcused, type Excuse, type Report} from './rule.ts';
 
 const alert: AlertConfig = {
@@ -163,6 +164,7 @@ export class Alerts implements Observer {
   }
 
   #receive({what, entry: {id, cause}}: Due, seen: DaemonView): void {
+    noteJudged('L16');
     if (what === 'problem') {
       if (this.#open.has(id)) this.#broken(seen.node, `the alert for ${cause.key} came twice`);
       this.#open.set(id, cause);

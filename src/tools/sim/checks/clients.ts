@@ -13,6 +13,7 @@ import {interfaceLookMs} from '../../../base/common/reach.ts';
 import type {Observer, Turn} from '../observer.ts';
 import type {World} from '../world.ts';
 import type {Contact} from './contact.ts';
+import {noteJudged} from './coverage.ts';
 import * as duties from './duties.ts';
 import type {Ledger} from './ledger.ts';
 import {isExcused, type Excuse, type Report} from './rule.ts';
@@ -98,6 +99,7 @@ export class Clients implements Observer {
     const {timing, services} = this.#world.config;
     const service = services.find((one) => one.name === name);
     if (service?.track === undefined || name === null) return;
+    noteJudged('S13');
     const {to} = data['command'] as {readonly to: NodeName};
     // The longest time that a node needs to notice that it has become unreachable for clients, or
     // reachable again. This covers a check of its network interface, followed by up to three pings
@@ -121,6 +123,7 @@ export class Clients implements Observer {
       );
     }
     const last = this.#moves.get(name);
+    if (last !== undefined) noteJudged('L10');
     const leastMs = Math.max(service.track.delayMs, timing.deadMs) * clockShare;
     if (last !== undefined && atMs - last.atMs < leastMs) {
       const text =

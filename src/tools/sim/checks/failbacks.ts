@@ -8,7 +8,8 @@ import type {Command, RecordEntry} from '../../../state/types.ts';
 import type {NodeName, ServiceName} from '../../../base/common/ids.ts';
 import type {Observer, Turn} from '../observer.ts';
 import type {DurableEffect} from '../storage.ts';
-import type {Excuse, Report} from './rule.ts';
+import {noteJudged} from './coverage.ts';
+import {isExcused, type Excuse, type Report} from './rule.ts';
 
 const failbacksMax = 3;
 /** The longest that doubling makes a delay. */
@@ -46,7 +47,8 @@ export class Failbacks implements Observer {
   }
 
   isMoving(service: ServiceName | null, atMs: number): boolean {
-    return failingBack.covers({failbackAgeMs: atMs - (this.#movedMs.get(service) ?? -Infinity)});
+    const failbackAgeMs = atMs - (this.#movedMs.get(service) ?? -Infinity);
+    return isExcused([failingBack], {failbackAgeMs});
   }
 
   onAsked(_node: NodeName, _id: number, {verb}: Command): void {
@@ -76,6 +78,7 @@ export class Failbacks implements Observer {
       if (cause.reason !== 'failback') continue;
       this.#movedMs.set(service, turn.atMs);
       if (kind !== 'command') continue;
+      noteJudged('L15');
       const text = this.#faultOf(turn, effect.entry);
       if (text !== null) this.#report({rule: 'L15', node: turn.node, service, text});
     }

@@ -177,8 +177,8 @@ export function createChecks(world: World, {hasAlerts = false} = {}): Checks {
     checkEnd: (quietMs) => {
       orders.checkEnd(quietMs);
       checkLiveness(world, (found) => {
-        const isMoving = failbacks.isMoving(found.service, world.clock.nowMs());
-        if (found.rule !== 'L4' || !isMoving) report(found);
+        const nowMs = world.clock.nowMs();
+        if (found.rule !== 'L4' || !failbacks.isMoving(found.service, nowMs)) report(found);
       });
       if (violations.length === 0 && quietMs > 0) checkRecovery(world, report);
       if (violations.length === 0) alerts?.checkEnd();

@@ -10,6 +10,7 @@ import type {ServiceConfig} from '../../../config/types.ts';
 import type {NodeName} from '../../../base/common/ids.ts';
 import type {Holdings} from '../holdings.ts';
 import type {World} from '../world.ts';
+import {noteJudged} from './coverage.ts';
 import {flexService, isExcused, type Excuse, type Report} from './rule.ts';
 
 type Views = ReadonlyMap<NodeName, EngineView>;
@@ -55,6 +56,7 @@ export function checkLiveness(world: World, report: Report): void {
   for (const node of world.config.nodes) {
     const daemon = world.daemon(node);
     if (isExcused(unheard, {world, node})) continue;
+    noteJudged('L4');
     if (daemon === null) {
       report({
         rule: 'L4',
@@ -70,7 +72,7 @@ export function checkLiveness(world: World, report: Report): void {
   for (const service of world.config.services) {
     checkConverged(views, service, report);
     checkTrue(world, views, {service, report});
-    if (!flexService.covers({service})) checkOnce(views, service, report);
+    if (!isExcused([flexService], {service})) checkOnce(views, service, report);
     checkMoves(views, service, report);
   }
 }
@@ -88,7 +90,9 @@ function checkMoves(views: Views, service: ServiceConfig, report: Report): void 
   for (const [node, seen] of views) {
     const own = instance(seen, service, node);
     const moves = own?.state === 'STARTING' || own?.state === 'STOPPING';
-    if (own === undefined || !moves || own.stateAgeMs <= mostMs) continue;
+    if (own === undefined || !moves) continue;
+    noteJudged('L5');
+    if (own.stateAgeMs <= mostMs) continue;
     const text = `the service has been ${own.state} for ${Math.round(own.stateAgeMs)} ms`;
     report({rule: 'L5', node, service: service.name, text});
   }
@@ -154,6 +158,7 @@ function hasAllUp(holdings: Holdings, {name, resources}: ServiceConfig): boolean
 }
 
 function checkOnce(views: Views, service: ServiceConfig, report: Report): void {
+  noteJudged('L2');
   const running = [...views].filter(
     ([node, seen]) => instance(seen, service, node)?.state === 'STARTED',
   );

@@ -164,6 +164,9 @@ export const holds: readonly Hold[] = [
   },
 ];
 
+/** The conditions that the simulator can recognize. */
+export const simulatedHolds = holds.filter((one): one is Required<Hold> => 'covers' in one);
+
 /** True if the service has lost its reservation on each node that may start it without an order. */
 function hasNoHomeLeft({world, own}: Lasting, {name}: ServiceConfig): boolean {
   const hasLost = ({node, state}: InstanceView): boolean =>

@@ -3,6 +3,7 @@
 import type {Command} from '../../../state/types.ts';
 import type {NodeName} from '../../../base/common/ids.ts';
 import type {DaemonEvent, Observer} from '../observer.ts';
+import {noteJudged} from './coverage.ts';
 import type {Ledger} from './ledger.ts';
 import type {Report} from './rule.ts';
 
@@ -28,6 +29,7 @@ export class Orders implements Observer {
   }
 
   onReply(node: NodeName, id: number): void {
+    noteJudged('L5');
     if (this.#answered.has(id)) {
       this.#report({rule: 'L5', node, service: null, text: `command ${id} was answered twice`});
     }

@@ -16,7 +16,7 @@ import type {ClusterConfig, ServiceConfig} from '../../../config/types.ts';
 import type {NodeName, ServiceName} from '../../../base/common/ids.ts';
 import type {Action} from '../actions.ts';
 import type {World} from '../world.ts';
-import type {Excuse} from './rule.ts';
+import {isExcused, type Excuse} from './rule.ts';
 
 /** From the least to the worst. What excuses one also excuses those before it. */
 export const harms = ['delay', 'restart', 'reset'] as const;
@@ -115,6 +115,11 @@ function isPeerUnvouched({world, owner, restarted, verbs}: Hiccup): boolean {
 
 type OutageExcuse = Excuse<Hiccup> & {readonly costs: Harm};
 
+/** Returns those of the exceptions that permit this harm or a worse one. */
+export function permitting(harm: Harm, excuses: readonly OutageExcuse[]): readonly OutageExcuse[] {
+  return excuses.filter(({costs}) => harms.indexOf(costs) >= harms.indexOf(harm));
+}
+
 const ownExcuses: readonly OutageExcuse[] = [
   {
     when:
@@ -192,9 +197,7 @@ const ownExcuses: readonly OutageExcuse[] = [
 
 function isResetForOther(hiccup: Hiccup): boolean {
   const others = hiccup.world.config.services.filter(({name}) => hiccup.resetFor.has(name));
-  return others.some((service) =>
-    ownExcuses.some(({costs, covers}) => costs === 'reset' && covers({...hiccup, service})),
-  );
+  return others.some((service) => isExcused(permitting('reset', ownExcuses), {...hiccup, service}));
 }
 
 function hasRelativeMoved({service: {placement}, moved, awaited}: Hiccup): boolean {

@@ -11,8 +11,16 @@ import {nodeName, type NodeName, type ServiceName} from '../../../base/common/id
 import type {GuardNews} from '../../../guard/types.ts';
 import type {Action} from '../actions.ts';
 import type {DaemonEvent, Observer, Turn} from '../observer.ts';
+import {noteJudged} from './coverage.ts';
 import type {Ledger} from './ledger.ts';
-import {harms, outageExcuses, staysDown, type Harm, type Hiccup} from './outage-excuses.ts';
+import {
+  harms,
+  outageExcuses,
+  permitting,
+  staysDown,
+  type Harm,
+  type Hiccup,
+} from './outage-excuses.ts';
 import {flexService, isExcused, type Excuse, type Report} from './rule.ts';
 
 const hiccups: ReadonlySet<Action['verb']> = new Set([
@@ -235,10 +243,11 @@ export class Outage implements Observer {
       this.#faultSinceMs = isGap ? this.#wholeSinceMs : nowMs;
       return;
     }
+    const faultMs = nowMs - this.#faultSinceMs;
     for (const episode of this.#episodes.values()) {
-      episode.faultMs += nowMs - this.#faultSinceMs;
+      episode.faultMs += faultMs;
       this.#timers.push(
-        clock.at(nowMs + resumeMs(config), () => this.#checkResumed(episode)),
+        clock.at(nowMs + resumeMs(config), () => this.#checkResumed(episode, faultMs)),
         clock.at(nowMs + restartMs(config, episode.service), () => this.#close(episode)),
       );
     }
@@ -275,9 +284,9 @@ export class Outage implements Observer {
       .every(({up, active}) => up && active);
   }
 
-  #checkResumed(episode: Episode): void {
+  #checkResumed(episode: Episode, faultMs: number): void {
     if (!this.#serves(episode)) episode.suffered.add('delay');
-    this.#judge(episode);
+    if (this.#judge(episode) && episode.suffered.size === 0) noteJudged('L6', faultMs);
   }
 
   #close(episode: Episode): void {
@@ -294,15 +303,14 @@ export class Outage implements Observer {
     if (this.#episodes.get(episode.service.name) !== episode) return false;
     const worst = harms.findLast((harm) => episode.suffered.has(harm));
     if (worst === undefined) return true;
-    const isCovered = outageExcuses.some(
-      ({costs, covers}) => harms.indexOf(costs) >= harms.indexOf(worst) && covers(episode),
-    );
+    const isCovered = isExcused(permitting(worst, outageExcuses), episode);
     if (!isCovered) this.#break(episode, words[worst]);
     return isCovered;
   }
 
   #break({owner, service, faultMs}: Episode, what: string): void {
     this.#episodes.delete(service.name);
+    noteJudged('L6', faultMs);
     const text = `${what} after a fault of ${Math.round(faultMs)} ms in which nobody took it over`;
     this.#report({rule: 'L6', node: owner, service: service.name, text});
   }

@@ -7,8 +7,9 @@ import type {DaemonView} from '../../../operator/control/daemon-view.ts';
 import {headline, type Level} from '../../../operator/status/headline.ts';
 import {problemsOf, type Problem} from '../../../operator/status/problems.ts';
 import type {World} from '../world.ts';
-import {holds, type Lasting} from './needs-operator.ts';
-import type {Report} from './rule.ts';
+import {noteJudged} from './coverage.ts';
+import {simulatedHolds, type Lasting} from './needs-operator.ts';
+import {isExcused, type Report} from './rule.ts';
 
 /** The longest pause before a stop is repeated, then that before a start, then the mark. */
 const patienceMs = 15 * 60_000;
@@ -49,11 +50,15 @@ function unwell(world: World): Parameters<Report>[0] | null {
   });
   for (const seen of views) {
     const {level, text} = headline(seen, null);
-    if (isWell(level)) continue;
+    if (isWell(level)) {
+      noteJudged('L1');
+      continue;
+    }
     const problems = problemsOf(seen).filter((one) => !isWell(one.level));
     for (const problem of problems.length === 0 ? [null] : problems) {
       const lasting = lastingOf(world, views, problem);
-      if (holds.some(({covers}) => covers?.(lasting) === true)) continue;
+      if (isExcused(simulatedHolds, lasting)) continue;
+      noteJudged('L1');
       const what = problem === null ? text : [problem.title, ...problem.sentences].join('; ');
       const about = {node: seen.node, service: lasting.services[0]?.name ?? null};
       return {

@@ -7,6 +7,7 @@ import type {ServiceName} from '../../../base/common/ids.ts';
 import {proofNeeded, proofRank} from '../../../base/common/proof.ts';
 import type {Observer, Turn} from '../observer.ts';
 import type {World} from '../world.ts';
+import {noteJudged} from './coverage.ts';
 import {isExcused, type Excuse, type Report} from './rule.ts';
 
 /**
@@ -69,6 +70,7 @@ export class Restless implements Observer {
       if (!isStart || service === null) continue;
       const isOwed = this.#failed.delete(`${node}/${service}`);
       if (isExcused(restarts, {world: this.#world, service, isOwed})) continue;
+      noteJudged('L8');
       const isFlex = engine.byName.get(service)?.config.flex !== undefined;
       const key = isFlex ? `${node}/${service}` : service;
       const starts = (this.#starts.get(key) ?? 0) + 1;

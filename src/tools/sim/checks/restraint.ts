@@ -10,6 +10,7 @@ import type {ServiceConfig} from '../../../config/types.ts';
 import type {Effect, RecordEntry} from '../../../state/types.ts';
 import type {NodeName, ServiceName} from '../../../base/common/ids.ts';
 import type {DaemonEvent, Observer, Turn} from '../observer.ts';
+import {noteJudged} from './coverage.ts';
 import type {Ledger} from './ledger.ts';
 import {flexService, isExcused, type Excuse, type Report} from './rule.ts';
 
@@ -83,8 +84,10 @@ export class Restraint implements Observer {
 
   onEffects({node, effects, atMs}: Turn): void {
     for (const effect of effects) {
-      if (effect.type === 'self-fence') this.#fenced.add(node);
-      else if (effect.type === 'record') this.#noteRecord(effect.entry, atMs);
+      if (effect.type === 'self-fence') {
+        this.#fenced.add(node);
+        noteJudged('S11');
+      } else if (effect.type === 'record') this.#noteRecord(effect.entry, atMs);
       else if (this.#fenced.has(node)) this.#checkMute(node, effect);
     }
   }
@@ -162,8 +165,10 @@ export class Restraint implements Observer {
     const sinceMs = atMs - taken.atMs;
     // The factor tolerates clock drift.
     const windowMs = ledger.world.config.timing.dampingMs * 0.998;
+    const retaken = {ledger, node, service: ledger.first(service), proof, taken};
+    if (sinceMs < windowMs && isExcused(undamped, retaken)) return;
+    noteJudged('L3');
     if (sinceMs >= windowMs) return;
-    if (isExcused(undamped, {ledger, node, service: ledger.first(service), proof, taken})) return;
     const [backMs, lastMs = -Infinity] = [this.#givenBack.get(key), this.#forgiven.get(key)];
     if (backMs !== undefined && (backMs === lastMs || backMs - lastMs >= windowMs)) {
       this.#forgiven.set(key, backMs);

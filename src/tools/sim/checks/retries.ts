@@ -9,6 +9,7 @@ import type {NodeName, ServiceName} from '../../../base/common/ids.ts';
 import type {StartRetries} from '../../../config/types.ts';
 import type {DaemonEvent, Observer, Turn} from '../observer.ts';
 import type {World} from '../world.ts';
+import {noteJudged} from './coverage.ts';
 import type {Report} from './rule.ts';
 
 const windowMs = 600_000;
@@ -59,6 +60,7 @@ export class Retries implements Observer {
   }
 
   #count(node: NodeName, service: ServiceName, atMs: number): void {
+    noteJudged('L9');
     const key = `${node}/${service}`;
     const times = (this.#failedMs.get(key) ?? []).filter((one) => one > atMs - windowMs);
     times.push(atMs);

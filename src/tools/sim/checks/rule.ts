@@ -36,7 +36,10 @@ export interface RemediedExcuse<Case> extends Excuse<Case> {
  * Returns true if one of the exceptions covers the case, and notes which one did (coverage.ts).
  * Checks must apply their exceptions through this function, or they would not be measured.
  */
-export function isExcused<Case>(excuses: readonly Excuse<Case>[], found: Case): boolean {
+export function isExcused<Case>(
+  excuses: readonly Pick<Excuse<Case>, 'covers'>[],
+  found: Case,
+): boolean {
   const excuse = excuses.find((one) => !isWithdrawn(one) && one.covers(found));
   if (excuse !== undefined) noteApplied(excuse);
   return excuse !== undefined;

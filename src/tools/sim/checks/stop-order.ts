@@ -8,6 +8,7 @@ import type {Command} from '../../../state/types.ts';
 import type {NodeName, ServiceName} from '../../../base/common/ids.ts';
 import type {Observer, Turn} from '../observer.ts';
 import {view} from '../../../engine/index.ts';
+import {noteJudged} from './coverage.ts';
 import type {Ledger} from './ledger.ts';
 import {startsService, type Report} from './rule.ts';
 
@@ -46,6 +47,7 @@ export class StopOrder implements Observer {
       (node) => (this.#ledger.facts(node, service)?.frozen ?? null) !== null,
     );
     this.#holders.set(service, new Set(holders));
+    noteJudged('S15');
   }
 
   onStateReplaced(node: NodeName): void {

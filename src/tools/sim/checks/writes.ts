@@ -17,6 +17,7 @@ import type {DurableEffect} from '../storage.ts';
 import type {World} from '../world.ts';
 import {ByHand} from './by-hand.ts';
 import {Circumstances} from './circumstances.ts';
+import {noteJudged} from './coverage.ts';
 import {Ledger} from './ledger.ts';
 import {checkLiveness} from './liveness.ts';
 import {Media} from './media.ts';
@@ -194,8 +195,9 @@ class Writes implements Observer, Client {
     const world = this.#world;
     const fromMs = world.clock.nowMs();
     while (this.#confirmedMs < fromMs) {
-      if (switchedOff.covers(world)) return false;
+      if (isExcused([switchedOff], world)) return false;
       if (world.clock.nowMs() >= fromMs + patienceMs) {
+        noteJudged('L19');
         this.#complain('L19', null, 'no write is confirmed, though all faults have ended');
         return false;
       }
@@ -205,12 +207,13 @@ class Writes implements Observer, Client {
       }
       world.runUntil(world.clock.nowMs() + lookMs);
     }
+    noteJudged('L19');
     return true;
   }
 
   #mayAskForForce(): boolean {
     const missed = this.#writer?.awaited.copies.map((node) => this.#missed.get(node) ?? 0);
-    return forgotten.covers(this.#forgetful) || outrun.covers(missed ?? []);
+    return isExcused([forgotten], this.#forgetful) || isExcused([outrun], missed ?? []);
   }
 
   #needs(node: NodeName): boolean {
@@ -238,6 +241,7 @@ class Writes implements Observer, Client {
     for (const copy of this.#replication.copies) {
       const sinceMs = Math.max(this.#unfitMs.get(copy.node) ?? 0, this.#confirmedMs);
       const isFit = this.#isFit(copy);
+      if (isFit) noteJudged('L20', lookMs);
       if (!isFit || nowMs - sinceMs > stallMsMax) this.#unfitMs.set(copy.node, nowMs);
       if (!isFit || nowMs - sinceMs <= stallMsMax) continue;
       const awaited = copy.awaited.copies.join(' and ');
