@@ -16,7 +16,7 @@ import {Replica} from '../state/replica.ts';
 import type {ServiceFacts} from '../state/saved-state.ts';
 import type {ServiceRuntime} from '../state/service.ts';
 import type {Engine} from '../state/state.ts';
-import {singleNodeQuorums} from './proof/copy-reports.ts';
+import {singleNodeQuorums} from './proof/adopt-records.ts';
 
 /**
  * The kinds of replication: commits wait for a standby (`awaited`, as in PostgreSQL), writes are

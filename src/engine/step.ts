@@ -27,7 +27,8 @@ import {replyToFinishedDrains} from './commands/drain.ts';
 import {answer, cause, notice, record, reply} from '../state/emit.ts';
 import {TurnEvidence} from '../ownership/evidence.ts';
 import {driveFencing, fencingDueMs} from './service/automatic-fencing.ts';
-import {onGuard, sendGuardDeadlines} from './proof/guard.ts';
+import {onGuard} from './proof/guard-reports.ts';
+import {sendGuardDeadlines} from './proof/guard-updates.ts';
 import {updateLastNodeLease} from './proof/last-node.ts';
 import {checkDueMs, checkForLongLeaseRequests} from './proof/check-for-request.ts';
 import {noteLongLeaseRequestDelivery} from './proof/lease-request.ts';
@@ -62,7 +63,8 @@ import {reviewService, serviceDueMs} from './turn/decide-service.ts';
 import {detectStall, endGraceEarly, isRecoveringFromStall, onDrained} from './turn/stall.ts';
 import {markAllDirty, markDirty, type Engine} from '../state/state.ts';
 import type {Effect, Input} from '../state/types.ts';
-import {onWatchdog, driveWatchdog, watchdogDueMs} from './proof/watchdog.ts';
+import {onWatchdog} from './proof/watchdog-reports.ts';
+import {driveWatchdog, watchdogDueMs} from './proof/watchdog.ts';
 import type {ServiceRuntime} from '../state/service.ts';
 import {onDiskState} from './turn/disk-state.ts';
 import {saveTrustIfDue} from './media/saved-trust.ts';
@@ -70,7 +72,7 @@ import {onConfigChangeInput, advanceConfigChange} from './change/change.ts';
 import {beginFailbacks} from './commands/failback.ts';
 import {tendPlannedMoves} from './commands/planned-moves.ts';
 import {checkInvariants} from '../ownership/invariants.ts';
-import {doubtRecordsIfLeaseLost} from './proof/copy-reports.ts';
+import {doubtRecordsIfLeaseLost} from './proof/adopt-records.ts';
 import {onCopied} from './service/replication-quorum.ts';
 
 /** Runs one step for the input, and returns its effects. */

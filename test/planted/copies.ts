@@ -7,7 +7,7 @@ const file = 'ownership/doubts.ts';
 export const copies: readonly Defect[] = [
   {
     name: 'an old primary does not learn from the witness that another node has written',
-    file: 'engine/proof/copy-reports.ts',
+    file: 'engine/proof/adopt-records.ts',
     find: 'if (record !== undefined) adoptIfNewer(engine, service, record, {});',
     replace: '',
     by: {seeds: 600, from: 5_000_000},

@@ -47,14 +47,14 @@ export const guard: readonly Defect[] = [
   },
   {
     name: 'the guard lets go before the freeze is known',
-    file: 'engine/proof/guard.ts',
+    file: 'engine/proof/guard-deadline.ts',
     find: 'return hadDeadline && !isAnnouncementKnown(engine, service, announced);',
     replace: 'return false;',
     by: {scenario: 'guard-unheard-freeze'},
   },
   {
     name: 'the guard holds on although the freeze is known',
-    file: 'engine/proof/guard.ts',
+    file: 'engine/proof/guard-deadline.ts',
     find: 'return hadDeadline && !isAnnouncementKnown(engine, service, announced);',
     replace: 'return hadDeadline;',
     by: {scenario: 'guard-spares'},
@@ -103,7 +103,7 @@ export const guard: readonly Defect[] = [
   },
   {
     name: 'a right that has passed makes the guard hold a stopped service again',
-    file: 'engine/proof/guard.ts',
+    file: 'engine/proof/guard-deadline.ts',
     find: '(deadline.endMs <= enforcedMs || deadline.stopMs <= nowMs)',
     replace: 'deadline.endMs <= enforcedMs',
     by: {scenario: 'guard-write-during-hang'},

@@ -54,7 +54,7 @@ export const rights: readonly Defect[] = [
   },
   {
     name: 'nobody fences itself',
-    file: 'engine/proof/watchdog.ts',
+    file: 'engine/proof/feed-or-reset.ts',
     find: 'if (nowMs >= endMs && resetsIfLate) return resetForLateStop(engine, service, endMs);',
     replace:
       'if (nowMs >= endMs && endMs === null) return resetForLateStop(engine, service, endMs);',

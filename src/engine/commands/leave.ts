@@ -21,8 +21,8 @@ import {stopStandby} from '../resources/standby.ts';
 import {giveOrder} from '../orders/write.ts';
 import {rememberSlots} from '../proof/last-node.ts';
 import {dateOf, markAllDirty, type Engine, type MediumRuntime} from '../../state/state.ts';
-import {guardDelaysExit, guardExitWarning} from '../proof/guard.ts';
-import {watchdogDelaysExit, watchdogExitWarning} from '../proof/watchdog.ts';
+import {guardDelaysExit, guardExitWarning} from '../proof/guard-at-exit.ts';
+import {watchdogDelaysExit, watchdogExitWarning} from '../proof/watchdog-at-exit.ts';
 import type {ServiceRuntime} from '../../state/service.ts';
 import type {Command, CommandSender} from '../../state/types.ts';
 

@@ -10,7 +10,7 @@ import {isDown} from '../../state/claims.ts';
 import type {Engine} from '../../state/state.ts';
 import {arbiterExtraMs} from './last-node.ts';
 import {announcedWatchdogMs} from './watchdog.ts';
-import {storedCopies} from './copy-reports.ts';
+import {storedCopies} from './stored-records.ts';
 
 /**
  * Maximum length of the list `held` in the record. `held` names the services that would keep

@@ -25,14 +25,14 @@ import {holdsWitnessLease} from '../../ownership/arbiter.ts';
 import {cause, notice, record} from '../../state/emit.ts';
 import type {ArbiterRuntime} from '../../state/own-leases.ts';
 import {markAllDirty, markDirty, type Engine} from '../../state/state.ts';
-import {mayRunAndBeTakenOver} from './watchdog.ts';
+import {mayRunAndBeTakenOver} from './takeover-risk.ts';
 import {noteArbiterRows} from '../../ownership/endings.ts';
 import {needsNoProof} from '../../state/instances.ts';
 import {ArbiterLease} from '../../state/arbiter-lease.ts';
 import {NodeLease} from '../../ownership/node-lease.ts';
 import {whyNoLease} from '../../ownership/medium-trust.ts';
 import {checkWitnessAnswer, refreshWitnessReceipt} from '../media/witness-access.ts';
-import {adoptWitnessRecords, doubtRecordsIfLeaseLost} from './copy-reports.ts';
+import {adoptWitnessRecords, doubtRecordsIfLeaseLost} from './adopt-records.ts';
 
 /** How many ms after its timeout a response is still accepted. */
 const lateMs = 2_000;

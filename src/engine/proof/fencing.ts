@@ -1,101 +1,46 @@
 /**
- * Fences other nodes, and decides what the result proves (docs/reference/rules.md). There is only
- * one attempt at a time for each node.
+ * Carries out an attempt to fence another node (docs/reference/rules.md). There is only one attempt
+ * at a time for each node.
  *
- * An automatic attempt against an unreachable (`silent`) node has two phases. The fence agent first
- * queries the device, and sends `off` only after the engine has rechecked that the node is still
- * unreachable. Any sign of life cancels the attempt.
+ * Powering off a node that has just come back would cause a needless outage. An automatic attempt
+ * against an unreachable (`silent`) node therefore checks the node again just before the power is
+ * cut. For example, node2 fences node1:
+ * 1. `beginFence` records the attempt in the journal and starts the fence agent. The state of
+ *    node1's `fence` is now `pending`.
+ * 2. The agent queries the device, reports `fence-ready`, and waits (`onFenceReady`).
+ * 3. `recheckPeer` sends the agent the instruction (`fence-word`) `go` if node1 is still
+ *    unreachable. Any sign of life cancels the attempt with `stop` instead, which the code calls a
+ *    recall.
+ * 4. The agent powers node1 off, and reports `fence-result` (`onFenceResult`). Only a verified
+ *    "off" is a proof that permits a takeover. The state becomes `confirmed`, or `failed` without
+ *    such a proof, or `none` if node1 has already booted again.
+ * 5. If the device has `action = reboot`, or the `off` took effect despite a recall, node1 is
+ *    powered on again.
  *
- * Only a verified "off" is a proof (the state `confirmed`). If a heartbeat arrives from the node
- * after that, there are two cases:
- * - A new daemon sends the heartbeat. The node has booted again, so the proof is no longer valid.
- * - The same daemon as before sends it. The node was never off, and the fence device has given a
- *   false answer (`lied`). The device is not trusted until an operator has checked it.
+ * An attempt that an operator has begun with `ha fence` skips steps 2 and 3.
+ *
+ * A node can have several fence devices, which are identified by their `level`. An `incarnation` is
+ * the number of one run of a node's daemon, and grows with each start.
  */
 
-import {powerDeviceOf, promptMs, secondLookMs} from '../../config/times/fence-time.ts';
+import {promptMs, secondLookMs} from '../../config/times/fence-time.ts';
 import type {FenceReport} from '../../failover/types.ts';
 import {exitCodes} from '../../base/common/exit-codes.ts';
 import type {NodeName} from '../../base/common/ids.ts';
 import type {Cause} from '../../base/common/words.ts';
 import {ordersMax} from '../../base/common/limits.ts';
 import {answer, cause, notice, record, reply} from '../../state/emit.ts';
-import {isAlive, type FenceRuntime, type PeerRuntime} from '../../state/peer.ts';
-import {typicalFenceCallTimes} from './call-times.ts';
-import {planTests, sectionOf} from './fence-test.ts';
-import {createPowerCheck, wasSeenOn, trustedDevices} from './power-check.ts';
+import type {PeerRuntime} from '../../state/peer.ts';
+import {wasSeenOn, trustedDevices} from './power-check.ts';
 import {markAllDirty, type Engine} from '../../state/state.ts';
-import type {FenceFact} from '../../state/saved-state.ts';
 import type {CommandSender, Input} from '../../state/types.ts';
-import type {FenceView} from '../../state/view.ts';
-import {fencesOf, fenceCooldownMs} from '../../state/fences.ts';
+import {fencesOf} from '../../state/fences.ts';
 import {peerEvidence} from '../../ownership/evidence.ts';
 import {lacksMedium} from '../../judge/judge.ts';
 import {judgeLeases} from '../../judge/leases.ts';
-import {isBooting, switchOn} from './switch-on.ts';
+import {switchOn} from './switch-on.ts';
 import {signOfLife} from '../../judge/signs-of-life.ts';
-import {remember} from '../../ownership/epoch.ts';
-
-/**
- * Creates the fencing state for a peer from the data that the previous daemon saved (`known`).
- * After a node was fenced automatically, there is a cooldown before it can be fenced automatically
- * again. A restart of this daemon restarts the cooldown, because the elapsed time is not saved.
- */
-export function createFence(known: FenceFact | undefined, nowMs: number): FenceRuntime {
-  const lied = known?.lied ?? false;
-  return {
-    state: lied ? 'failed' : 'none',
-    attempt: 0,
-    incarnation: 0,
-    latestIncarnation: 0,
-    sinceMs: nowMs,
-    begunMs: nowMs,
-    reportedBy: null,
-    detail: lied ? 'its fence device reported "off", but the node kept sending heartbeats' : '',
-    lied,
-    strayMs: null,
-    automatic: false,
-    recheck: null,
-    dueMs: Infinity,
-    aimed: {atMs: nowMs, turns: 0},
-    isSilentSincePowerOff: false,
-    boot: null,
-    failureStreak: {count: 0, lastMs: -Infinity},
-    failures: 0,
-    autoAtMs: known?.spent === true ? nowMs : null,
-    power: createPowerCheck(known?.saidOn ?? null),
-    asked: [],
-  };
-}
-
-/**
- * Saves what the next daemon must know about each peer: whether its fence device has given a false
- * answer for certain (`lied`), whether it has been fenced automatically (`spent`), and whether its
- * device has reported "on" (`saidOn`).
- */
-export function rememberFences(engine: Engine): void {
-  const fences: FenceFact[] = [];
-  for (const {name, fence} of engine.peers.values()) {
-    const spent = fence.autoAtMs !== null;
-    const {known} = fence.power;
-    const reported = known === null ? {} : {saidOn: known};
-    // While `strayMs` is set, the false answer is only a suspicion, and is not saved.
-    const lied = fence.lied && fence.strayMs === null;
-    if (lied || spent || known !== null) fences.push({node: name, lied, spent, ...reported});
-  }
-  if (isSameFences(fences, engine.facts.fences)) return;
-  remember(engine, {fences});
-}
-
-/** Returns true if the two lists of saved fencing data are equal. */
-function isSameFences(left: readonly FenceFact[], right: readonly FenceFact[]): boolean {
-  if (left.length !== right.length) return false;
-  return left.every(({node, lied, spent, saidOn}, index) => {
-    const other = right[index]!;
-    const isSame = node === other.node && saidOn === other.saidOn;
-    return isSame && lied === other.lied && spent === other.spent;
-  });
-}
+import {rememberFences} from './fence-state.ts';
 
 /** Handles `ha fence NODE`. The reply is sent when the attempt has finished. */
 export function onFenceCommand(engine: Engine, node: NodeName, asked: CommandSender): void {
@@ -278,7 +223,8 @@ function onFenceResult(
   if (peer === undefined) return;
   const {fence} = peer;
   const {isRecalled = false, isSent = false} = fence.recheck ?? {};
-  if ((fence.state !== 'pending' && !isRecalled) || fence.attempt !== result.attempt) return;
+  const isResultAwaited = fence.state === 'pending' || isRecalled;
+  if (!isResultAwaited || fence.attempt !== result.attempt) return;
   fence.recheck = null;
   const {off, detail, level, durationMs, before} = result.report;
   if (off) noteDeviceError(engine, {node: peer.name, level}, null);
@@ -335,114 +281,4 @@ function mayHaveBootedSince(peer: PeerRuntime, offMs: number): boolean {
   const {fence, incarnation, latestIncarnation, daemonSinceMs} = peer;
   if (latestIncarnation > Math.max(fence.latestIncarnation, incarnation)) return true;
   return incarnation !== fence.incarnation && daemonSinceMs >= offMs;
-}
-
-/**
- * Forgets the result of fencing a node. Call this when a new daemon of that node sends a heartbeat,
- * because the result was valid only for the old daemon.
- *
- * A fence device that has certainly given a false answer stays untrusted. A mere suspicion
- * (`strayMs`) is dropped, because the heartbeats that caused it may have been delayed packets of
- * the old daemon.
- */
-export function forgetFence({fence, incarnation}: PeerRuntime): void {
-  fence.failures = 0;
-  fence.boot = null;
-  if (fence.strayMs !== null && fence.incarnation !== incarnation) {
-    fence.lied = false;
-    fence.strayMs = null;
-  }
-  if (fence.state !== 'pending') fence.state = fence.lied ? 'failed' : 'none';
-}
-
-/**
- * Detects a fence device that has reported a false "off". Called when a heartbeat of the peer
- * arrives. If the fenced daemon is still sending, the device is no longer trusted and an alarm is
- * raised. Heartbeats in the first `pathMs` after the fencing are ignored, because they may have
- * been sent before the power was cut.
- */
-export function checkFenceAgainstHeartbeat(
-  engine: Engine,
-  peer: PeerRuntime,
-  pathMs: number,
-): void {
-  const {fence} = peer;
-  fence.isSilentSincePowerOff = false;
-  // The heartbeat invalidates a power query that is in progress, and ends the wait for a boot.
-  if (fence.power.asked !== null) fence.power.asked.isVoid = true;
-  if (fence.boot !== null && engine.nowMs > fence.boot.sinceMs + pathMs) fence.boot = null;
-  // The node is sending heartbeats again, so the failed attempts to fence it are forgotten.
-  if (fence.state === 'failed' && fence.automatic && !fence.lied) forgetFence(peer);
-  // If another node reported the fencing, simply drop the proof. Only the node that used the device
-  // can decide whether the device gave a false answer.
-  if (fence.state === 'confirmed' && fence.reportedBy !== null) forgetFence(peer);
-  confirmFalseOff(engine, peer);
-  // The device is wrong if the very daemon that it reported as off is still sending.
-  const isFencedDaemon = fence.state === 'confirmed' && fence.incarnation === peer.incarnation;
-  if (!isFencedDaemon || engine.nowMs <= fence.sinceMs + pathMs) return;
-  fence.state = 'failed';
-  // Without a new acknowledgement from the node, this heartbeat could be a delayed packet.
-  // `strayMs` then marks the false answer as only suspected.
-  if (!fence.lied && !hasAcknowledgedSinceOff(engine, peer)) fence.strayMs = engine.nowMs;
-  fence.lied = true;
-  // Forget that the fence device has ever reported "on". Before it is trusted again, it must once
-  // more report "on" while the node is alive.
-  fence.power.tests = [];
-  fence.power.known = null;
-  planTests(engine, peer);
-  fence.sinceMs = engine.nowMs;
-  fence.detail =
-    'its fence device reported "off", ' +
-    `but the node still sends heartbeats: check [fence#${peer.name}]`;
-  const why = cause('fence-lied', `${peer.name}: ${fence.detail}`);
-  record(engine, {kind: 'fence', service: null, cause: why, data: {over: peer.name}});
-  rememberFences(engine);
-  notice(engine, 'alarm', null, why);
-  markAllDirty(engine);
-}
-
-/**
- * Decides whether heartbeats that arrived after an "off" really disprove the fence device. They
- * could be delayed or replayed packets. The false answer is certain, and is saved permanently, once
- * the node acknowledges a new heartbeat of ours or keeps sending for a whole dead time.
- */
-function confirmFalseOff(engine: Engine, peer: PeerRuntime): void {
-  const {fence} = peer;
-  if (fence.strayMs === null) return;
-  if (!isAlive(peer)) fence.strayMs = engine.nowMs;
-  const hasKeptSending = engine.nowMs - fence.strayMs >= engine.config.timing.deadMs;
-  if (!hasKeptSending && !hasAcknowledgedSinceOff(engine, peer)) return;
-  fence.strayMs = null;
-  rememberFences(engine);
-}
-
-/** True if the peer has acknowledged a heartbeat that was sent after the device said "off". */
-function hasAcknowledgedSinceOff({peerView}: Engine, {name, fence}: PeerRuntime): boolean {
-  return (peerView.echoSentMs(name) ?? -Infinity) > fence.sinceMs;
-}
-
-/**
- * Returns the peer's fencing state for `ha status`, or null if there is nothing to show. `levels`
- * is the number of its fence devices.
- */
-export function fenceView(engine: Engine, peer: PeerRuntime): FenceView | null {
-  const {state, sinceMs, detail, lied, dueMs, power} = peer.fence;
-  const levels = fencesOf(engine, peer.name).length;
-  if (levels === 0 && state === 'none') return null;
-  const isTested = power.tests[0]?.wasSeenOn === true;
-  const seenOn = powerDeviceOf(engine.config, peer.name) === null ? null : isTested;
-  const ageMs = state === 'none' ? null : engine.nowMs - sinceMs;
-  const errors = power.tests.flatMap(({device, error}) =>
-    error === null ? [] : `[${sectionOf(device)}] ${error}`,
-  );
-  const dampedMs = fenceCooldownMs(engine, peer);
-  const optionalFields = {
-    ...(errors.length > 0 && {errors}),
-    ...(dueMs !== Infinity && {leftMs: Math.max(0, dueMs - engine.nowMs)}),
-    ...(dampedMs > 0 && {dampedMs}),
-    ...(isBooting(engine, peer) && {isBooting: true as const}),
-  };
-  const {callMs, isTimed} = typicalFenceCallTimes(engine, peer);
-  const timed = callMs !== undefined && {callMs, isTimed};
-  return {state, levels, detail, lied, seenOn, ageMs, ...optionalFields, ...timed};
 }

@@ -1,14 +1,25 @@
 /**
  * Chooses between the short lease and the long lease for this node (docs/reference/rules.md).
  *
- * With `lease = short`, a healthy node's lease expires within the dead time, so a crash is followed
- * by a fast takeover. At any sign of trouble, the node requests the long lease instead. It sends
- * that request in its heartbeats, its disk slots and the witness (`arbiter`), and each of these
- * grants the long lease once it has the request. A request that arrives too late needs no handling
- * here, because the guard (the process that enforces the lease) has already suspended the services.
+ * A short lease makes the takeover after a crash fast, and a long one lets a node survive a
+ * transient fault. With `lease = short`, a node switches between the two:
+ * 1. It starts with the long lease.
+ * 2. When nothing requires the long lease, it switches to the short one, which expires within the
+ *    dead time (the heartbeat timeout). The guard, the separate process that enforces the lease, is
+ *    given the short deadline before any peer is told.
+ * 3. At any sign of trouble (`whyLong`), or if a service could not be suspended, the node requests
+ *    the long lease. It sends the request in its heartbeats, and writes it to the heartbeat disks
+ *    and to the witness (`arbiter`).
+ * 4. Each peer, disk and witness grants the long lease once it has the request. Until then it is
+ *    listed in `unaware` (lease-request.ts).
  *
- * The return to the short lease takes the reverse order: the guard is given the short deadline
- * before any peer is told.
+ * For example, node1 loses its network. node2's acknowledgement becomes overdue, so node1 writes
+ * its request to the disk. node2 finds it there, and does not take over. Had node1 crashed, there
+ * would be no request, and node2 would take over after the dead time.
+ *
+ * A request that arrives too late needs no handling here, because the guard has already suspended
+ * the services. If the daemon hangs, the guard makes the request in its place. To "ask" always
+ * means to request the long lease.
  */
 
 import {guardAsksMs, hasShortLease, overdueMs} from '../../config/times/short-lease.ts';
@@ -19,7 +30,7 @@ import {isDown} from '../../state/claims.ts';
 import type {OwnLease} from '../../state/own-leases.ts';
 import type {ServiceRuntime} from '../../state/service.ts';
 import type {Engine} from '../../state/state.ts';
-import {willSuspend} from './guard.ts';
+import {willSuspend} from './guard-abilities.ts';
 import {isStoredShort, revisionOf} from './lease-request.ts';
 import {announcedWatchdogMs} from './watchdog.ts';
 

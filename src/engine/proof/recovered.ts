@@ -12,7 +12,7 @@ import type {NodeLease} from '../../ownership/node-lease.ts';
 import {isActiveDirective} from '../../state/order-row.ts';
 import type {ServiceRuntime} from '../../state/service.ts';
 import type {Engine} from '../../state/state.ts';
-import {mayRunAndBeTakenOver} from './watchdog.ts';
+import {mayRunAndBeTakenOver} from './takeover-risk.ts';
 
 /**
  * The time after its start in which a daemon without a usable deadline must obtain a lease, in ms.

@@ -28,7 +28,7 @@ import {awaitOtherProbes} from '../service/moved-by-hand.ts';
 import {withdrawStart} from '../service/commands-in-progress.ts';
 import {startPlan} from '../service/plans.ts';
 import {dateOf, type Engine} from '../../state/state.ts';
-import {resetThisNode} from '../proof/watchdog.ts';
+import {resetThisNode} from '../proof/feed-or-reset.ts';
 import {isAlive, type PeerRuntime} from '../../state/peer.ts';
 import type {Ailing, ServiceRuntime} from '../../state/service.ts';
 import {nextRestartMs, noteAiling, decideToStay} from '../service/ailing.ts';

@@ -19,13 +19,8 @@ import type {FenceConfig} from '../../config/types.ts';
 import type {ReasonCode} from '../../base/common/reasons.ts';
 import {cause, notice} from '../../state/emit.ts';
 import {noteJudged, type TurnEvidence} from '../../ownership/evidence.ts';
-import {
-  beginFence,
-  recheckPeer,
-  cancelFencing,
-  rememberFences,
-  whyNotSilent,
-} from '../proof/fencing.ts';
+import {beginFence, recheckPeer, cancelFencing, whyNotSilent} from '../proof/fencing.ts';
+import {rememberFences} from '../proof/fence-state.ts';
 import {testDevices} from '../proof/fence-test.ts';
 import {bootLeftMs, isMissing} from '../proof/missing-node.ts';
 import {betterPlaced} from '../placement/candidates.ts';

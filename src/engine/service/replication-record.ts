@@ -51,14 +51,9 @@ import type {Copying} from '../../state/copies.ts';
 import {persistChanged} from '../../state/emit.ts';
 import type {ServiceRuntime} from '../../state/service.ts';
 import type {Engine} from '../../state/state.ts';
-import {
-  singleNodeQuorums,
-  noteStored,
-  otherNodes,
-  requestStoreRead,
-  runs,
-  updateCopyReport,
-} from '../proof/copy-reports.ts';
+import {singleNodeQuorums} from '../proof/adopt-records.ts';
+import {noteStored, requestStoreRead} from '../proof/stored-records.ts';
+import {otherNodes, runs, updateCopyReport} from '../proof/copy-reports.ts';
 import {copyingOf} from './replication-status.ts';
 import {quorumOfFeed, intersectQuorums} from './replication-quorum.ts';
 import {nextEpochAndWriter} from './replication-writer.ts';

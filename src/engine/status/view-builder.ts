@@ -15,18 +15,18 @@ import {pingView} from '../proof/ping.ts';
 import type {NodeName, ServiceName} from '../../base/common/ids.ts';
 import type {Cause} from '../../base/common/words.ts';
 import {cause} from '../../state/emit.ts';
-import {fenceView} from '../proof/fencing.ts';
+import {fenceView} from '../proof/fence-view.ts';
+import {guardKeepRisk} from '../proof/guard-at-exit.ts';
 import {
-  guardKeepRisk,
   guardFlags,
   unkillableResources,
   whyGuardCannotReset,
   suspendMsOf,
   willSuspend,
-} from '../proof/guard.ts';
+} from '../proof/guard-abilities.ts';
 import {leaseFlags} from '../proof/own-lease.ts';
 import {unguardedOn} from '../../state/guard.ts';
-import {watchdogKeepRisk} from '../proof/watchdog.ts';
+import {watchdogKeepRisk} from '../proof/watchdog-at-exit.ts';
 import {isAlive, type PeerRuntime, isTooOld} from '../../state/peer.ts';
 import type {ServiceRuntime} from '../../state/service.ts';
 import {claimOf, heardAgeMs, type Engine, type MediumRuntime} from '../../state/state.ts';

@@ -38,7 +38,7 @@ import {adoptNewNameIfDown} from '../service/renamed.ts';
 import {tendRole} from '../service/role-commands.ts';
 import {stopIfUnfit, tendChecks, trackingDueMs} from '../service/track-checks.ts';
 import {resumeOrEndSuspended} from '../resources/suspension.ts';
-import {willSuspend} from '../proof/guard.ts';
+import {willSuspend} from '../proof/guard-abilities.ts';
 import type {NodeLease} from '../../ownership/node-lease.ts';
 import {claimOf, markDirty, type Engine} from '../../state/state.ts';
 import {startStandbyResources} from '../resources/standby.ts';
@@ -55,7 +55,7 @@ import {updateOwnBid} from '../readiness/bid.ts';
 import {isBarredOn} from '../placement/ready-nodes.ts';
 import {noteWhyUnreachableStays} from '../placement/client-reach.ts';
 import {nextCheckMs} from '../service/check-times.ts';
-import {requestStoreRead} from '../proof/copy-reports.ts';
+import {requestStoreRead} from '../proof/stored-records.ts';
 import {maintainReplicationRecord} from '../service/replication-record.ts';
 
 /**

@@ -9,7 +9,7 @@ import {markAllDirty, markDirty, type Engine} from '../../state/state.ts';
 import type {DiskAccess} from '../../state/medium-trust.ts';
 import {checkDiskAccess} from '../media/disk-access.ts';
 import {expirePeerOnDisks} from '../proof/check-for-request.ts';
-import {wakeServicesAwaitingRecords} from '../proof/copy-reports.ts';
+import {wakeServicesAwaitingRecords} from '../proof/stored-records.ts';
 import {noteSlotWritten} from '../proof/last-node.ts';
 import {refreshPeer} from './peers.ts';
 

@@ -21,7 +21,7 @@ import {frameBytesMax} from '../../base/common/limits.ts';
 import {ownClaim, ownDigest} from '../../state/claims.ts';
 import {isInGrace} from './stall.ts';
 import type {Engine, MediumRuntime, NewsRuntime} from '../../state/state.ts';
-import {guardFlags} from '../proof/guard.ts';
+import {guardFlags} from '../proof/guard-abilities.ts';
 import {announcedLeaseMs} from '../proof/last-node.ts';
 import {awaitsReports} from '../proof/check-for-request.ts';
 import {leaseFlags} from '../proof/own-lease.ts';

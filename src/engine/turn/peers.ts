@@ -25,9 +25,10 @@ import {
   isSameReport,
   storePeerClaim,
 } from '../../state/claims.ts';
-import {onPeerReplicaReport} from '../proof/copy-reports.ts';
+import {onPeerReplicaReport} from '../proof/adopt-records.ts';
 import {cause, notice, persistChanged, record} from '../../state/emit.ts';
-import {checkFenceAgainstHeartbeat, forgetFence} from '../proof/fencing.ts';
+import {checkFenceAgainstHeartbeat} from '../proof/false-off.ts';
+import {forgetFence} from '../proof/fence-state.ts';
 import {hearOff} from '../proof/reported-off.ts';
 import {forgetJudged} from '../proof/verdict-log.ts';
 import {hearProbeRequests} from '../service/probe-freshness.ts';

@@ -1,0 +1,187 @@
+/**
+ * Updates the engine's state from the reports about the guard. The guard is a separate process that
+ * suspends or kills a service at a deadline, even if the daemon hangs, so that no service outlives
+ * this node's lease (docs/safety.md).
+ *
+ * A report has one of these kinds:
+ * - `holding`: a guard is running. The report lists the deadlines that it already has.
+ * - `failed`: no guard could be started.
+ * - `recovered`: deadlines that an earlier process has saved, and that no guard holds.
+ * - `kill-targets`: what the guard could kill or suspend in a running service.
+ * - `news`: the guard has acted on a service.
+ *
+ * For example, node1 loses its lease while it runs `db`, which cannot be suspended:
+ * 1. If the daemon does not stop `db`, the guard begins the stop and reports `stopping`. The engine
+ *    marks `db` as `doomed`, which means that it must stop even if the lease returns.
+ * 2. At the deadline the guard kills what is left and reports `ended`. The engine notes the
+ *    deadline in `expiredDeadlines`, so that it is not sent again, and probes `db` to learn its
+ *    state.
+ *
+ * A service that can be suspended is reported as `suspended` instead, and later as `resumed` or
+ * `ended`. `markDirty` makes the engine review a service.
+ */
+
+import type {GuardNews, GuardReport} from '../../guard/types.ts';
+import type {Cause} from '../../base/common/words.ts';
+import {cause, notice, record} from '../../state/emit.ts';
+import type {ServiceRuntime} from '../../state/service.ts';
+import {dateOf, markDirty, type Engine} from '../../state/state.ts';
+import {onRecovered} from './recovered.ts';
+import {mayRunAndBeTakenOver} from './takeover-risk.ts';
+import {willSuspend} from './guard-abilities.ts';
+
+/** Handles a report about the guard, such as its start, its failure or an action that it took. */
+export function onGuard(engine: Engine, report: GuardReport): void {
+  const {guard} = engine;
+  if (report.kind === 'news') return onGuardAction(engine, report);
+  if (report.kind === 'recovered') return onRecovered(engine, report.saved);
+  // The drivers have determined what the guard could kill or suspend in a running service.
+  if (report.kind === 'kill-targets') {
+    const service = engine.byName.get(report.service);
+    if (service === undefined || !guard.deadlines.has(report.service)) return;
+    const wouldSuspend = willSuspend(engine, service);
+    guard.measured.set(report.service, report);
+    if (wouldSuspend || service.lease.suspension !== null) markDirty(engine, service);
+    guard.changed.add(report.service);
+    return;
+  }
+  // The remaining reports give the guard's new state: `failed`, or `holding`, which means running.
+  const {pid} = guard;
+  guard.state = report.kind;
+  guard.needsFullUpdate = engine.announce = true;
+  guard.detail = report.kind === 'failed' ? report.detail : '';
+  if (report.kind === 'failed')
+    recordAndLog(engine, null, 'alarm', cause('guard-failed', report.detail));
+  if (report.kind !== 'holding') return;
+  guard.pid = report.pid;
+  guard.resetFault = report.resetFault;
+  // Adopt the deadlines that the guard already has, for example from the previous daemon.
+  for (const {service: name, endMs, isDoomed, isSuspended} of report.found) {
+    guard.deadlines.set(name, endMs);
+    const service = engine.byName.get(name);
+    if (isSuspended === true && service !== undefined) noteSuspended(engine, service, endMs);
+    else if (isDoomed) guard.doomed.add(name);
+  }
+  if (pid === null) return;
+  guard.replacedCount += 1;
+  const detail = `the guard (pid ${pid}) had ended or hung, and was replaced by pid ${report.pid}`;
+  recordAndLog(engine, null, 'warning', cause('guard-replaced', detail));
+}
+
+/**
+ * Handles a report that the guard has suspended, resumed or ended a service, or reset the node. The
+ * report has a `date` if that happened before this daemon started.
+ */
+function onGuardAction(engine: Engine, report: GuardReport & {readonly kind: 'news'}): void {
+  const {news, date, ageMs = 0} = report;
+  const {guard} = engine;
+  const {service: name, kind} = news;
+  const service = engine.byName.get(name) ?? null;
+  // The same report can arrive twice, because the daemon also enforces a deadline if the guard is
+  // late.
+  if (date === undefined && guard.expiredDeadlines.has(name)) return;
+  const isAlreadyKnown =
+    date === undefined && (service?.lease.suspension != null || guard.doomed.has(name));
+  if (kind === 'suspended' && isAlreadyKnown) return;
+  if (kind === 'resumed') {
+    guard.last = {news, atMs: engine.nowMs - ageMs};
+    return service === null ? undefined : noteResumed(engine, service);
+  }
+  // Work out when the guard acted, and log the action.
+  const atMs = date === undefined ? engine.nowMs - ageMs : Date.parse(date) - engine.wallOffsetMs;
+  const isNow = date === undefined && ageMs === 0;
+  // A reset is always reported after the reboot, so a late report does not show that the daemon was
+  // absent at the time.
+  const alone = kind === 'reset' ? '' : ', while no daemon answered';
+  const when = isNow ? '' : ` (at ${date ?? dateOf(engine, atMs)}${alone})`;
+  const {reason, detail} = describeAction(news);
+  const why = cause(reason, `${detail}${when}`);
+  guard.last = {news, atMs};
+  recordAndLog(engine, service, 'alarm', {
+    ...why,
+    ...(!isNow && {ageMs: Math.round(engine.nowMs - atMs)}),
+  });
+  if (service === null) return;
+  // Bring the service's state in line with what the guard has done.
+  const endMs = guard.deadlines.get(name);
+  const mayRunHere =
+    date === undefined ? endMs !== undefined : mayRunAndBeTakenOver(engine, service);
+  if (kind === 'suspended') {
+    if (mayRunHere) noteSuspended(engine, service, Math.min(atMs - news.lateMs, endMs ?? Infinity));
+    return;
+  }
+  // The guard has ended the service or begun to, or has removed only its addresses (`unplugged`).
+  service.lease.noteKilled(why);
+  // A service that the guard ended while no daemon was running is also started again later.
+  if (date !== undefined && kind !== 'unplugged') service.resumes = true;
+  if (date !== undefined || endMs === undefined) return;
+  markDirty(engine, service);
+  guard.changed.add(name);
+  if (kind !== 'unplugged' && service.state !== 'FROZEN_START') guard.doomed.add(name);
+  if (kind === 'stopping') return;
+  // The guard has finished. Record the deadline as enforced, and probe what is left of the service.
+  guard.expiredDeadlines.set(name, endMs);
+  service.probes.planAt(engine.nowMs);
+  service.dueMs = engine.serviceDueMs = engine.nowMs;
+}
+
+/** Records that the guard has suspended the service at the deadline `endMs`. */
+function noteSuspended(engine: Engine, service: ServiceRuntime, endMs: number): void {
+  service.lease.suspend(endMs);
+  // Discard a running check, because it may have seen the service half suspended.
+  service.probes.follow('discard');
+  engine.guard.changed.add(service.config.name);
+  markDirty(engine, service);
+}
+
+/**
+ * Probes a service again after the guard has resumed it, because a check that began earlier saw its
+ * processes suspended.
+ */
+function noteResumed(engine: Engine, service: ServiceRuntime): void {
+  service.probes.follow('discard');
+  service.probes.planAt(engine.nowMs);
+  markDirty(engine, service);
+}
+
+/** Returns the reason code and the message for an action of the guard. */
+function describeAction({kind, remains}: GuardNews): Cause {
+  const left = remains.join('; ');
+  return {
+    suspended: cause(
+      'guard-suspended',
+      'the lease has ended, so the guard has frozen the processes and removed the addresses',
+    ),
+    resumed: cause('guard-resumed', 'the guard has thawed the processes'),
+    stopping: cause(
+      'guard-stopping',
+      'the guard stops the service, because its lease ends and the daemon does not stop it',
+    ),
+    stopped: cause('guard-stopped', 'the guard has stopped the service'),
+    ended: cause(
+      'guard-ended',
+      'the lease has ended, so the guard has removed the addresses and killed the processes',
+    ),
+    unplugged: cause(
+      'guard-unplugged',
+      'the guard has removed the addresses, because the daemon sent no heartbeats',
+    ),
+    reset: cause(
+      'guard-reset',
+      `the guard has reset this node, because the service outlived its lease: ${left}`,
+    ),
+    left: cause('guard-left', `the guard could not end the service, which may still run: ${left}`),
+  }[kind];
+}
+
+/** Writes an event of the guard to the journal and the log. `ageMs` is how long ago it happened. */
+function recordAndLog(
+  engine: Engine,
+  service: ServiceRuntime | null,
+  level: 'warning' | 'alarm',
+  {ageMs, ...why}: Cause & {readonly ageMs?: number},
+): void {
+  const data = ageMs === undefined ? {} : {ageMs};
+  record(engine, {kind: 'daemon', service: service?.config.name ?? null, cause: why, data});
+  notice(engine, level, service, why);
+}

@@ -1,0 +1,86 @@
+/**
+ * Tracks the storing of this node's replication records on the heartbeat disks and in the witness
+ * (`arbiter`), where a standby can read them even after the primary has died.
+ *
+ * Each replicated service has a replication record. It names the last primary (`writer`) and the
+ * replicas (`copies`) that have its confirmed writes, and so decides which replica may be promoted.
+ * For example, the primary node1 loses contact with its standby node2:
+ * 1. node1 makes a record without node2. Its report (`copies.sent`) now has `stored: 'no'`.
+ * 2. The record is written to each disk as part of node1's heartbeat, in node1's area (`slot`), and
+ *    to node1's entry in the witness (`storedCopies`).
+ * 3. After each access the service is reviewed, and `noteStored` sets `stored: 'yes'` once a
+ *    majority of the disks and the witness have the record.
+ * 4. node1 can now confirm writes alone, provided that node2 has promised to read the stored record
+ *    before it promotes itself (ownership/read-promise.ts).
+ */
+
+import type {StoredCopies} from '../../arbitration/arbiter.ts';
+import {isLeasedByMajority} from '../../config/times/inequalities.ts';
+import {settleDoubts} from '../../ownership/doubts.ts';
+import type {ServiceRuntime} from '../../state/service.ts';
+import {markDirty, type Engine} from '../../state/state.ts';
+
+/**
+ * The size limit for all records in our witness entry. A request to the witness is limited to 32 KB
+ * after base64 encoding.
+ */
+const entryCharsMax = 12_000;
+
+/**
+ * Re-evaluates the services that are waiting for a record to be stored or read. Call this after
+ * each access to a heartbeat disk or the witness.
+ */
+export function wakeServicesAwaitingRecords(engine: Engine): void {
+  for (const service of engine.services) {
+    const {copies, waiting} = service;
+    if (copies.sent !== null) settleDoubts(engine, service);
+    if (copies.sent?.stored === 'no' || waiting?.reason === 'copy-unheard')
+      markDirty(engine, service);
+  }
+}
+
+/** Triggers an immediate write and read of the heartbeat disks and the witness. */
+export function requestStoreRead(engine: Engine): void {
+  const {arbiter} = engine;
+  engine.readsAgain = true;
+  if (arbiter.lease.id !== null && arbiter.fault === null) arbiter.nextMs = engine.nowMs;
+}
+
+/** Returns the records for this node's entry in the witness. Those that do not fit are left out. */
+export function storedCopies(engine: Engine): Readonly<Record<string, StoredCopies>> {
+  const stored: Record<string, StoredCopies> = {};
+  let chars = 0;
+  for (const {copies, replica, config} of engine.services) {
+    if (copies.sent === null || !config.nodes.includes(engine.node)) continue;
+    const {record} = replica;
+    const entry = {...(record && {record}), ...(copies.sent.starts && {starts: true as const})};
+    chars += config.name.length + JSON.stringify(entry).length;
+    if (chars <= entryCharsMax) stored[config.name] = entry;
+  }
+  return stored;
+}
+
+/**
+ * Updates `sent.stored`, which becomes `yes` once the record that this node sends has reached a
+ * majority of the heartbeat disks as well as the witness. It becomes `never` if the cluster does
+ * not store records there, or if there is no room for this one.
+ */
+export function noteStored(engine: Engine, {copies: {sent}, config}: ServiceRuntime): void {
+  if (sent?.stored !== 'no') return;
+  const {disks, arbiter} = engine.config;
+  const slots = engine.media.filter(({kind}) => kind === 'disk');
+  const entry = arbiter === null ? null : storedCopies(engine)[config.name];
+  const storesNoRecords =
+    (disks.length === 0 && arbiter === null) || isLeasedByMajority(engine.config);
+  if (storesNoRecords || entry === undefined || slots.some(({isCramped}) => isCramped === true)) {
+    sent.stored = 'never';
+    return;
+  }
+  const written = slots.filter(
+    ({writeSequence = 0}) => writeSequence >= (sent.sequence || Infinity),
+  );
+  const isOnDisks = disks.length === 0 || 2 * written.length > disks.length;
+  const there = engine.arbiter.written?.copies?.[config.name];
+  const isInArbiter = entry === null || JSON.stringify(there) === JSON.stringify(entry);
+  if (isOnDisks && isInArbiter) sent.stored = 'yes';
+}
