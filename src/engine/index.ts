@@ -12,7 +12,7 @@ import type {NodeName, ServiceName} from '../base/common/ids.ts';
 import type {ServiceConfig} from '../config/types.ts';
 import {fromHost, hostConfigOf, serviceOnHost, toHost} from '../state/renamed-services.ts';
 import type {LastRun} from '../base/common/copy-readiness.ts';
-import {isEndingOutdated} from '../ownership/endings.ts';
+import {isEndingOutdated} from '../ownership/outdated-endings.ts';
 import {peerRunningService} from './service/commands-in-progress.ts';
 import {takeStep} from './step.ts';
 import type {Effect, Input} from '../state/types.ts';

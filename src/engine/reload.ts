@@ -23,7 +23,7 @@ import {withdrawStart} from './service/commands-in-progress.ts';
 import {asRemoved, mayStillRun, hasStandbyResourceUp} from './service/removed.ts';
 import {avoidTakenName, renameService} from './service/renamed.ts';
 import {knownIncarnations} from './turn/peer-memory.ts';
-import {captureLeaseExpiries} from '../ownership/node-lease.ts';
+import {captureLeaseExpiries} from '../ownership/lease-expiries.ts';
 import {markAllDirty, type Engine} from '../state/state.ts';
 import {isAlive} from '../state/peer.ts';
 import type {ServiceRuntime} from '../state/service.ts';

@@ -25,7 +25,8 @@ import {isAcross} from '../config/times/sites.ts';
 import {isAlive, acceptsNoServices, type PeerRuntime} from '../state/peer.ts';
 import type {ServiceRuntime} from '../state/service.ts';
 import {claimOf, type Engine} from '../state/state.ts';
-import {refuseIfNewerDataMayExist, dataLossRefusal, type PromotionCheck} from './doubts.ts';
+import {refuseIfNewerDataMayExist} from './doubts.ts';
+import {dataLossRefusal, type PromotionCheck} from './promotion-check.ts';
 import {no, type Refusal} from './refusal.ts';
 
 const noBid = {isFinal: false, score: 0};

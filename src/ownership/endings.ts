@@ -1,30 +1,31 @@
 /**
- * Tracks the evidence that a peer's daemon has ended for good. Such an "ending" is one of these:
+ * Records and cancels the evidence that a peer's daemon has ended for good. Such an "ending" lets
+ * this node take over without waiting for a lease, and is one of these:
  * - The peer has sent a clean-shutdown message (`peer.left`).
  * - The peer was fenced, or an operator has confirmed with `ha confirm-dead` that it is dead.
  *   `isOff` is true in both cases.
  *
- * An ending applies to one incarnation, that is, to one run of the daemon on one machine. For
- * example, if node2 is fenced and then boots again, its new daemon cancels the fencing result. This
- * file records and cancels endings, and decides when a later incarnation could exist without this
- * node seeing it.
+ * An ending applies to one `incarnation`, which is the number of one run of the peer's daemon. It
+ * must be cancelled as soon as any source shows that the peer is running again. For example:
+ * 1. node1 fails in incarnation 7, and an operator confirms on node2 that it is dead. node2 saves
+ *    the confirmation, so that it survives a restart of its own daemon.
+ * 2. node2 takes over node1's services.
+ * 3. node1 boots, and its daemon runs as incarnation 8.
+ * 4. node2 learns of that from a heartbeat, from the witness (`arbiter`) or from a third node
+ *    (`hearsay`), and cancels the confirmation.
+ *
+ * Whether step 4 could have been missed is decided in outdated-endings.ts. `isExcludedAsDead` is
+ * true for a peer whose confirmation lets this node run services without that peer's
+ * acknowledgements.
  */
 
-import {heardAgeMs, markAllDirty, writable, type Engine} from '../state/state.ts';
+import {markAllDirty, writable, type Engine} from '../state/state.ts';
 import type {NodeName} from '../base/common/ids.ts';
 import {isOff, type PeerRuntime} from '../state/peer.ts';
-import type {ServiceClass} from '../config/types.ts';
-import {hasQuorum, hearsayOf, isExcludedAsDead, quorumLeaseEndMs} from './quorum.ts';
-import {
-  isBoundByLease,
-  isLeasedByMajority,
-  leasesOf,
-  promiseMs,
-} from '../config/times/inequalities.ts';
-import {holdsWitnessLease, leaseTtlsMax} from './arbiter.ts';
-import {mayAttestP3} from './node-lease.ts';
+import {hearsayOf, isExcludedAsDead, quorumLeaseEndMs} from './quorum.ts';
+import {leasesOf, promiseMs} from '../config/times/inequalities.ts';
+import {leaseTtlsMax} from './arbiter.ts';
 import {remember} from './epoch.ts';
-import {slotDoubt} from './slot-trust.ts';
 import type {Confirmation} from '../state/saved-state.ts';
 import {byAddition} from '../base/common/proof.ts';
 
@@ -214,59 +215,4 @@ function isShutdownLastReport({peerView}: Engine, peer: PeerRuntime): boolean {
  */
 export function endsWithCleanShutdown(engine: Engine, peer: PeerRuntime): boolean {
   return peer.leaving && peer.keepingUntilMs === null && isShutdownLastReport(engine, peer);
-}
-
-/**
- * Returns true if the peer's ending cannot be relied on, because a later daemon on the peer could
- * have taken the service over unnoticed. To take over on an expired lease, that daemon must write
- * to the shared disks and to the witness, or reach a majority of the nodes. This node would notice
- * that if it can read the disks or the witness, or has quorum, and an ending stays valid for as
- * long as that is so.
- *
- * A confirmation stays valid even without such access, because its purpose is to work
- * without a lease. That holds only until this machine reboots, because the peer may have returned
- * and taken over while this machine was off.
- */
-export function isEndingOutdated(
-  engine: Engine,
-  peer: PeerRuntime,
-  serviceClass: ServiceClass,
-): boolean {
-  const {config, nowMs} = engine;
-  const leaseCount = leasesOf(config).length;
-  if (!peer.left && !isOff(peer)) return false;
-  if (isExcludedAsDead(engine, peer) || seesLease(engine, peer)) return false;
-  const isFenced = peer.fence.state === 'confirmed';
-  // Only a confirmation is left, and it dates from an earlier boot or from the node's addition.
-  if (!peer.left && !isFenced) return true;
-  if (leaseCount === 0) return false;
-  // A recent ending is still valid, because a later daemon takes nothing over until it has listened
-  // for one dead time (the heartbeat timeout).
-  const ageMs = isFenced ? nowMs - peer.fence.sinceMs : (heardAgeMs(engine, peer) ?? Infinity);
-  if (ageMs < promiseMs(config)) return false;
-  // An older ending is outdated only if a service of this class can be taken over on an expired
-  // lease.
-  const leased = {
-    leaseCount,
-    mayAttest: mayAttestP3(engine),
-    byMajority: isLeasedByMajority(config),
-  };
-  return isBoundByLease({serviceClass, nodeCount: 2, ...leased});
-}
-
-/**
- * Returns true if this node would notice a new lease of the peer, because it has quorum, holds its
- * own lease on the witness, or reads the peer's heartbeat area (slot) on most shared disks.
- */
-function seesLease(engine: Engine, peer: PeerRuntime): boolean {
-  const {config, media, peerView, nowMs} = engine;
-  if (isLeasedByMajority(config)) return hasQuorum(engine) === true;
-  const seen = config.disks.filter(({id, deadMs}) => {
-    const readMs = media.find((medium) => medium.id === id)?.readMs ?? -Infinity;
-    const fault = peerView.health(peer.name, id, nowMs).fault ?? slotDoubt(engine, peer, id);
-    // A fault in the slot of a newly added node is ignored, because that node may have inherited
-    // the slot of a removed node, with the removed node's last heartbeat still in it.
-    return nowMs - readMs < deadMs && (fault === null || peer.confirmedDead?.by === byAddition);
-  });
-  return holdsWitnessLease(engine) || seen.length * 2 > config.disks.length;
 }

@@ -30,7 +30,7 @@ import {fencesOf, isInFenceCooldown, isReportedOffAndSilent} from '../state/fenc
 import {outliveReasonOn} from '../state/guard.ts';
 import {pingReachable} from '../state/ping.ts';
 import {judgedBurst} from '../base/common/limits.ts';
-import {isEndingOutdated} from './endings.ts';
+import {isEndingOutdated} from './outdated-endings.ts';
 import {shortEvidence} from './short-lease.ts';
 import {distrustOf} from './medium-trust.ts';
 import {slotDoubt} from './slot-trust.ts';

@@ -15,7 +15,7 @@ import type {ServiceClass} from '../config/types.ts';
 import {isOff, type PeerRuntime} from '../state/peer.ts';
 import type {ServiceRuntime} from '../state/service.ts';
 import type {Engine} from '../state/state.ts';
-import {isEndingOutdated} from './endings.ts';
+import {isEndingOutdated} from './outdated-endings.ts';
 import {hasSuperseded} from './left-out.ts';
 import {isExcludedAsDead} from './quorum.ts';
 import {no, asLocalRefusal, type Refusal} from './refusal.ts';

@@ -1,14 +1,24 @@
 /**
- * Decides how long this node may keep running its services (docs/reference/rules.md). This only
- * concerns services that other nodes may take over after a lease has expired. This node may run
- * them while at least one of these conditions is true:
- * - It can write to the shared disk.
- * - It has a lease on the witness, an etcd server that the code calls `arbiter`.
- * - It has quorum, if the cluster is configured to use quorum as the lease.
- * - Every other node acknowledges its heartbeats. An acknowledgement is a promise not to take over
- *   for one dead time (the heartbeat timeout).
+ * Decides how long this node may keep running the services that other nodes can take over after its
+ * lease has expired (docs/reference/rules.md).
  *
- * The permission always ends before another node may take over (timing rules I5 and I13).
+ * This node may run such a service while at least one of these conditions is true:
+ * - It has recently written to a majority of the heartbeat disks.
+ * - It has a lease on the witness, an etcd server that the code calls `arbiter`.
+ * - It has quorum, if the cluster uses quorum as the lease (`byMajority`).
+ * - In any other cluster, every node that could take the service over (its `contenders`) has
+ *   recently acknowledged our heartbeats. An acknowledgement is a *promise* not to take over for
+ *   one dead time (the heartbeat timeout).
+ *
+ * lease-expiries.ts computes when each condition ends. From these times, `NodeLease` derives three
+ * for each service, all of which lie before another node may take over (timing rules I5 and I13):
+ * 1. `stopBeginsMs`: the daemon must begin the normal stop, for which some time is reserved.
+ * 2. `mustBeStoppedMs`: the last condition has ended, and the service must have stopped.
+ * 3. `guardDeadlineMs`: the guard, a separate process, suspends or kills the service. This time has
+ *    its own margins, and can lie before or after the second.
+ *
+ * For example, node1 loses its heartbeat disk, but keeps running `db` because node2 acknowledges
+ * its heartbeats. If the network fails too, node1 must end `db` when node2's last promise expires.
  *
  * With `lease = short`, a healthy node has only a short lease, which ends within one dead time. A
  * node in trouble requests the ordinary, long lease, which counts on each peer, disk or witness
@@ -25,68 +35,22 @@ import {
   arbiterLeadMs,
   promiseSlackMs,
 } from '../config/times/inequalities.ts';
-import {lastStepsMs} from '../base/common/ending.ts';
 import {shortLeaseMs} from '../config/times/short-lease.ts';
-import type {DiskConfig} from '../config/types.ts';
-import {siteNodes} from '../config/times/sites.ts';
 import type {NodeName} from '../base/common/ids.ts';
-import type {Leases, LeasesLeft} from '../state/own-leases.ts';
+import type {Leases} from '../state/own-leases.ts';
 import type {ServiceRuntime} from '../state/service.ts';
-import {arbiterLeaseEndMs} from './arbiter.ts';
-import {whyNoLease} from './medium-trust.ts';
-import {quorumLeaseEndMs, isExcludedAsDead, shortQuorumEndMs} from './quorum.ts';
+import {shortQuorumEndMs} from './quorum.ts';
 import type {Engine} from '../state/state.ts';
-
-/**
- * Says how to treat a daemon that has just started, and so has no lease or acknowledged heartbeat
- * yet.
- * - `presumed`: assume that the daemon obtained both at the moment of its start.
- * - `proven`: count only what the daemon has really obtained.
- *
- * A presumed lease never extends a deadline that an earlier daemon has left (deadline.ts).
- */
-export type LeaseBasis = 'presumed' | 'proven';
-
-/**
- * Captures when this node's leases expire under the current configuration, and until when its peers
- * have promised not to take over. Call this before a reload applies a new configuration, because
- * these times still matter after the reload.
- */
-export function captureLeaseExpiries(engine: Engine, basis: LeaseBasis = 'presumed'): LeasesLeft {
-  const {config, nowMs} = engine;
-  return {
-    atMs: nowMs,
-    disksMs: new Map(config.disks.map((disk) => [disk.id, leaseEndOnDiskMs(engine, disk, basis)])),
-    promisesMs: promiseEndTimes(engine, basis),
-    promisedMs: promiseMs(config),
-    leases: leasesOf(config),
-    quorumMs: quorumMs(engine, basis),
-    arbiterMs: config.arbiter === null ? null : arbiterMs(engine, basis),
-  };
-}
-
-/**
- * Returns true if the service may only run with a lease. This is called for every running service
- * in every turn of the engine.
- */
-export function isLeased(engine: Engine, service: ServiceRuntime): boolean {
-  const {serviceClass} = service.config;
-  const leaseCount = leasesOf(engine.config).length;
-  if (leaseCount === 0) return false;
-  const mayAttest = mayAttestP3(engine);
-  const byMajority = isLeasedByMajority(engine.config);
-  const nodeCount = contenders(engine, service).length;
-  return isBoundByLease({serviceClass, nodeCount, leaseCount, mayAttest, byMajority});
-}
-
-/**
- * True if other nodes may rely on our watchdog to reset this node after our lease has expired
- * (proof P3). A watchdog that is configured but not armed yet counts too, because the previous
- * daemon on this node may have announced it.
- */
-export function mayAttestP3({config, node, watchdog}: Engine): boolean {
-  return watchdog.proof !== 'P2' && (watchdog.proof !== null || config.watchdogs.has(node));
-}
+import {
+  type LeaseBasis,
+  witnessKnowsLongLease,
+  durationsBeforeReload,
+  diskLeaseEndMs,
+  promiseEndTimes,
+  quorumMs,
+  arbiterMs,
+} from './lease-expiries.ts';
+import {mayAttestP3, contenders} from './needs-lease.ts';
 
 /**
  * Computes until when this node is allowed to run services, from its leases and from the heartbeats
@@ -233,169 +197,4 @@ export class NodeLease {
     }
     return untilMs;
   }
-}
-
-/** Returns true unless the witness may still show this node's lease as short. */
-export function witnessKnowsLongLease({config, ownLease}: Engine): boolean {
-  return config.arbiter === null || !ownLease.unaware.has(config.arbiter.id);
-}
-
-/**
- * Returns the deadlines that this node would get by requesting the long lease on the disks
- * (`diskMs`) or on the witness (`arbiterMs`).
- */
-export function longLeaseDeadlines(engine: Engine): {
-  readonly diskMs: number;
-  readonly arbiterMs: number;
-} {
-  // A request on a disk that was replaced may never reach the nodes that still use the original.
-  const distrusted = engine.config.disks.filter(({id}) => whyNoLease(engine, id) !== null);
-  return {
-    diskMs: diskLeaseEndMs(engine, 'proven', new Set(distrusted.map(({id}) => id))),
-    arbiterMs: engine.arbiter.lease.untilMs - lastStepsMs,
-  };
-}
-
-/**
- * Returns this node and the nodes that could take the service over when our lease expires. Normally
- * these are the service's nodes at our own site. A node at the other site is included if its
- * configuration could differ from ours: that node might then believe that it belongs to our site.
- */
-export function contenders({node, peers}: Engine, {config}: ServiceRuntime): readonly NodeName[] {
-  if (config.drpnodes.length === 0) return config.nodes;
-  const site = siteNodes(config, node);
-  return config.nodes.filter((one) => site.includes(one) || peers.get(one)?.isSkewed === true);
-}
-
-const noFormerDurations = {promisedMs: Infinity, leases: []} as const;
-
-/**
- * Returns the lease durations from before the last reload, for as long as those leases can still be
- * running. This prevents a needless stop after a reload that makes the lease longer. The time
- * reserved for stopping a service grows with the lease duration. If the new, larger reserve were
- * subtracted from the old, short lease, this node could find that it must stop its services at
- * once.
- */
-function durationsBeforeReload({
-  leasesLeft: before,
-  nowMs,
-}: Engine): Pick<LeasesLeft, 'promisedMs' | 'leases'> {
-  if (before === null) return noFormerDurations;
-  const longestMs = Math.max(before.promisedMs, ...before.leases.map(({leaseMs}) => leaseMs));
-  return nowMs - before.atMs < longestMs ? before : noFormerDurations;
-}
-
-/**
- * Returns the time until which this node's disk leases allow it to run services. With several
- * disks, the node needs a valid lease on a majority of them.
- */
-function diskLeaseEndMs(engine: Engine, basis: LeaseBasis, unaware: ReadonlySet<string>): number {
-  const {disks} = engine.config;
-  if (disks.length === 0) return leasesOf(engine.config).length === 0 ? Infinity : -Infinity;
-  // A disk in `unaware` grants nothing. Sorted latest first, the middle entry is the time until
-  // which a majority of the leases lasts.
-  const ends = disks.map((disk) =>
-    unaware.has(disk.id)
-      ? -Infinity
-      : Math.max(
-          leaseEndOnDiskMs(engine, disk, basis),
-          engine.lastLease?.disksMs.get(disk.id) ?? -Infinity,
-        ),
-  );
-  ends.sort((left, right) => right - left);
-  return ends[Math.floor(ends.length / 2)]!;
-}
-
-/** Returns when this node's lease on one disk expires. */
-function leaseEndOnDiskMs(engine: Engine, disk: DiskConfig, basis: LeaseBasis): number {
-  const medium = engine.media.find(({id}) => id === disk.id);
-  if (medium === undefined) return disk.leaseMs;
-  // A daemon that has just started gets one lease period for its first write to the disk. Its
-  // services keep running meanwhile, because stopping them would cause a needless outage.
-  const endMs = (medium.writeMs ?? medium.bornMs) + disk.leaseMs;
-  return capByExpiryAtReload(engine, endMs, {
-    renewedMs: medium.writeMs,
-    basis,
-    left: ({disksMs}) => disksMs.get(disk.id),
-  });
-}
-
-/**
- * Returns, for each peer, when its promise not to take over expires. A peer makes that promise for
- * one dead time by acknowledging our heartbeat.
- *
- * Even a peer that has shut down or was powered off is listed, because it could have restarted
- * without our knowledge, and could take over if it cannot reach this node. Only an operator's `ha
- * confirm-dead` replaces the promise.
- */
-function promiseEndTimes(engine: Engine, basis: LeaseBasis): ReadonlyMap<NodeName, number> {
-  const deadMs = promiseMs(engine.config);
-  const promises = new Map<NodeName, number>();
-  for (const peer of engine.peers.values()) {
-    const {name, graceAfterReturn} = peer;
-    const echoMs = engine.peerView.echoSentMs(name);
-    const untilMs = (echoMs ?? engine.viewSinceMs) + deadMs;
-    const left = ({promisesMs}: LeasesLeft): number | undefined => promisesMs.get(name);
-    const givenMs = capByExpiryAtReload(engine, untilMs, {renewedMs: echoMs, basis, left});
-    // A peer that is confirmed dead counts as promising all the time. After its confirmation is
-    // cancelled, it still does so for a short while (`graceAfterReturn`).
-    const sparedMs = isExcludedAsDead(engine, peer)
-      ? engine.nowMs + deadMs
-      : graceAfterReturn?.promiseMs;
-    promises.set(name, Math.max(givenMs, sparedMs ?? -Infinity));
-  }
-  return promises;
-}
-
-/**
- * Returns the time until which quorum lets this node run services. After a reload, quorum must be
- * established again. Meanwhile the expiry time from before the reload applies.
- */
-function quorumMs(engine: Engine, basis: LeaseBasis): number {
-  return Math.max(
-    quorumLeaseEndMs(engine, basis),
-    expiriesAtReload(engine, basis)?.quorumMs ?? -Infinity,
-  );
-}
-
-/**
- * Returns when the lease on the witness expires. Until a lease has been obtained after a reload,
- * the expiry time from before the reload limits the result.
- */
-function arbiterMs(engine: Engine, basis: LeaseBasis): number {
-  const endMs = arbiterLeaseEndMs(engine, basis);
-  const leftMs = expiriesAtReload(engine, basis)?.arbiterMs ?? null;
-  if (!engine.arbiter.lease.isPresumed || leftMs === null) return endMs;
-  return basis === 'proven' ? leftMs : Math.min(endMs, leftMs);
-}
-
-/** Returns the expiry times that were captured at the last reload, or null if there was none. */
-function expiriesAtReload({leasesLeft: before}: Engine, basis: LeaseBasis): LeasesLeft | null {
-  return basis === 'proven' ? (before?.proven ?? before) : before;
-}
-
-/**
- * Limits `endMs` to the expiry time from before the last reload, unless the lease or promise has
- * been renewed since the reload. `renewedMs` is the time of its last renewal, or null if there was
- * none, and `left` selects its old expiry time.
- */
-function capByExpiryAtReload(
-  engine: Engine,
-  endMs: number,
-  {
-    renewedMs,
-    basis,
-    left,
-  }: {
-    readonly renewedMs: number | null;
-    readonly basis: LeaseBasis;
-    readonly left: (before: LeasesLeft) => number | undefined;
-  },
-): number {
-  const before = expiriesAtReload(engine, basis);
-  if (renewedMs === null && basis === 'proven') {
-    return before === null ? -Infinity : (left(before) ?? -Infinity);
-  }
-  if (before === null || (renewedMs !== null && renewedMs > before.atMs)) return endMs;
-  return Math.min(endMs, left(before) ?? Infinity);
 }

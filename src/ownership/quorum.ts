@@ -18,7 +18,7 @@ import type {NodeName} from '../base/common/ids.ts';
 /**
  * Returns true if the peer is excluded from the quorum and from all other counts, because an
  * operator has confirmed that it is dead. The confirmation must date from this machine's current
- * boot: see `isOutdated` in endings.ts.
+ * boot: see outdated-endings.ts.
  */
 export function isExcludedAsDead({bootId}: Engine, {confirmedDead}: PeerRuntime): boolean {
   return confirmedDead?.bootId === bootId;

@@ -24,7 +24,9 @@ import {hasLostSavedState} from './doubts.ts';
 import type {TurnEvidence} from './evidence.ts';
 import {isUnbrokenSince, witnessVouches} from './medium-trust.ts';
 import {peersOf} from './instance.ts';
-import {contenders, witnessKnowsLongLease, NodeLease} from './node-lease.ts';
+import {contenders} from './needs-lease.ts';
+import {witnessKnowsLongLease} from './lease-expiries.ts';
+import {NodeLease} from './node-lease.ts';
 import {checkPeerStopped} from './peers-stopped.ts';
 import {no, type Refusal} from './refusal.ts';
 

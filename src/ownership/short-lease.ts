@@ -3,12 +3,22 @@
  *
  * With `lease = short`, a healthy node's lease lasts for less than one dead time (the heartbeat
  * timeout) after it sent a heartbeat that we acknowledged. A node that is in trouble requests the
- * long lease before then. So after the dead time, this node must check that there is no such
- * request, either on the shared disks or in the reports of a majority. The witness (`arbiter`, an
- * etcd server) needs no separate check, because a takeover claim there fails if a request exists.
+ * long lease before then. Missing heartbeats therefore end the lease only if there is no such
+ * request. For example, node1's heartbeats stop, and node2 does the following:
+ * 1. It checks that node1's last heartbeat announced the short lease, and waits for one dead time
+ *    after node1's last sign of life (`shortEndMs`).
+ * 2. It then looks for a request, in the place that grants the lease:
+ *    - With heartbeat disks, it writes its own request first, and then reads node1's area (`slot`)
+ *      on a majority of the disks (`findsNoRequest`).
+ *    - With quorum, a majority of the nodes must report that they have received no request
+ *      (`isMissedByMajority`).
+ *    - With the witness (`arbiter`, an etcd server), it writes a takeover claim in a transaction
+ *      that fails if node1 has made a request (`shortInArbiter`).
+ * 3. If there is no request, node1's lease has ended. Otherwise node2 must respect the long lease.
  *
- * `peer.thirdNodeReports` and `ThirdNodeReport` are unrelated to the etcd witness. They hold what a
- * peer reports about the heartbeats that it has received from third nodes.
+ * An `incarnation` (`life` in the witness) is the number of one run of a node's daemon, and a
+ * `sequence` is the number of a heartbeat. A `ThirdNodeReport` holds what a third node says about
+ * the last heartbeat that it has received from the peer.
  */
 
 import {isLeasedByMajority, leasesOf, promiseMs} from '../config/times/inequalities.ts';

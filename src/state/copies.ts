@@ -12,7 +12,8 @@
  * 1. node1 makes a record without node2, and stores it on the shared disks or the witness.
  * 2. node1 waits until node2's heartbeats show the new record, or node2 is known to be down.
  * 3. node1 can skip that wait if node2 has announced beforehand that it will read the stored record
- *    before any takeover. This announcement is called node2's promise (ownership/doubts.ts).
+ *    before any takeover. This announcement is called node2's promise
+ *    (ownership/read-promise.ts).
  */
 
 import type {CopyRecord, Quorum} from '../base/common/copy-record.ts';

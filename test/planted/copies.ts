@@ -35,7 +35,7 @@ export const copies: readonly Defect[] = [
   },
   {
     name: 'a witness or a disk that was replaced is asked for the last record',
-    file,
+    file: 'ownership/last-record.ts',
     find: 'if (Math.max(viewSinceMs, arbiter.bornMs) > sinceMs)',
     replace: 'if (Math.max(viewSinceMs, arbiter.bornMs) < sinceMs - Infinity)',
     by: {test: 'test/ownership/rules/copies.test.ts', title: 'came later'},

@@ -56,7 +56,7 @@ export const memory: readonly Defect[] = [
   },
   {
     name: 'a promise survives too long',
-    file: 'ownership/node-lease.ts',
+    file: 'ownership/lease-expiries.ts',
     find: 'const untilMs = (echoMs ?? engine.viewSinceMs) + deadMs;',
     replace: 'const untilMs = (echoMs ?? engine.viewSinceMs) + 3 * deadMs;',
     by: {scenario: 'total-partition'},

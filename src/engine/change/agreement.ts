@@ -20,7 +20,7 @@ import {proposalSteps, type ProposalReport} from '../../heartbeat/types.ts';
 import type {NodeName} from '../../base/common/ids.ts';
 import {hasMedium} from '../../ownership/alone.ts';
 import {isReportOnDisks} from '../../ownership/deadline.ts';
-import {isEndingOutdated} from '../../ownership/endings.ts';
+import {isEndingOutdated} from '../../ownership/outdated-endings.ts';
 import {hasQuorum, isExcludedAsDead} from '../../ownership/quorum.ts';
 import {isMemberWritten} from '../proof/arbiter.ts';
 import type {Proposal} from '../../state/change.ts';

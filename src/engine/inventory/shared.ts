@@ -17,7 +17,7 @@ import type {ServiceConfig} from '../../config/types.ts';
 import {isPort, thingsOf, type Thing} from '../../drivers/things.ts';
 import {mergeProbes} from '../../failover/merge-probes.ts';
 import type {ActionPlan, PlanStep, ResourceProbe, ServiceProbe} from '../../failover/types.ts';
-import {isLeased} from '../../ownership/node-lease.ts';
+import {isLeased} from '../../ownership/needs-lease.ts';
 import {cause, notice, persistChanged} from '../../state/emit.ts';
 import {hostConfigOf} from '../../state/renamed-services.ts';
 import type {Item} from '../../state/inventory.ts';

@@ -23,7 +23,7 @@ import {readOrNull} from '../../base/common/fields.ts';
 import {hashName, hex32} from '../../base/common/hash.ts';
 import type {NodeName} from '../../base/common/ids.ts';
 import type {CopyReport} from '../../heartbeat/types.ts';
-import {promisesToRead} from '../../ownership/doubts.ts';
+import {promisesToRead} from '../../ownership/read-promise.ts';
 import type {HeardCopies} from '../../state/copies.ts';
 import type {ServiceRuntime} from '../../state/service.ts';
 import type {Engine} from '../../state/state.ts';

@@ -27,7 +27,7 @@ import {
   suspendLimitMs,
 } from '../../config/times/guard.ts';
 import type {Frame} from '../../heartbeat/types.ts';
-import {isLeased, mayAttestP3} from '../../ownership/node-lease.ts';
+import {isLeased, mayAttestP3} from '../../ownership/needs-lease.ts';
 import {announceService} from '../../state/claims.ts';
 import type {ServiceRuntime} from '../../state/service.ts';
 import type {Engine} from '../../state/state.ts';

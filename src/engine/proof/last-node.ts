@@ -15,7 +15,8 @@
 import {formatDuration} from '../../base/common/duration.ts';
 import type {DiskId} from '../../base/common/ids.ts';
 import {extraLeaseMs, heldMs} from '../../config/times/inequalities.ts';
-import {isLeased, NodeLease} from '../../ownership/node-lease.ts';
+import {isLeased} from '../../ownership/needs-lease.ts';
+import {NodeLease} from '../../ownership/node-lease.ts';
 import {remember} from '../../ownership/epoch.ts';
 import {isDown} from '../../state/claims.ts';
 import {cause, notice, record} from '../../state/emit.ts';

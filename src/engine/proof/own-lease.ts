@@ -25,7 +25,7 @@
 import {guardAsksMs, hasShortLease, overdueMs} from '../../config/times/short-lease.ts';
 import type {Frame} from '../../heartbeat/types.ts';
 import {holdsWitnessLease} from '../../ownership/arbiter.ts';
-import {isLeased} from '../../ownership/node-lease.ts';
+import {isLeased} from '../../ownership/needs-lease.ts';
 import {isDown} from '../../state/claims.ts';
 import type {OwnLease} from '../../state/own-leases.ts';
 import type {ServiceRuntime} from '../../state/service.ts';

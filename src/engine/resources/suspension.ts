@@ -23,7 +23,7 @@ import {cause, notice, persistChanged} from '../../state/emit.ts';
 import type {ServiceRuntime, SidePlan} from '../../state/service.ts';
 import type {Engine} from '../../state/state.ts';
 import {sendEvent, sendResume} from '../service/machine.ts';
-import {isLeased} from '../../ownership/node-lease.ts';
+import {isLeased} from '../../ownership/needs-lease.ts';
 import {isUnderFreeze} from '../service/moved-by-hand.ts';
 import {abortPlan, abortSidePlan, probeDiscardingRunning} from '../service/plans.ts';
 

@@ -24,7 +24,7 @@
 
 import {implies, isComplete, isCoveredBy, type Quorum} from '../../base/common/copy-record.ts';
 import {isLeasedByMajority} from '../../config/times/inequalities.ts';
-import {hasPromisedToRead} from '../../ownership/doubts.ts';
+import {hasPromisedToRead} from '../../ownership/read-promise.ts';
 import {NodeLease} from '../../ownership/node-lease.ts';
 import {hasReceivedStates} from '../../state/claims.ts';
 import {persistChanged} from '../../state/emit.ts';

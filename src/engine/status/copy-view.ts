@@ -7,7 +7,8 @@
 import {isRival} from '../../base/common/copy-record.ts';
 import type {NodeName} from '../../base/common/ids.ts';
 import type {AgedCheck} from '../../base/common/readiness.ts';
-import {refuseIfNewerDataMayExist, type PromotionCheck} from '../../ownership/doubts.ts';
+import {refuseIfNewerDataMayExist} from '../../ownership/doubts.ts';
+import type {PromotionCheck} from '../../ownership/promotion-check.ts';
 import {lastOwner} from '../../ownership/epoch.ts';
 import {isAlive, isOff, type PeerRuntime} from '../../state/peer.ts';
 import {heardChecks} from '../../state/readiness.ts';

@@ -3,7 +3,7 @@
 import type {Bid} from '../../../src/base/common/roles.ts';
 import {refuseUnsafePromotion} from '../../../src/ownership/copies.ts';
 import {hasLostSavedState, settleDoubts} from '../../../src/ownership/doubts.ts';
-import {mayContinueWithoutUs, promisesToRead} from '../../../src/ownership/doubts.ts';
+import {mayContinueWithoutUs, promisesToRead} from '../../../src/ownership/read-promise.ts';
 import {isAlive} from '../../../src/state/peer.ts';
 import {Replica} from '../../../src/state/replica.ts';
 import {cases, node1, node2, node3, node4, now, type Scene, type Twist} from './scene.ts';

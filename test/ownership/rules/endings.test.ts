@@ -4,6 +4,7 @@ import {describe, expect, it} from 'vitest';
 import {diskId} from '../../../src/base/common/ids.ts';
 import {byAddition} from '../../../src/base/common/proof.ts';
 import * as endings from '../../../src/ownership/endings.ts';
+import {isEndingOutdated} from '../../../src/ownership/outdated-endings.ts';
 import {doubtUnheard, hasOtherConfig, isUnmet, refreshSkew} from '../../../src/ownership/skew.ts';
 import * as slots from '../../../src/ownership/slot-trust.ts';
 import {cases, having, node2, node3, now, sceneOf, type Scene, type Twist} from './scene.ts';
@@ -209,7 +210,7 @@ cases('the last report is a goodbye', (s) => endings.endsWithCleanShutdown(s.eng
 });
 
 const isOutdated = ({engine, peer: other, service}: Scene) =>
-  endings.isEndingOutdated(engine, other, service.config.serviceClass);
+  isEndingOutdated(engine, other, service.config.serviceClass);
 const added = peer({confirmedDead: {by: byAddition, bootId: ''}});
 
 cases('an end may be outdated', isOutdated, [], {

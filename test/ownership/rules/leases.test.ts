@@ -4,13 +4,10 @@ import {expect} from 'vitest';
 import {diskId} from '../../../src/base/common/ids.ts';
 import {hasMedium, isAlone, confirmationsReplaceLease} from '../../../src/ownership/alone.ts';
 import {addressesEndMs, deadlineOf, isReportOnDisks} from '../../../src/ownership/deadline.ts';
-import {
-  contenders,
-  isLeased,
-  captureLeaseExpiries,
-  mayAttestP3,
-} from '../../../src/ownership/node-lease.ts';
-import {NodeLease, type LeaseBasis} from '../../../src/ownership/node-lease.ts';
+import {contenders, isLeased, mayAttestP3} from '../../../src/ownership/needs-lease.ts';
+import {captureLeaseExpiries} from '../../../src/ownership/lease-expiries.ts';
+import {NodeLease} from '../../../src/ownership/node-lease.ts';
+import type {LeaseBasis} from '../../../src/ownership/lease-expiries.ts';
 import {ArbiterLease} from '../../../src/state/arbiter-lease.ts';
 import type {LeasesLeft} from '../../../src/state/own-leases.ts';
 import {cases, node1, node2, node3, now, web, type Scene, type Twist} from './scene.ts';

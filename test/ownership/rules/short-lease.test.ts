@@ -3,7 +3,8 @@
 import {diskId} from '../../../src/base/common/ids.ts';
 import {mediumMayShowShortLease, isAlone} from '../../../src/ownership/alone.ts';
 import {addressesEndMs, deadlineOf} from '../../../src/ownership/deadline.ts';
-import {longLeaseDeadlines, NodeLease} from '../../../src/ownership/node-lease.ts';
+import {longLeaseDeadlines} from '../../../src/ownership/lease-expiries.ts';
+import {NodeLease} from '../../../src/ownership/node-lease.ts';
 import {quorumLeaseEndMs, shortQuorumEndMs} from '../../../src/ownership/quorum.ts';
 import {shortEndMs, shortEvidence, shortInArbiter} from '../../../src/ownership/short-lease.ts';
 import type {ThirdNodeReport} from '../../../src/state/peer.ts';

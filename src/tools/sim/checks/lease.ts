@@ -5,7 +5,8 @@
  * because the peer uses it to decide when to stop its services.
  */
 
-import {isLeased, NodeLease} from '../../../ownership/node-lease.ts';
+import {isLeased} from '../../../ownership/needs-lease.ts';
+import {NodeLease} from '../../../ownership/node-lease.ts';
 import type {ClusterConfig, ServiceConfig} from '../../../config/types.ts';
 import type {NodeName} from '../../../base/common/ids.ts';
 import type {Observer, ScriptCall} from '../observer.ts';

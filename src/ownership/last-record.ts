@@ -1,0 +1,97 @@
+/**
+ * Checks, before a promotion, that this node has read the last replication record that an
+ * unreachable peer has stored.
+ *
+ * Each replicated service has a replication record. It names the last primary (`writer`) and the
+ * replicas (`copies`) that have its confirmed writes, and so decides which replica may be promoted.
+ * A primary can drop a standby by storing a new record on a medium: the heartbeat disks and the
+ * witness (`arbiter`), or a majority of the nodes. A `Doubt` says since when that may have happened
+ * unnoticed.
+ *
+ * For example, the primary node1 becomes unreachable, and node2 wants to promote its standby:
+ * 1. node2 refuses if a reload has set up the media since the doubt arose, because the record may
+ *    be on an earlier medium.
+ * 2. It passes the check if it has read node1's record after node1 became unreachable, on a medium
+ *    that has not been replaced or restored since the doubt arose.
+ * 3. Failing that, it refuses if a medium was replaced or restored.
+ * 4. Otherwise it waits for the read for one dead time (the heartbeat timeout), and then refuses.
+ */
+
+import {isLeasedByMajority} from '../config/times/inequalities.ts';
+import {isAlive, type PeerRuntime} from '../state/peer.ts';
+import type {Doubt} from '../state/replica.ts';
+import type {MediumRuntime} from '../state/state.ts';
+import {takeoverClaimAgainst} from './arbiter.ts';
+import {isUnbrokenSince, witnessVouches} from './medium-trust.ts';
+import {no, type Refusal} from './refusal.ts';
+import {readsSlotOf} from './slot-trust.ts';
+import {type PromotionCheck, bringBackRefusal} from './promotion-check.ts';
+
+/**
+ * Returns a refusal unless this node has read every record that the unreachable peer has stored
+ * since the doubt arose.
+ */
+export function refuseIfRecordUnread(
+  question: PromotionCheck,
+  peer: PeerRuntime,
+  {sinceMs}: Doubt,
+): Refusal | null {
+  const {config, nowMs, viewSinceMs, arbiter} = question.engine;
+  const {name} = peer;
+  const detail = `${name} may have gone on alone, and what it has stored for the cluster`;
+  // The media that are in use now cannot show what was stored before a reload set them up.
+  if (Math.max(viewSinceMs, arbiter.bornMs) > sinceMs)
+    return bringBackRefusal(name, `${detail} was not read before the cluster was changed`);
+  if (hasReadLastRecord(question, peer, sinceMs)) return null;
+  const broken = [...question.engine.trust.keys()].find(
+    (id) => !isUnbrokenSince(question.engine, id, sinceMs),
+  );
+  if (broken !== undefined)
+    return bringBackRefusal(
+      name,
+      `${detail} may be lost, because ${broken} was replaced or restored`,
+    );
+  // The read may still be in progress, so wait for it for one heartbeat timeout.
+  if (nowMs > peer.stateSinceMs + config.timing.deadMs)
+    return bringBackRefusal(name, `${detail} can not be read`);
+  return {...no('copy-unheard', `${detail} is being read`), waitMs: config.timing.beatMs};
+}
+
+/**
+ * Returns true if this node has read the peer's last stored record. A record is written to the
+ * disks AND to the witness, so reading either is enough. The read must have happened AFTER the peer
+ * became unreachable or went off, and the medium must not have been replaced or restored since
+ * `sinceMs`.
+ */
+function hasReadLastRecord(question: PromotionCheck, peer: PeerRuntime, sinceMs: number): boolean {
+  const {engine} = question;
+  const {config, arbiter} = engine;
+  if (isLeasedByMajority(config)) return hasHeardMajority(question, peer);
+  const isRead = ({id, readMs}: MediumRuntime): boolean =>
+    (readMs ?? -Infinity) >= peer.stateSinceMs && isUnbrokenSince(engine, id, sinceMs);
+  if (readsSlotOf(engine, peer, isRead)) return true;
+  // The disks were not enough. A read of the witness is recent enough if we have written a takeover
+  // claim (`takeoverClaimAgainst`) against the peer, or if it happened after the peer was known to
+  // be off.
+  if (!witnessVouches(engine, peer, sinceMs)) return false;
+  if (arbiter.rows.get(peer.name)?.member == null || arbiter.fault?.kind === 'foreign')
+    return false;
+  const isAnswered = arbiter.fault === null && arbiter.answeredMs! >= peer.stateSinceMs;
+  return takeoverClaimAgainst(engine, peer.name) !== null || (peer.state === 'dead' && isAnswered);
+}
+
+/**
+ * Returns true if this node knows the records of a majority of the nodes. Where quorum acts as the
+ * lease, the peer must have stored its record on a majority, and two majorities overlap.
+ */
+function hasHeardMajority({engine: {peers}, service}: PromotionCheck, peer: PeerRuntime): boolean {
+  const knowing = [...peers.values()].filter((one) => {
+    if (isAlive(one)) return service.copies.heard.get(one.name)?.isUnsure !== true;
+    // A node that was already off when the peer's last heartbeat arrived has stored nothing since,
+    // so it counts too.
+    return (
+      (one.state === 'dead' || one.state === 'left') && one.stateSinceMs < peer.lastSignOfLifeMs
+    );
+  });
+  return 2 * (knowing.length + 1) > peers.size + 1;
+}

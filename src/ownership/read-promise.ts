@@ -1,0 +1,124 @@
+/**
+ * Implements a standby's promise to read the stored replication record before a takeover
+ * (docs/reference/rules.md).
+ *
+ * Each replicated service has a replication record. It names the last primary (`writer`) and the
+ * replicas (`copies`) that have its confirmed writes, and so decides which replica may be promoted.
+ * A primary that loses contact with its standby cannot tell the standby that it is being dropped
+ * from the record. To continue alone, it must be sure that the standby will find out before a
+ * promotion. For example, with the primary node1 and the standby node2:
+ * 1. node2 decides that it will read the stored record before any takeover (`willReadRecord`).
+ * 2. node2 notes a *doubt* about node1, which blocks its promotion until it has read that record
+ *    (`mayContinueWithoutUs`, doubts.ts).
+ * 3. Only then does node2 announce the promise in its heartbeats (`promisesToRead`), in the field
+ *    `readsStore`.
+ * 4. When node1 loses contact, it relies on the promise (`hasPromisedToRead`). It stores a record
+ *    without node2, and continues alone.
+ * 5. node2 may withdraw the promise, but remains bound by it until node1 has acknowledged that.
+ *
+ * The record is stored on a medium (the heartbeat disks or the witness, which the code calls
+ * `arbiter`), or on a majority of the nodes. A comment marked "peer" with a version number
+ * describes a neighbouring release.
+ */
+
+import {isLeasedByMajority, leavesByStore} from '../config/times/inequalities.ts';
+import {hasReceivedStates} from '../state/claims.ts';
+import type {PeerRuntime} from '../state/peer.ts';
+import type {ServiceRuntime} from '../state/service.ts';
+import type {Engine} from '../state/state.ts';
+import {hasOtherConfig} from './skew.ts';
+import {isDiskless, readsSlotOf} from './slot-trust.ts';
+
+/**
+ * Returns true if this node, as a standby, promises the primary that it will read the stored record
+ * before a takeover. The promise allows the primary to continue without this standby. So this node
+ * registers its doubt BEFORE it announces the promise, and keeps the doubt until the primary has
+ * acknowledged that the promise is withdrawn.
+ */
+export function promisesToRead(engine: Engine, service: ServiceRuntime): boolean {
+  const {record, doubts} = service.replica;
+  const writer = record === null ? undefined : engine.peers.get(record.writer);
+  return writer !== undefined && doubts.has(writer.name) && willReadRecord(engine, service, writer);
+}
+
+/**
+ * Returns true if this node, as the primary, may rely on the peer to read the stored record before
+ * a takeover. Only what the peer has announced counts, because its cluster.conf may differ from
+ * ours.
+ */
+export function hasPromisedToRead(
+  engine: Engine,
+  service: ServiceRuntime,
+  peer: PeerRuntime,
+): boolean {
+  // `heard` holds each peer's last report about the replicas, and `readsStore` is its promise.
+  const report = service.copies.heard.get(peer.name);
+  if (report?.readsStore === true && report.record?.writer === engine.node) return true;
+  // peer 0.5: that release announces no promise if the settings that both nodes share (those in the
+  // configuration digest) already oblige it to read the record.
+  return takesOverByLease(engine, service) && !hasOtherConfig(engine, peer);
+}
+
+/**
+ * Returns true if a takeover of the service can be based on an expired lease. Only settings that
+ * are part of the configuration digest are used, so nodes with the same digest get the same result.
+ */
+function takesOverByLease({config}: Engine, service: ServiceRuntime): boolean {
+  const isExclusive = service.config.serviceClass === 'exclusive';
+  const isLeased = isExclusive || isLeasedByMajority(config) || config.fences.length === 0;
+  // `leavesByStore` is true if the configuration lets a primary drop a standby by storing a record.
+  return isLeased && leavesByStore(config, service.config);
+}
+
+/**
+ * Chooses whether this node will read the stored record before it takes over from `writer`. Either
+ * choice is safe, because it is announced to the primary. A takeover on an expired lease needs the
+ * medium anyway, so it always reads. If a takeover requires fencing, this node promises to read
+ * only while the medium works, so that a failed medium does not block the takeover.
+ */
+function willReadRecord(engine: Engine, service: ServiceRuntime, writer: PeerRuntime): boolean {
+  const {config} = engine;
+  if (takesOverByLease(engine, service)) return true;
+  // peer 0.5: if that release has a watchdog in its configuration, it expects us to read the
+  // record, even if the watchdog has failed.
+  const hasWatchdog = writer.watchdogMs > 0 || config.watchdogs.has(writer.name);
+  return hasWatchdog
+    ? leavesByStore(config, service.config)
+    : canReadRecord(engine, service, writer);
+}
+
+/**
+ * Returns true if the peer, as the primary, is allowed to continue without this node, and to record
+ * that only on a medium. That is so while this node promises to read the stored record, and until
+ * the peer knows that the promise is withdrawn.
+ */
+export function mayContinueWithoutUs(
+  engine: Engine,
+  service: ServiceRuntime,
+  peer: PeerRuntime,
+): boolean {
+  const {sent, hasPromised} = service.copies;
+  if (willReadRecord(engine, service, peer)) return true;
+  if (!hasPromised || sent === null) return false;
+  // `sent.word` is the report in our own heartbeats. The promise is in effect if that report still
+  // contains it, or if the peer has not acknowledged the report. If our heartbeats have no room for
+  // all services (`isPartial`), an acknowledgement does not show that the peer has received it.
+  return (
+    sent.word.readsStore === true ||
+    engine.isPartial ||
+    !hasReceivedStates(engine, peer, sent.sequence)
+  );
+}
+
+/**
+ * Returns true if the service replicates synchronously, and this node can currently read the peer's
+ * record on the witness or on the shared disks.
+ */
+function canReadRecord(engine: Engine, service: ServiceRuntime, peer: PeerRuntime): boolean {
+  const {config, arbiter} = engine;
+  // The kind `awaited` means that commits wait for the standbys.
+  if (service.replica.copyingOf(service.config)?.kind !== 'awaited') return false;
+  if (!leavesByStore(config, service.config)) return false;
+  if (arbiter.fault === null && arbiter.rows.get(peer.name)?.member != null) return true;
+  return !isDiskless(engine) && readsSlotOf(engine, peer, ({fault}) => fault === null);
+}
