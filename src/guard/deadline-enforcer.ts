@@ -1,74 +1,46 @@
 /**
  * Enforces the deadline of one service. This code runs in the guard, a process next to the daemon
  * that makes sure that no service outlives the node's lease, even if the daemon hangs
- * (docs/safety.md). While the node is healthy, the daemon keeps postponing the deadline.
+ * (docs/safety.md). While the node is healthy, the daemon keeps postponing the deadline, and the
+ * phase stays `held`.
  *
- * If the deadline `endMs` is reached, the guard suspends the service where that is possible: it
- * pauses the processes with the cgroup freezer and removes the IP addresses. The daemon later
- * either resumes the service or has it killed. A service that cannot be suspended is stopped in
- * three steps:
- * 1. At `stopMs` the guard runs the normal stop, unless the daemon is already doing that.
- * 2. At `endMs` it kills the processes and removes the addresses.
- * 3. If anything is left `checkMs` later, it resets the node.
+ * A service that can be suspended goes through these steps:
+ * 1. At the deadline `endMs`, the guard pauses its processes with the cgroup freezer and removes
+ *    its IP addresses (phase `suspended`).
+ * 2. If the daemon permits it, the guard resumes the processes (back to `held`).
+ * 3. If instead the service must stop, the suspension lasts too long, or a process is not paused,
+ *    the guard kills the service as in steps 2 and 3 below.
+ *
+ * Any other service is stopped:
+ * 1. At `stopMs` the guard runs the normal stop, unless the daemon is already doing that
+ *    (`stopping`). If the stop succeeds, the phase is `over`, and otherwise `tried`.
+ * 2. At `endMs` it kills the processes and removes the addresses (`ending`).
+ * 3. If anything is left `checkMs` later, it resets the node, if that is allowed (`over`).
+ *
+ * For example, node1 is cut off while it runs `web`, and its guard suspends `web` at the deadline.
+ * If the network returns before node2 has taken over, the same processes continue. Otherwise they
+ * are killed without running again.
+ *
+ * A deadline with the scope `addresses` belongs to a service without a lease, and only removes its
+ * IP addresses. The other scope is `service`.
+ *
+ * Terms:
+ * - A *kill target* lists the processes and addresses of one resource. It is complete (`isWhole`)
+ *   if killing these leaves nothing of the resource running.
+ * - A *stall* is a time in which the guard did not run, for example in a paused virtual machine.
+ * - The *lease watcher* is a helper process that postpones the deadlines while all other nodes are
+ *   off.
+ * - A *lease request* is the guard's request for the long lease in place of a failed daemon, with
+ *   `lease = short`.
+ * - The *backup guard* is this same code inside the daemon, which acts `backupMs` later.
  */
 
 import {backupMs, checkMs, lastStepsMs} from '../base/common/ending.ts';
 import {noKillTarget, type KillTarget} from '../base/common/kill-target.ts';
 import type {ServiceName} from '../base/common/ids.ts';
-import {canSuspend, deferredAddressRemoval, Suspension, type ResourcePorts} from './suspension.ts';
-import type {PendingDeadline, LeaseExtension, GuardNews, ServiceDeadline} from './types.ts';
-
-/** The actions that the enforcer can take. None of these functions may throw or block. */
-export interface EnforcerPorts extends ResourcePorts {
-  /**
-   * Begins the normal stop, whose progress is reported to `Guard.resourceStopped` and
-   * `Guard.stopEnded`. Returns false if the stop cannot begin yet. In that case, call `Guard.tick`
-   * when it can.
-   */
-  stop(service: ServiceName): boolean;
-  reset(news: GuardNews): void;
-  tell(news: GuardNews): void;
-}
-
-/** The guard's state that all services share. Only the class `Guard` changes it. */
-export interface SharedGuardState {
-  readonly ports: EnforcerPorts;
-  /**
-   * 0 in the guard process. The daemon runs the same code as a backup guard, whose clock is set
-   * back by this many ms, so that it acts only if the real guard is late.
-   */
-  readonly lagMs: number;
-  /**
-   * For each service and resource, which processes and addresses to suspend or kill. A kill target
-   * is complete (`isWhole`) if killing these leaves nothing of the resource running.
-   */
-  readonly killTargets: ReadonlyMap<ServiceName, ReadonlyMap<string, KillTarget>>;
-  /**
-   * Checks that the main process of each resource is still in its cgroup. If one has left it, a
-   * kill would miss that process, so the kill target is marked as incomplete.
-   */
-  readonly recheckMainProcesses: (service: ServiceName) => void;
-  /** From this time on the daemon counts as absent. */
-  readonly daemonAbsentMs: number;
-  /** True from the start of a daemon until it first sends deadlines. */
-  readonly isDaemonStarting: boolean;
-  /** True if the guard is allowed to reset the node. */
-  readonly mayReset: boolean;
-  /** True while all other nodes are off. */
-  readonly isAlone: boolean;
-  /**
-   * No node can take over before this time. It comes from the lease watcher, a helper process that
-   * checks for takeovers while all other nodes are off.
-   */
-  readonly noTakeoverBeforeMs: number;
-  /**
-   * The deadlines that the guard has gained by requesting a longer lease. With `lease = short`, a
-   * healthy node has a short lease, and the guard requests the full-length one if the daemon fails.
-   */
-  readonly grantedMs: LeaseExtension['untilMs'];
-  /** When the guard last woke from a stall. */
-  readonly wokeMs: number;
-}
+import {canSuspend, deferredAddressRemoval, Suspension} from './suspension.ts';
+import type {PendingDeadline, GuardNews, ServiceDeadline} from './types.ts';
+import type {SharedGuardState} from './shared-state.ts';
 
 /** A guard that wakes more than this many ms late was stalled, and the daemon probably was too. */
 export const stalledMs = 100;
@@ -287,8 +259,8 @@ export class DeadlineEnforcer {
    */
   #endStallDelay(): void {
     const {scope, stopMs} = this.#deadline;
-    if (scope !== 'service' || !this.#guard.isAlone || stopMs > this.#delayedUntilMs)
-      this.#delayedUntilMs = 0;
+    const awaitsLeaseWatcher = scope === 'service' && this.#guard.isAlone;
+    if (!awaitsLeaseWatcher || stopMs > this.#delayedUntilMs) this.#delayedUntilMs = 0;
   }
 
   /**
@@ -315,7 +287,8 @@ export class DeadlineEnforcer {
   /** Records the result of the guard's normal stop. `isClean` is true if it succeeded. */
   stopEnded(isClean: boolean): void {
     if (this.#phase === 'stopping' && !isClean) this.#phase = 'tried';
-    if (!isClean || (this.#phase !== 'stopping' && this.#phase !== 'ending')) return;
+    const isBeingEnded = this.#phase === 'stopping' || this.#phase === 'ending';
+    if (!isClean || !isBeingEnded) return;
     this.#phase = 'over';
     this.#report('stopped', 0);
   }
@@ -476,16 +449,15 @@ export class DeadlineEnforcer {
     // The reset normally follows `checkMs` after the kill. After a failed attempt to pause the
     // processes, the earlier reset time stands, but a kill that can succeed gets at least
     // `killMsMin`.
-    if (suspension?.hasTakenEffect !== false || this.#hasMissedDeadline)
-      this.#resetMs = nowMs + checkMs;
+    const hasPauseFailed = suspension !== null && !suspension.hasTakenEffect;
+    if (!hasPauseFailed || this.#hasMissedDeadline) this.#resetMs = nowMs + checkMs;
     else if (!hasIncompleteTarget(suspension.killTargets))
       this.#resetMs = Math.max(this.#resetMs, nowMs + killMsMin);
     // Kill the processes of every resource first. Each check then removes the addresses on its
     // first call, and returns a description of what is left, or null.
     const killsProcesses = this.#deadline.scope === 'service';
-    for (const [rid, killTarget] of suspension?.killTargets ??
-      this.#guard.killTargets.get(this.#service) ??
-      []) {
+    const killTargets = suspension?.killTargets ?? this.#guard.killTargets.get(this.#service) ?? [];
+    for (const [rid, killTarget] of killTargets) {
       const processesLeft = killsProcesses
         ? ports.kill({...killTarget, addresses: []})
         : () => null;

@@ -15,13 +15,8 @@
 
 import type {KillTarget} from '../base/common/kill-target.ts';
 import type {ServiceName} from '../base/common/ids.ts';
-import {
-  DeadlineEnforcer,
-  watcherGraceMs,
-  stalledMs,
-  type EnforcerPorts,
-  type SharedGuardState,
-} from './deadline-enforcer.ts';
+import {DeadlineEnforcer, watcherGraceMs, stalledMs} from './deadline-enforcer.ts';
+import type {EnforcerPorts, SharedGuardState} from './shared-state.ts';
 import type {Renewal} from './renewals.ts';
 import type {
   LeaseRequestTimes,

@@ -1,64 +1,38 @@
 /**
  * The main loop of the guard process, which suspends or stops services when the node's lease
- * expires, even if the daemon hangs. The daemon sets and postpones the deadlines with messages
- * called orders, and guard.ts decides what to do at each deadline. If an order would only postpone
- * the deadlines, the daemon may write the new times to shared memory instead (renewals.ts).
+ * expires, even if the daemon hangs.
  *
- * A daemon starts the guard, and any later daemon may connect to it. The guard exits when no daemon
- * is connected and no deadline is left. Work that may block on a disk or the network runs in a
- * helper process:
- * - The stop helper runs the normal stop of a service.
+ * The process lives as follows:
+ * 1. A daemon starts the guard, and any later daemon may connect to it.
+ * 2. The daemon sets and postpones the deadlines with messages called orders. If an order would
+ *    only postpone the deadlines, the daemon may write the new times to shared memory instead
+ *    (renewals.ts).
+ * 3. When a deadline is due, guard.ts decides what to do.
+ * 4. The guard exits when no daemon is connected and no deadline is left.
+ *
+ * For example, node1's daemon crashes while `db` runs. The guard stays, because it holds a deadline
+ * for `db`. Unless a new daemon connects and postpones that deadline, the guard ends or suspends
+ * `db` before node2 may start it.
+ *
+ * Work that may block on a disk or the network runs in a helper process:
+ * - The stop helper runs the normal stop of a service (normal-stops.ts).
  * - The lease watcher postpones the deadlines while all other nodes are off.
  * - With `lease = short`, a third helper requests the full-length ("long") lease if the daemon
  *   fails.
  */
 
 import {checkMs, noteMs} from '../base/common/ending.ts';
-import type {ServiceName} from '../base/common/ids.ts';
 import {Guard} from './guard.ts';
-import {resetNode, ticker, type GuardHost} from './host.ts';
+import {resetNode, ticker} from './host.ts';
 import {LongLeaseRequester} from './lease-request.ts';
-import type {
-  Child,
-  ChildListener,
-  FromGuard,
-  FromLeaseWatcher,
-  FromStopHelper,
-  PackedInstructions,
-  SharedPlace,
-  ToGuard,
-  ToStopHelper,
-} from './messages.ts';
-import {RenewalReader, type SharedMemory} from './renewals.ts';
-import type {LeaseExtension, GuardNews, GuardOrder} from './types.ts';
-
-export interface ProcessPorts {
-  readonly host: GuardHost;
-  readonly version: string;
-  /**
-   * The shared memory for lease renewals (renewals.ts). If it is null, every renewal is a message.
-   */
-  readonly shared: {readonly memory: SharedMemory; readonly place: SharedPlace} | null;
-  /** Runs `work`, and resets the machine if that takes longer than `ms`. */
-  deadMan<Value>(ms: number, work: () => Value): Value;
-  startStopHelper(listener: ChildListener<FromStopHelper>): Child<ToStopHelper>;
-  /** Starts the lease watcher. The same program also writes a request for the long lease. */
-  startLeaseWatcher(listener: ChildListener<FromLeaseWatcher>): Child<PackedInstructions>;
-  /** Announces a lease extension to the HTTP server, which keeps running without the daemon. */
-  publish?(grant: LeaseExtension): void;
-  exit(): void;
-}
-
-/** The guard's end of the connection to a daemon. */
-export interface Connection {
-  say(message: FromGuard): void;
-  close(): void;
-}
+import type {PackedInstructions, ToGuard} from './messages.ts';
+import {RenewalReader} from './renewals.ts';
+import type {GuardNews, GuardOrder} from './types.ts';
+import {type ProcessPorts, type Connection, pauseMs} from './process-ports.ts';
+import {NormalStops} from './normal-stops.ts';
 
 /** How long the guard delays its exit for its first daemon, for a file write or for a reset, ms. */
 const stayMsMax = 10_000;
-/** The pause before a helper process is restarted, so that a broken one uses little CPU. */
-const pauseMs = 500;
 
 /** Connects the `Guard` to the daemon, to the helper processes and to the timers. */
 export class GuardProcess {
@@ -286,93 +260,5 @@ export class GuardProcess {
     });
     this.#stopLeaseWatcher = () => watcher.kill();
     watcher.tell(order);
-  }
-}
-
-/**
- * Runs the guard's normal stops in the stop helper, which exists only while there is something to
- * stop.
- */
-class NormalStops {
-  readonly #ports: ProcessPorts;
-  readonly #guard: Guard;
-  readonly #wake: () => void;
-  readonly #stopInstructions = new Map<ServiceName, PackedInstructions>();
-  readonly #running = new Set<ServiceName>();
-  #helper: Child<ToStopHelper> | null = null;
-  #state: 'loading' | 'ready' | 'failed' = 'loading';
-
-  constructor(ports: ProcessPorts, guard: Guard, wake: () => void) {
-    this.#ports = ports;
-    this.#guard = guard;
-    this.#wake = wake;
-  }
-
-  get isBusy(): boolean {
-    return this.#running.size > 0;
-  }
-
-  /** Stores the instructions that the helper needs in order to stop the service. */
-  describe(service: ServiceName, order: PackedInstructions): void {
-    this.#stopInstructions.set(service, order);
-  }
-
-  /**
-   * Implements `HoldPorts.stop`. No stop is queued while the helper is loading, so a daemon that
-   * returns in that time keeps its services.
-   */
-  stop(service: ServiceName): boolean {
-    const stop = this.#stopInstructions.get(service);
-    if (stop === undefined || this.#state === 'failed') return false;
-    this.#helper ??= this.#ports.startStopHelper({
-      hear: (message) => this.#hear(message),
-      ended: () => this.#helperDied(),
-    });
-    if (this.#state !== 'ready') return false;
-    this.#running.add(service);
-    this.#helper.tell({stop});
-    return true;
-  }
-
-  /** Forgets the service, and cancels its stop if one is running. */
-  release(service: ServiceName): void {
-    this.#stopInstructions.delete(service);
-    if (this.#running.has(service)) this.#helper?.tell({cancel: service});
-  }
-
-  /** Terminates the helper if it has nothing to do. Call this after each tick of the guard. */
-  endIdleHelper(): void {
-    if (this.#state !== 'ready' || this.isBusy) return;
-    this.#helper?.kill();
-    this.#helper = null;
-    this.#state = 'loading';
-  }
-
-  /** Handles the helper's report that it is ready, or has stopped a resource or a whole service. */
-  #hear(message: FromStopHelper): void {
-    if ('ready' in message) this.#state = 'ready';
-    else if ('rid' in message) this.#guard.resourceStopped(message.service, message.rid);
-    else this.#reportStopResult(message.service, message.isClean);
-    this.#wake();
-  }
-
-  /** Passes the result of a stop to the guard. `isClean` is true if the stop succeeded. */
-  #reportStopResult(service: ServiceName, isClean: boolean): void {
-    this.#running.delete(service);
-    this.#guard.stopEnded(service, isClean);
-  }
-
-  /**
-   * Handles the death of the helper. Its stops count as failed, and the guard still enforces the
-   * deadlines.
-   */
-  #helperDied(): void {
-    this.#helper = null;
-    this.#state = 'failed';
-    for (const service of this.#running) this.#reportStopResult(service, false);
-    this.#ports.host.later(pauseMs, () => {
-      this.#state = 'loading';
-      this.#wake();
-    });
   }
 }

@@ -2,81 +2,41 @@
  * Manages the guard from inside the daemon. The guard is a separate process that suspends or stops
  * each service at a deadline, so that none outlives the node's lease.
  *
- * The supervisor keeps a guard running. It adopts the guard of the previous daemon, and replaces a
- * guard that has exited, hangs, or has a different version. It passes the guard the engine's
- * orders, which set the deadlines, and the kill targets, which list each resource's processes and
- * addresses. In case the guard still misses a deadline, the daemon runs a backup guard that acts
- * slightly later.
+ * The supervisor makes sure that some process always enforces the deadlines:
+ * 1. When the daemon starts, the supervisor adopts the previous daemon's guard if that has the same
+ *    version, and otherwise starts a new one (`open`). Any other guard keeps running until the
+ *    current one has answered an order.
+ * 2. It sends the guard each service's *kill targets*, which list the processes and addresses of
+ *    its resources (`grips` in the message).
+ * 3. It passes on each *order* of the engine, which sets the deadlines, and saves these for the
+ *    next daemon (`order`). An order that only postpones deadlines can be written to shared memory
+ *    instead, as a *renewal*, if the guard has permitted that with a *ticket*.
+ * 4. It reports the guard's actions to the engine (`hear`).
+ * 5. It replaces a guard that has exited, or that does not answer an order in time.
+ *
+ * In addition, the daemon runs the guard's logic itself, as a *backup guard*. That gets the same
+ * orders, but acts `backupMs` later. For example, node1's guard hangs just as node1's lease
+ * expires. The backup guard then suspends `db`, still before node2 may start it.
+ *
+ * The guard's clock differs from the engine's by `offsetMs`, so all times are converted on the way.
  */
 
 import {backupMs} from '../base/common/ending.ts';
 import type {ServiceName} from '../base/common/ids.ts';
-import type {Result} from '../base/common/result.ts';
 import {needsGuard} from '../config/times/guard.ts';
 import type {ClusterConfig, ServiceConfig} from '../config/types.ts';
 import type {PlanProgress} from '../failover/types.ts';
 import {Guard} from './guard.ts';
-import {resetNode, ticker, type GuardHost} from './host.ts';
-import {remeasureMs, KillTargetBook, reportOf, type KillTargetsPorts} from './kill-target-book.ts';
+import {resetNode, ticker} from './host.ts';
+import {remeasureMs, KillTargetBook, reportOf} from './kill-target-book.ts';
 import type {LeaseRequestInstructions} from './lease-request.ts';
-import type {GuardUpdate, Hello, PackedInstructions, ToGuard} from './messages.ts';
-import {RenewalWriter, type SharedMemory} from './renewals.ts';
-import type {StopInstructions} from './stop-helper.ts';
-import {leaseRequestTimeKeys, type LeaseExtension, type SavedDeadlines} from './types.ts';
-import type {PendingDeadline, GuardNews, GuardOrder, GuardReport, KillTargets} from './types.ts';
-
-/** The daemon's end of the connection to one guard process. */
-export interface GuardConnection {
-  readonly pid: number;
-  /** The guard's greeting, or null if it did not arrive in time. */
-  readonly hello: Hello | null;
-  /**
-   * The shared memory for lease renewals. Null if the guard has none, or if it cannot be opened.
-   */
-  readonly memory: SharedMemory | null;
-  send(message: ToGuard): void;
-  kill(): void;
-  /** Closes the connection. The guard then exits if it holds no deadline. */
-  close(): unknown;
-}
+import type {GuardUpdate, PackedInstructions} from './messages.ts';
+import {RenewalWriter} from './renewals.ts';
+import type {PendingDeadline, GuardNews, GuardOrder, KillTargets} from './types.ts';
+import type {GuardConnection, SupervisorPorts} from './supervisor-ports.ts';
+import {shifted, shiftedGrant} from './clock-shift.ts';
 
 export type GuardConnectionListener = Pick<Supervisor, 'hear' | 'closed'>;
-
-export interface SupervisorPorts extends Pick<KillTargetsPorts, 'ask'> {
-  /** The machine's interface for the backup guard. It uses the engine's clock. */
-  readonly host: GuardHost;
-  /** The guard's clock minus the engine's clock. */
-  readonly offsetMs: number;
-  readonly version: string;
-  /** Returns what the guard needs for the normal stop of the service. `pack` serializes it. */
-  service(name: ServiceName): StopInstructions | undefined;
-  pack(order: StopInstructions): PackedInstructions;
-  /**
-   * Returns the instructions for the lease watcher, the guard's helper that runs while all other
-   * nodes are off. The result is the same value for as long as nothing has changed.
-   */
-  watch(): PackedInstructions;
-  /**
-   * Returns what the guard needs in order to request the full-length ("long") lease, which it does
-   * if the daemon fails while the node has a short lease. `packRequest` serializes the result.
-   */
-  request(): LeaseRequestInstructions;
-  packRequest(order: LeaseRequestInstructions): PackedInstructions;
-  /** Preloads what the backup guard needs, because the disk may hang by the time of a deadline. */
-  prepare(): void;
-  /** Starts a guard process. It never throws. */
-  start(done: (connection: Result<GuardConnection, string>) => void): void;
-  /** Returns why this daemon could not reset its machine, or null if it could. */
-  resetFault(): string | null;
-  /** Deletes the notes in which the guard has recorded its actions for an absent daemon. */
-  dropNotes(): void;
-  /**
-   * Returns the deadlines that earlier processes have saved since the boot, or null if there is no
-   * such file.
-   */
-  saved(): SavedDeadlines | null;
-  report(report: GuardReport): void;
-}
 
 /**
  * A guard counts as hung if it has not answered for `silentPollsMax` polls in a row. Polls are
@@ -211,7 +171,7 @@ export class Supervisor {
 
   /**
    * Handles a message from a guard: an action that it has taken (`news`), a deadline that it has
-   * extended with the long lease (`extendByLeaseRequest`) or through the lease watcher (`keptMs`),
+   * extended with the long lease (`grant`) or through the lease watcher (`keptMs`),
    * or its answer to an order.
    */
   hear(connection: GuardConnection, message: GuardUpdate): void {
@@ -287,11 +247,9 @@ export class Supervisor {
   /** Sends the guard the instructions for requesting the long lease, if they have changed. */
   #sendLeaseRequestOrder(): void {
     const order = this.#ports.request();
-    if (
-      order.config === this.#sentRequestInstructions?.config &&
-      order.leaseId === this.#sentRequestInstructions.leaseId
-    )
-      return;
+    const sent = this.#sentRequestInstructions;
+    const isAlreadySent = order.config === sent?.config && order.leaseId === sent.leaseId;
+    if (isAlreadySent) return;
     this.#sentRequestInstructions = order;
     this.#connection?.send({request: this.#ports.packRequest(order)});
   }
@@ -407,22 +365,4 @@ export class Supervisor {
     if (isMeasured) this.#recoveredMs.delete(service);
     if (isMeasured) this.#ports.report(reportOf(service, targets));
   }
-}
-
-/** Converts the times of an order to another clock by adding `ms`. */
-function shifted(order: GuardOrder, ms: number): GuardOrder {
-  const terms = order.terms.map((one) => ({
-    ...one,
-    stopMs: one.stopMs + ms,
-    endMs: one.endMs + ms,
-  }));
-  const ask = order.ask && {...order.ask, sinceMs: order.ask.sinceMs + ms};
-  for (const name of leaseRequestTimeKeys) if (ask) ask[name] += ms;
-  return {...order, atMs: order.atMs + ms, terms, ...(ask && {ask})};
-}
-
-/** Converts the times of a granted lease request to another clock by adding `ms`. */
-function shiftedGrant({askedMs, atMs, untilMs}: LeaseExtension, ms: number): LeaseExtension {
-  const [service, addresses] = [untilMs.service + ms, untilMs.addresses + ms];
-  return {askedMs: askedMs + ms, atMs: atMs + ms, untilMs: {service, addresses}};
 }

@@ -2,12 +2,12 @@
  * Decides whether this node may assume that a peer has stopped its services. This is a pure
  * function of the evidence, and implements rules D1-D27 of docs/reference/rules.md. It asks these
  * questions in turn, and the first one that applies decides:
- * - Does this node have a fault itself?
- * - Does the peer show a sign of life? Any sign vetoes every proof.
- * - Did the peer shut down or announce maintenance, or did an operator confirm that it is dead?
- * - Has the dead time (the heartbeat timeout) not passed yet?
- * - Has an operator frozen the peer, which turns off automatic actions?
- * - Is there enough proof that the peer has stopped?
+ * 1. Does this node have a fault itself?
+ * 2. Does the peer show a sign of life? Any sign vetoes every proof.
+ * 3. Did the peer shut down or announce maintenance, or did an operator confirm that it is dead?
+ * 4. Has the dead time (the heartbeat timeout) not passed yet?
+ * 5. Has an operator frozen the peer, which turns off automatic actions?
+ * 6. Is there enough proof that the peer has stopped? If not, should it be fenced?
  *
  * Proofs have five levels, and the class of a service determines which level it needs:
  * - P0: the peer is unreachable (enough for class `none`).
@@ -17,23 +17,22 @@
  * - P3: in addition, the peer's watchdog has had time to reset it (class `data`).
  * - P4: the peer is powered off, or has shut down cleanly.
  *
+ * For example, node1 loses power while it runs a service of class `exclusive`, in a cluster with a
+ * heartbeat disk and no fencing. On node2 the decision is `wait` during the dead time (question 4)
+ * and while node1's lease lasts (question 6), and then `take` with the proof P2.
+ *
  * Each `judge…` function returns a decision with its reason, or null if the next question must be
  * asked. Only the decision `take` permits the takeover.
  */
 
-import {proofMeanings, byAddition} from '../base/common/proof.ts';
-import type {ReasonCode} from '../base/common/reasons.ts';
-import {proofNeeded, proofRank, refusal, take, type RuleDecision} from './types.ts';
-import type {
-  Evidence,
-  JudgeInput,
-  LinkEvidence,
-  PeerEvidence,
-  ProofClass,
-  Verdict,
-} from './types.ts';
-import {hasChanged, remainingDiskDeadMs, signOfLife} from './signs-of-life.ts';
+import {byAddition} from '../base/common/proof.ts';
+import {refusal, take, type RuleDecision} from './types.ts';
+import type {JudgeInput, LinkEvidence, PeerEvidence, Verdict} from './types.ts';
+import {remainingDiskDeadMs, signOfLife} from './signs-of-life.ts';
 import {judgeLeases} from './leases.ts';
+import {isProofEnough, judgeWithoutFencing, requireEnoughProof} from './enough-proof.ts';
+import {summarizeEvidence} from './evidence-summary.ts';
+import {judgeFence, explainFenceFailure} from './when-to-fence.ts';
 
 /**
  * Returns the verdict on one peer for one service, with its reason, the rules that decided, and the
@@ -222,37 +221,6 @@ function rejectUnenforcedLease(
   return lease.waitMs === undefined ? part : {...part, decision: 'wait', waitMs: lease.waitMs};
 }
 
-/** Returns true if the proof is at least as strong as the service's class requires. */
-function isProofEnough({serviceClass}: JudgeInput, {proof}: RuleDecision): boolean {
-  return proofRank(proof ?? 'P0') >= proofRank(proofNeeded[serviceClass]);
-}
-
-/**
- * Decides the takeover if the peer is not going to be fenced. The best remaining proof is that the
- * peer's lease has expired. Without that, there is only the weak proof that this node's own network
- * works, which suggests that the fault is at the peer.
- */
-function judgeWithoutFencing(question: JudgeInput, lease: RuleDecision | null): RuleDecision {
-  const {own} = question;
-  if (lease !== null && proofRank(lease.proof ?? 'P0') >= proofRank('P2')) {
-    return requireEnoughProof(question, lease);
-  }
-  // If all links of this node are down, missing heartbeats prove nothing, so the takeover is
-  // normally refused. But the cause may be that the peer has died, because direct cables then lose
-  // carrier. So wait instead of refusing if the service needs an expired lease as proof and the
-  // peer's lease has not expired yet. A lease can prove the stop without any link.
-  const leased = proofRank(proofNeeded[question.serviceClass]) >= proofRank('P2');
-  if (own.isolated && !(leased && lease?.decision === 'wait')) {
-    const detail =
-      'all heartbeat links of this node are down, so silence from other nodes proves nothing';
-    return refusal('refuse', 'isolated', detail, 'D3');
-  }
-  const weak = weakProof(question);
-  const need = proofNeeded[question.serviceClass];
-  if (proofRank(need) <= proofRank(weak.proof ?? 'P0')) return requireEnoughProof(question, weak);
-  return lease ?? requireEnoughProof(question, weak);
-}
-
 /**
  * Refuses to take over from a peer that announced maintenance and has not come back in time. Its
  * services may still run.
@@ -264,145 +232,7 @@ function refuseOverdueMaintenance(peer: PeerEvidence): RuleDecision {
   return refusal('refuse', 'peer-maintenance', detail, 'D16');
 }
 
-/**
- * Lets a decision to take over stand only if its proof is strong enough for the service's class,
- * and if automatic takeovers are enabled. Other decisions are returned unchanged.
- */
-function requireEnoughProof(question: JudgeInput, part: RuleDecision): RuleDecision {
-  const need = proofNeeded[question.serviceClass];
-  const proof = part.proof ?? 'P0';
-  if (part.decision !== 'take') return part;
-  if (proofRank(proof) < proofRank(need)) {
-    const detail =
-      `${question.peer.node} is silent, but class ${question.serviceClass} needs proof that ` +
-      `${proofMeanings[need]}. All that is known: ${part.detail}`;
-    const reason = weakProofReason(question, proof);
-    return {
-      ...part,
-      // The proof is too weak for this service. If `waitMs` is set, the proof will get stronger
-      // after that time, because the peer's watchdog will have fired. In that case the decision is
-      // to wait. Otherwise it is to refuse.
-      decision: part.waitMs === undefined ? 'refuse' : 'wait',
-      reason,
-      detail,
-      clauses: [...new Set([...part.clauses, 'D4'])],
-    };
-  }
-  if (question.takeover === 'manual') {
-    const detail = `${part.detail}; cluster.conf has takeover = manual, so an operator must decide`;
-    return {...part, decision: 'hold', reason: 'manual-takeover', detail};
-  }
-  return part;
-}
-
-/** Returns the reason code for a proof that is too weak. */
-function weakProofReason({serviceClass, own}: JudgeInput, proof: ProofClass): ReasonCode {
-  if (proofRank(proof) >= proofRank('P2')) return 'proof-too-weak';
-  if (serviceClass === 'address' && own.pingReachable === false) return 'ping-unanswered';
-  return 'peer-not-proven-dead';
-}
-
-/**
- * Returns the proof level when nothing is known about the peer except that it is unreachable. The
- * level is P1 if this node's own network works: a link has carrier, and any configured ping targets
- * answer. Otherwise it is P0, the lowest level.
- */
-function weakProof({peer, own}: JudgeInput): RuleDecision {
-  if (own.carrier && own.pingReachable !== false) {
-    const detail =
-      own.pingReachable === true ? 'our ping targets answer' : 'our links have carrier';
-    return take('P1', 'outside-sees-us', `${peer.node} is silent and ${detail}`, 'D4');
-  }
-  const unseen = own.carrier ? ', and our ping targets do not answer' : '';
-  return take('P0', 'silence-accepted', `${peer.node} is silent${unseen}`, 'D4');
-}
-
 /** Returns how many ms remain until the link's dead time has passed. */
 function remainingLinkDeadMs(link: LinkEvidence): number {
   return Math.max(0, link.deadMs - Math.min(link.ageMs ?? Infinity, link.watchedMs));
-}
-
-/** Summarizes what each link, each disk and the witness shows, for the journal and the status. */
-function summarizeEvidence(peer: PeerEvidence): Evidence[] {
-  const isRecent = (ageMs: number | null, deadMs: number): boolean =>
-    peer.wentOff !== true && ageMs !== null && ageMs < deadMs;
-  const links = peer.links.map((link) => ({
-    medium: link.medium,
-    says:
-      link.localFault ??
-      (isRecent(link.ageMs, link.deadMs) ? (link.proven ? 'alive' : 'one-way') : 'silent'),
-    ageMs: link.ageMs,
-  }));
-  const disks = peer.disks.map((disk) => ({
-    medium: disk.medium,
-    says: peer.wentOff !== true && hasChanged(disk) ? 'alive' : 'unchanged',
-    ageMs: disk.changeAgeMs,
-  }));
-  const {arbiter} = peer;
-  if (arbiter === null) return [...links, ...disks];
-  const says = arbiter.markedMs === null ? (arbiter.present ? 'alive' : 'no lease') : 'marked out';
-  const third = {medium: arbiter.medium, says: arbiter.fault ?? says, ageMs: arbiter.markedMs};
-  return [...links, ...disks, third];
-}
-
-/**
- * Returns the decision to fence the peer (rule D10), or null. A node with faults of its own never
- * fences, because it may be the one that is cut off. Despite its name, `disk` is the combined
- * decision from the leases on the disks, the witness and the quorum.
- */
-function judgeFence(question: JudgeInput, disk: RuleDecision | null): RuleDecision | null {
-  const {peer} = question;
-  const rest = disk?.decision === 'wait' && disk.waitMs !== undefined ? {waitMs: disk.waitMs} : {};
-  const base = {decision: 'fence', reason: 'fencing', clauses: ['D10'], ...rest} as const;
-  // If the peer is already being fenced, perhaps on an operator's command, this node waits for the
-  // result.
-  if (peer.fence === 'pending') return {...base, detail: `${peer.node} is being fenced`};
-  if (!isToBeFenced(question) || mayBeCutOff(question, disk)) return null;
-  return {...base, detail: `${peer.node} is silent and will be fenced`};
-}
-
-/** Returns true if the service needs a strong proof, and the peer may be fenced automatically. */
-function isToBeFenced({peer, serviceClass, takeover}: JudgeInput): boolean {
-  if (peer.fence !== 'none' || !peer.heardThisLife || takeover === 'manual') return false;
-  // A peer that announced maintenance is not fenced, and neither is one that holds its lease on the
-  // witness, because it may be alive.
-  if (peer.keepingMs !== null || peer.arbiter?.present === true) return false;
-  return proofRank(proofNeeded[serviceClass]) >= proofRank('P2');
-}
-
-/** Returns true if this node, rather than the peer, may be the one that has lost contact. */
-function mayBeCutOff({own}: JudgeInput, disk: RuleDecision | null): boolean {
-  return own.isolated || own.pingReachable === false || lacksMedium(disk);
-}
-
-/**
- * Returns true if the decision from all leases says that this node cannot use its shared disks or
- * the witness.
- */
-export function lacksMedium(lease: RuleDecision | null): boolean {
-  return lease?.reason === 'disk-unreadable' || lease?.reason === 'arbiter-unreachable';
-}
-
-/**
- * Extends the message of a refused takeover with the reason why fencing did not help: either
- * fencing failed, or it is paused because the peer was fenced recently.
- */
-function explainFenceFailure(question: JudgeInput, part: RuleDecision): RuleDecision {
-  const {peer, own} = question;
-  const {fence, node} = peer;
-  const needsExplanation = fence === 'failed' || fence === 'damped';
-  if (!needsExplanation || own.isolated || part.decision !== 'refuse') return part;
-  const clauses = [...part.clauses, 'D10'];
-  if (fence === 'damped') {
-    // Automatic fencing is paused because the peer was fenced recently. Mention the pause only if
-    // this node would otherwise fence the peer. In any other case, the message could lead the
-    // operator to fence the peer by hand when that is not safe. To find out, ask `judgeFence` as if
-    // there were no pause.
-    if (judgeFence({...question, peer: {...peer, fence: 'none'}}, part) === null) return part;
-    const pause = 'will not be fenced again automatically for a while';
-    const text = `${node} was fenced recently, and ${pause}`;
-    return {...part, reason: 'fenced-recently', detail: `${text}; ${part.detail}`, clauses};
-  }
-  const detail = `${node} is silent and could not be fenced; ${part.detail}`;
-  return {...part, reason: 'fence-failed', detail, clauses};
 }

@@ -24,7 +24,8 @@ const subjects: readonly Subject[] = [
   subject('the state machine', 'fsm/service-machine', 'fsm/service-machine', 97),
   subject(
     'the verdict',
-    '{judge/{judge,leases,signs-of-life},arbitration/question}',
+    '{judge/{judge,enough-proof,when-to-fence,evidence-summary,leases,signs-of-life},' +
+      'arbitration/question}',
     '{arbitration/{judge,rules,short-lease,kept-question},ownership/{signs,rules/verdicts}}',
     97,
   ),

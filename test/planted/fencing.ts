@@ -68,14 +68,14 @@ export const fencing: readonly Defect[] = [
   },
   {
     name: 'a node that may be cut off itself fires',
-    file: 'judge/judge.ts',
+    file: 'judge/when-to-fence.ts',
     find: 'own.isolated || own.pingReachable === false',
     replace: 'own.isolated',
     by: {scenario: 'fence-withheld-by-ping'},
   },
   {
     name: 'who renews its lease in the arbiter is fenced',
-    file: 'judge/judge.ts',
+    file: 'judge/when-to-fence.ts',
     find: ' || peer.arbiter?.present === true',
     replace: '',
     by: {scenario: 'fence-withheld-by-etcd'},

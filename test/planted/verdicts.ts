@@ -12,7 +12,7 @@ export const verdicts: readonly Defect[] = [
   },
   {
     name: 'silence passes for proof',
-    file: 'judge/judge.ts',
+    file: 'judge/enough-proof.ts',
     find: 'if (proofRank(proof) < proofRank(need)) {',
     replace: 'if (proof === null) {',
     by: {scenario: 'kill-without-proof'},
@@ -75,7 +75,7 @@ export const verdicts: readonly Defect[] = [
   },
   {
     name: 'a node that is cut off itself accuses the others',
-    file: 'judge/judge.ts',
+    file: 'judge/enough-proof.ts',
     find: "if (own.isolated && !(leased && lease?.decision === 'wait')) {",
     replace: "if (own.isolated && leased && lease?.decision === 'wait') {",
     by: {scenario: 'isolated-class-none'},
@@ -89,7 +89,7 @@ export const verdicts: readonly Defect[] = [
   },
   {
     name: 'takeover = manual is ignored',
-    file: 'judge/judge.ts',
+    file: 'judge/enough-proof.ts',
     find: "if (question.takeover === 'manual') {",
     replace: "if (question.takeover !== 'manual' && question.takeover !== 'proven') {",
     by: {scenario: 'manual-takeover'},

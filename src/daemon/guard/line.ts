@@ -7,7 +7,8 @@ import {programUrl, startHelper} from '../../base/host/start-helper.ts';
 import {openShared, type OpenMemory} from '../../guard/io/shared-memory.ts';
 import {lineOf, readLines, socketPrefix, type GuardSetup} from '../../guard/io/wire.ts';
 import type {FromGuard, Hello, ToGuard} from '../../guard/messages.ts';
-import type {GuardConnection, GuardConnectionListener} from '../../guard/supervisor.ts';
+import type {GuardConnection} from '../../guard/supervisor-ports.ts';
+import type {GuardConnectionListener} from '../../guard/supervisor.ts';
 import {err, ok, type Result} from '../../base/common/result.ts';
 
 /** How long a guard that runs may take to greet, and a new one to begin, ms. */

@@ -16,7 +16,8 @@ import {requestOf, type LeaseRequestInstructions} from '../../guard/lease-reques
 import {watchOf, type WatchOrder} from '../../guard/lease-watcher.ts';
 import type {SealKey} from '../../arbitration/io/seal.ts';
 import type {Engine} from '../../state/state.ts';
-import {Supervisor, type SupervisorPorts} from '../../guard/supervisor.ts';
+import {Supervisor} from '../../guard/supervisor.ts';
+import type {SupervisorPorts} from '../../guard/supervisor-ports.ts';
 import type {GuardOrder, SavedDeadlines} from '../../guard/types.ts';
 import {askKillTarget} from './ask-kill-target.ts';
 import {GuardLine} from './line.ts';

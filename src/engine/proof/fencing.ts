@@ -36,7 +36,7 @@ import {markAllDirty, type Engine} from '../../state/state.ts';
 import type {CommandSender, Input} from '../../state/types.ts';
 import {fencesOf} from '../../state/fences.ts';
 import {peerEvidence} from '../../ownership/evidence.ts';
-import {lacksMedium} from '../../judge/judge.ts';
+import {lacksMedium} from '../../judge/when-to-fence.ts';
 import {judgeLeases} from '../../judge/leases.ts';
 import {switchOn} from './switch-on.ts';
 import {signOfLife} from '../../judge/signs-of-life.ts';

@@ -2,8 +2,9 @@
 
 import {describe, expect, it} from 'vitest';
 import type {ChildListener, FromLeaseWatcher, FromStopHelper} from '../../../src/guard/messages.ts';
-import {GuardProcess, type ProcessPorts} from '../../../src/guard/process.ts';
-import type {Connection} from '../../../src/guard/process.ts';
+import {GuardProcess} from '../../../src/guard/process.ts';
+import type {ProcessPorts} from '../../../src/guard/process-ports.ts';
+import type {Connection} from '../../../src/guard/process-ports.ts';
 import type {GuardOrder, ServiceDeadline} from '../../../src/guard/types.ts';
 import {program, rig, web} from '../rig.ts';
 import {machine, orderAt} from './host.ts';

@@ -4,7 +4,8 @@ import {describe, expect, it} from 'vitest';
 import {serviceName} from '../../../src/base/common/ids.ts';
 import {err, ok, type Result} from '../../../src/base/common/result.ts';
 import type {Hello, ToGuard} from '../../../src/guard/messages.ts';
-import {Supervisor, type GuardConnection} from '../../../src/guard/supervisor.ts';
+import {Supervisor} from '../../../src/guard/supervisor.ts';
+import type {GuardConnection} from '../../../src/guard/supervisor-ports.ts';
 import type {
   GuardNews,
   GuardOrder,

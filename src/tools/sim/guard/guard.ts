@@ -13,10 +13,12 @@ import type {
 } from '../../../guard/messages.ts';
 import type {Child} from '../../../guard/messages.ts';
 import {storeRequest, type LeaseRequestInstructions} from '../../../guard/lease-request.ts';
-import {GuardProcess, type Connection} from '../../../guard/process.ts';
+import {GuardProcess} from '../../../guard/process.ts';
+import type {Connection} from '../../../guard/process-ports.ts';
 import {sharedSize, type SharedMemory} from '../../../guard/renewals.ts';
 import {serveStops, type StopInstructions} from '../../../guard/stop-helper.ts';
-import type {GuardConnection, GuardConnectionListener} from '../../../guard/supervisor.ts';
+import type {GuardConnection} from '../../../guard/supervisor-ports.ts';
+import type {GuardConnectionListener} from '../../../guard/supervisor.ts';
 import type {SimEtcd} from '../arbiter.ts';
 import type {SharedDisk} from '../disk.ts';
 import type {Life} from '../life.ts';

@@ -12,7 +12,8 @@ import {
   type WatchOrder,
 } from '../../../guard/lease-watcher.ts';
 import {requestOf} from '../../../guard/lease-request.ts';
-import {Supervisor, type SupervisorPorts} from '../../../guard/supervisor.ts';
+import {Supervisor} from '../../../guard/supervisor.ts';
+import type {SupervisorPorts} from '../../../guard/supervisor-ports.ts';
 import type {Life} from '../life.ts';
 import {version} from './guard.ts';
 import type {Guards} from './guards.ts';

@@ -1,0 +1,44 @@
+/**
+ * Declares what the guard process needs from the operating system, and how long it waits before it
+ * restarts one of its helper processes. The guard suspends or stops services when the node's lease
+ * expires, even if the daemon hangs.
+ */
+
+import type {GuardHost} from './host.ts';
+import type {
+  Child,
+  ChildListener,
+  FromGuard,
+  FromLeaseWatcher,
+  FromStopHelper,
+  PackedInstructions,
+  SharedPlace,
+  ToStopHelper,
+} from './messages.ts';
+import type {SharedMemory} from './renewals.ts';
+import type {LeaseExtension} from './types.ts';
+
+export interface ProcessPorts {
+  readonly host: GuardHost;
+  readonly version: string;
+  /**
+   * The shared memory for lease renewals (renewals.ts). If it is null, every renewal is a message.
+   */
+  readonly shared: {readonly memory: SharedMemory; readonly place: SharedPlace} | null;
+  /** Runs `work`, and resets the machine if that takes longer than `ms`. */
+  deadMan<Value>(ms: number, work: () => Value): Value;
+  startStopHelper(listener: ChildListener<FromStopHelper>): Child<ToStopHelper>;
+  /** Starts the lease watcher. The same program also writes a request for the long lease. */
+  startLeaseWatcher(listener: ChildListener<FromLeaseWatcher>): Child<PackedInstructions>;
+  /** Announces a lease extension to the HTTP server, which keeps running without the daemon. */
+  publish?(grant: LeaseExtension): void;
+  exit(): void;
+}
+
+/** The guard's end of the connection to a daemon. */
+export interface Connection {
+  say(message: FromGuard): void;
+  close(): void;
+}
+/** The pause before a helper process is restarted, so that a broken one uses little CPU. */
+export const pauseMs = 500;

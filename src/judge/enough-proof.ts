@@ -1,0 +1,107 @@
+/**
+ * Compares the proof that an unreachable peer has stopped with the proof that a service's class
+ * needs (rules D3 and D4 of docs/reference/rules.md).
+ *
+ * The levels of proof are:
+ * - P0: the peer is unreachable (enough for class `none`).
+ * - P1: in addition, this node's own network works (class `address`).
+ * - P2: the peer's lease has expired (class `exclusive`).
+ * - P3: in addition, the peer's watchdog has had time to reset it (class `data`).
+ * - P4: the peer is powered off, or has shut down cleanly.
+ *
+ * For example, node1's lease has expired, which is P2. For a service of class `exclusive`, node2's
+ * decision `take` stands. For class `data` it becomes `wait` if node1's watchdog is still to fire,
+ * and `refuse` if node1 has none. `clauses` lists the rules that led to a decision.
+ */
+
+import {proofMeanings} from '../base/common/proof.ts';
+import type {ReasonCode} from '../base/common/reasons.ts';
+import {proofNeeded, proofRank, refusal, take, type RuleDecision} from './types.ts';
+import type {JudgeInput, ProofClass} from './types.ts';
+
+/** Returns true if the proof is at least as strong as the service's class requires. */
+export function isProofEnough({serviceClass}: JudgeInput, {proof}: RuleDecision): boolean {
+  return proofRank(proof ?? 'P0') >= proofRank(proofNeeded[serviceClass]);
+}
+
+/**
+ * Decides the takeover if the peer is not going to be fenced. The best remaining proof is that the
+ * peer's lease has expired. Without that, there is only the weak proof that this node's own network
+ * works, which suggests that the fault is at the peer.
+ */
+export function judgeWithoutFencing(
+  question: JudgeInput,
+  lease: RuleDecision | null,
+): RuleDecision {
+  const {own} = question;
+  if (lease !== null && proofRank(lease.proof ?? 'P0') >= proofRank('P2')) {
+    return requireEnoughProof(question, lease);
+  }
+  // If all links of this node are down, missing heartbeats prove nothing, so the takeover is
+  // normally refused. But the cause may be that the peer has died, because direct cables then lose
+  // carrier. So wait instead of refusing if the service needs an expired lease as proof and the
+  // peer's lease has not expired yet. A lease can prove the stop without any link.
+  const leased = proofRank(proofNeeded[question.serviceClass]) >= proofRank('P2');
+  if (own.isolated && !(leased && lease?.decision === 'wait')) {
+    const detail =
+      'all heartbeat links of this node are down, so silence from other nodes proves nothing';
+    return refusal('refuse', 'isolated', detail, 'D3');
+  }
+  const weak = weakProof(question);
+  const need = proofNeeded[question.serviceClass];
+  if (proofRank(need) <= proofRank(weak.proof ?? 'P0')) return requireEnoughProof(question, weak);
+  return lease ?? requireEnoughProof(question, weak);
+}
+
+/**
+ * Lets a decision to take over stand only if its proof is strong enough for the service's class,
+ * and if automatic takeovers are enabled. Other decisions are returned unchanged.
+ */
+export function requireEnoughProof(question: JudgeInput, part: RuleDecision): RuleDecision {
+  const need = proofNeeded[question.serviceClass];
+  const proof = part.proof ?? 'P0';
+  if (part.decision !== 'take') return part;
+  if (proofRank(proof) < proofRank(need)) {
+    const detail =
+      `${question.peer.node} is silent, but class ${question.serviceClass} needs proof that ` +
+      `${proofMeanings[need]}. All that is known: ${part.detail}`;
+    const reason = weakProofReason(question, proof);
+    return {
+      ...part,
+      // The proof is too weak for this service. If `waitMs` is set, the proof will get stronger
+      // after that time, because the peer's watchdog will have fired. In that case the decision is
+      // to wait. Otherwise it is to refuse.
+      decision: part.waitMs === undefined ? 'refuse' : 'wait',
+      reason,
+      detail,
+      clauses: [...new Set([...part.clauses, 'D4'])],
+    };
+  }
+  if (question.takeover === 'manual') {
+    const detail = `${part.detail}; cluster.conf has takeover = manual, so an operator must decide`;
+    return {...part, decision: 'hold', reason: 'manual-takeover', detail};
+  }
+  return part;
+}
+
+/** Returns the reason code for a proof that is too weak. */
+function weakProofReason({serviceClass, own}: JudgeInput, proof: ProofClass): ReasonCode {
+  if (proofRank(proof) >= proofRank('P2')) return 'proof-too-weak';
+  if (serviceClass === 'address' && own.pingReachable === false) return 'ping-unanswered';
+  return 'peer-not-proven-dead';
+}
+
+/**
+ * Returns the proof level when nothing is known about the peer except that it is unreachable. The
+ * level is P1 if this node's own network works: a link has carrier, and any configured ping targets
+ * answer. Otherwise it is P0, the lowest level.
+ */
+function weakProof({peer, own}: JudgeInput): RuleDecision {
+  if (own.carrier && own.pingReachable !== false) {
+    const detail =
+      own.pingReachable === true ? 'our ping targets answer' : 'our links have carrier';
+    return take('P1', 'outside-sees-us', `${peer.node} is silent and ${detail}`, 'D4');
+  }
+  const unseen = own.carrier ? ', and our ping targets do not answer' : '';
+  return take('P0', 'silence-accepted', `${peer.node} is silent${unseen}`, 'D4');
+}

@@ -1,0 +1,81 @@
+/**
+ * Decides whether this node should fence an unreachable peer, when no other proof suffices for a
+ * takeover (rule D10 of docs/reference/rules.md).
+ *
+ * The peer is fenced if all of these hold:
+ * 1. The peer can be fenced now. `peer.fence` is then `none`, rather than, for example, `failed` or
+ *    `damped` (fenced too recently).
+ * 2. It has answered a heartbeat of this daemon (`heardThisLife`), and takeovers are automatic.
+ * 3. The peer has not announced maintenance (`keepingMs`), and holds no lease on the witness
+ *    (`arbiter`).
+ * 4. The service needs at least the proof P2, as the classes `exclusive` and `data` do.
+ * 5. Nothing suggests that this node is the one that is cut off.
+ *
+ * For example, node1 and node2 lose contact, and node1 also cannot read the heartbeat disk. Only
+ * node2 meets the last condition, so the two nodes do not fence each other.
+ */
+
+import {proofNeeded, proofRank, type RuleDecision} from './types.ts';
+import type {JudgeInput} from './types.ts';
+
+/**
+ * Returns the decision to fence the peer (rule D10), or null. A node with faults of its own never
+ * fences, because it may be the one that is cut off. Despite its name, `disk` is the combined
+ * decision from the leases on the disks, the witness and the quorum.
+ */
+export function judgeFence(question: JudgeInput, disk: RuleDecision | null): RuleDecision | null {
+  const {peer} = question;
+  const rest = disk?.decision === 'wait' && disk.waitMs !== undefined ? {waitMs: disk.waitMs} : {};
+  const base = {decision: 'fence', reason: 'fencing', clauses: ['D10'], ...rest} as const;
+  // If the peer is already being fenced, perhaps on an operator's command, this node waits for the
+  // result.
+  if (peer.fence === 'pending') return {...base, detail: `${peer.node} is being fenced`};
+  if (!isToBeFenced(question) || mayBeCutOff(question, disk)) return null;
+  return {...base, detail: `${peer.node} is silent and will be fenced`};
+}
+
+/** Returns true if the service needs a strong proof, and the peer may be fenced automatically. */
+function isToBeFenced({peer, serviceClass, takeover}: JudgeInput): boolean {
+  if (peer.fence !== 'none' || !peer.heardThisLife || takeover === 'manual') return false;
+  // A peer that announced maintenance is not fenced, and neither is one that holds its lease on the
+  // witness, because it may be alive.
+  if (peer.keepingMs !== null || peer.arbiter?.present === true) return false;
+  return proofRank(proofNeeded[serviceClass]) >= proofRank('P2');
+}
+
+/** Returns true if this node, rather than the peer, may be the one that has lost contact. */
+function mayBeCutOff({own}: JudgeInput, disk: RuleDecision | null): boolean {
+  return own.isolated || own.pingReachable === false || lacksMedium(disk);
+}
+
+/**
+ * Returns true if the decision from all leases says that this node cannot use its shared disks or
+ * the witness.
+ */
+export function lacksMedium(lease: RuleDecision | null): boolean {
+  return lease?.reason === 'disk-unreadable' || lease?.reason === 'arbiter-unreachable';
+}
+
+/**
+ * Extends the message of a refused takeover with the reason why fencing did not help: either
+ * fencing failed, or it is paused because the peer was fenced recently.
+ */
+export function explainFenceFailure(question: JudgeInput, part: RuleDecision): RuleDecision {
+  const {peer, own} = question;
+  const {fence, node} = peer;
+  const needsExplanation = fence === 'failed' || fence === 'damped';
+  if (!needsExplanation || own.isolated || part.decision !== 'refuse') return part;
+  const clauses = [...part.clauses, 'D10'];
+  if (fence === 'damped') {
+    // Automatic fencing is paused because the peer was fenced recently. Mention the pause only if
+    // this node would otherwise fence the peer. In any other case, the message could lead the
+    // operator to fence the peer by hand when that is not safe. To find out, ask `judgeFence` as if
+    // there were no pause.
+    if (judgeFence({...question, peer: {...peer, fence: 'none'}}, part) === null) return part;
+    const pause = 'will not be fenced again automatically for a while';
+    const text = `${node} was fenced recently, and ${pause}`;
+    return {...part, reason: 'fenced-recently', detail: `${text}; ${part.detail}`, clauses};
+  }
+  const detail = `${node} is silent and could not be fenced; ${part.detail}`;
+  return {...part, reason: 'fence-failed', detail, clauses};
+}
