@@ -6,6 +6,7 @@
 import {view, type Engine} from '../../../engine/index.ts';
 import type {NodeName} from '../../../base/common/ids.ts';
 import type {Observer} from '../observer.ts';
+import {noteJudged} from './coverage.ts';
 import type {Report} from './rule.ts';
 
 export class Authenticity implements Observer {
@@ -18,6 +19,7 @@ export class Authenticity implements Observer {
 
   onForgery(node: NodeName, engine: Engine, moment: 'before' | 'after'): void {
     const digest = digestOf(engine);
+    if (moment === 'after') noteJudged('S8');
     if (moment === 'before') this.#before = digest;
     else if (digest !== this.#before) {
       const text = `forged data changed the state of this daemon: ${this.#before} -> ${digest}`;

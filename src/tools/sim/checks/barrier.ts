@@ -6,6 +6,7 @@
 import type {Timing} from '../../../config/types.ts';
 import type {NodeName} from '../../../base/common/ids.ts';
 import type {DaemonEvent, Observer, ScriptCall, Turn} from '../observer.ts';
+import {noteJudged} from './coverage.ts';
 import type {Ledger} from './ledger.ts';
 import {isExcused, type Excuse, type Report} from './rule.ts';
 
@@ -43,7 +44,9 @@ export class StallBarrier implements Observer {
     if (event !== 'resumed') return;
     const pauseMs = atMs - this.#ledger.blind(node).sinceMs;
     const {timing} = this.#ledger.world.config;
-    if (!isExcused(shortPause, {...timing, pauseMs})) this.#barred.add(node);
+    if (isExcused(shortPause, {...timing, pauseMs})) return;
+    noteJudged('S4');
+    this.#barred.add(node);
   }
 
   onTurn({node, input, effects}: Turn): void {
@@ -61,9 +64,9 @@ export class StallBarrier implements Observer {
 
   onScript({node, plan, action}: ScriptCall): void {
     const key = `${node}/${plan.id}`;
-    if (isExcused(underWay, {action, isBegun: this.#begun.has(key)})) return;
-    this.#begun.add(key);
-    if (!this.#barred.has(node)) return;
+    const isBegun = this.#begun.has(key);
+    if (action !== 'stop') this.#begun.add(key);
+    if (!this.#barred.has(node) || isExcused(underWay, {action, isBegun})) return;
     const text =
       `the daemon resumed after a pause and began action ${plan.id} before it had read the ` +
       'packets that arrived during the pause';

@@ -2,6 +2,7 @@
 
 import {ordersMax, servicesPerTurnMax} from '../../../base/common/limits.ts';
 import type {Observer, Turn} from '../observer.ts';
+import {noteJudged} from './coverage.ts';
 import type {Ledger} from './ledger.ts';
 import type {Report} from './rule.ts';
 
@@ -28,6 +29,7 @@ export class Bounds implements Observer {
   onTurn({node, engine, effects}: Turn): void {
     const sizes = this.#ledger.world.daemon(node)?.queueSizes;
     const {length: services} = engine.services;
+    noteJudged('S12');
     this.#check(node, 'effects in one turn', effects.length, effectsMax);
     this.#check(node, 'orders', engine.commandsInProgress.size, ordersMax);
     this.#check(node, 'dirty services', engine.dirty.length, services);

@@ -8,6 +8,7 @@ import type {Command} from '../../../state/types.ts';
 import {exitCodes} from '../../../base/common/exit-codes.ts';
 import type {NodeName, ServiceName} from '../../../base/common/ids.ts';
 import type {Observer, ScriptCall, Turn} from '../observer.ts';
+import {noteJudged} from './coverage.ts';
 import type {Ledger} from './ledger.ts';
 import {repair, isExcused, type Excuse, type Report} from './rule.ts';
 
@@ -101,7 +102,9 @@ export class BySite implements Observer {
       (one) => one.node === node && one.group.has(service.name),
     );
     const isOrdered = this.#ordered.has(service.name);
-    if (needsOrder && !isOrdered && !isExcused(unordered, {isRepair, isReturn})) {
+    const isBroken = needsOrder && !isOrdered && !isExcused(unordered, {isRepair, isReturn});
+    if (isBroken || (needsOrder && isOrdered)) noteJudged('S14');
+    if (isBroken) {
       const text = isThere
         ? 'the service was started at the disaster site'
         : 'the service was moved back to the main site';

@@ -11,6 +11,7 @@ import {isDown} from '../../../state/claims.ts';
 import type {RecordEntry} from '../../../state/types.ts';
 import type {Observer, Turn} from '../observer.ts';
 import type {Contact} from './contact.ts';
+import {noteJudged} from './coverage.ts';
 import {areInStep, type AtService, type Duty} from './duties.ts';
 import type {Ledger} from './ledger.ts';
 import {isExcused, type Excuse, type Report} from './rule.ts';
@@ -76,6 +77,7 @@ export class ChildOrder implements Observer {
     if (data['to'] !== 'STARTING') return;
     for (const tie of tiesToParents(this.#ledger.world.config.services, service)) {
       if (tie.kind === 'soft' || !this.#isCalm()) continue;
+      noteJudged('S21');
       if (placesOf(tie, node).some((one) => this.#wasUp(one, tie, atMs))) continue;
       const text = `the service starts before its parent ${tie.parent.name}`;
       this.#report({rule: 'S21', node, service, text});
@@ -89,6 +91,7 @@ export class ChildOrder implements Observer {
     const ties = tiesToChildren(world.config.services, service);
     if (ties.length === 0 || !this.#isCalm()) return;
     if (isExcused(hastyStop, {ledger, node, service: ledger.first(service), reason})) return;
+    noteJudged('S21');
     const sinceMs = this.#ledger.state(node, service)!.sinceMs;
     for (const tie of ties) {
       const {name, nodes, resources} = tie.child;

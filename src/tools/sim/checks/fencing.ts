@@ -13,6 +13,7 @@ import type {FenceReport} from '../../../failover/types.ts';
 import type {NodeName} from '../../../base/common/ids.ts';
 import type {DaemonEvent, Observer, Turn} from '../observer.ts';
 import type {DurableEffect} from '../storage.ts';
+import {noteJudged} from './coverage.ts';
 import type {Ledger} from './ledger.ts';
 import type {Report} from './rule.ts';
 
@@ -38,6 +39,7 @@ export class FenceFirst implements Observer {
   }
 
   onFenceBegin(node: NodeName, over: NodeName, attempt: number): void {
+    noteJudged('S7');
     // Each call of the fence agent needs its own saved decision to fence, and uses it up. A
     // restarted daemon reuses attempt numbers, so a decision left in `#ordered` by the previous
     // daemon could let it pass this check.
@@ -68,6 +70,7 @@ export class FenceFirst implements Observer {
 
   #checkVerdict(node: NodeName, {kind, cause, data}: RecordEntry): void {
     if (kind !== 'verdict' || cause.reason !== 'fenced') return;
+    noteJudged('S7');
     const over = String(data['over']) as NodeName;
     const offMs = this.#offMs.get(over) ?? -Infinity;
     if (offMs < (this.#upMs.get(node) ?? 0)) {

@@ -10,6 +10,7 @@ import type {GuardNews} from '../../../guard/types.ts';
 import type {NodeName} from '../../../base/common/ids.ts';
 import type {DaemonEvent, Observer, Turn} from '../observer.ts';
 
+import {noteJudged} from './coverage.ts';
 import type {Ledger} from './ledger.ts';
 import {isExcused, type Excuse, type Report} from './rule.ts';
 import {appliesToNode, isActiveDirective} from '../../../state/order-row.ts';
@@ -180,6 +181,7 @@ export class FrozenSilence implements Observer {
     } else if (kind === 'verdict' && data['decision'] === 'take') {
       const over = String(data['over']) as NodeName;
       if (!this.#running.has(`${over}/${service}`)) return;
+      if (!this.#frozen.has(`${over}/${service}`) && !this.#frozen.has(over)) return;
       const {turn} = this.#ledger.heardMade(node, over);
       const isHeard = (what: string): boolean => {
         const since = this.#frozen.get(what) ?? Infinity;
@@ -250,7 +252,8 @@ export class FrozenSilence implements Observer {
     const key = `${node}/${service}`;
     const isResumed = kind === 'start' && this.#resumed.delete(key);
     const isUnfinished = !isResumed && this.#unfinished.delete(key);
-    if (isExcused(frozenActs, {kind, verb, isResumed, isUnfinished})) return;
+    const isBarred = this.#frozen.has(key) || (kind === 'start' && this.#frozen.has(node));
+    if (!isBarred || isExcused(frozenActs, {kind, verb, isResumed, isUnfinished})) return;
     if (this.#frozen.has(key)) {
       const text = `the daemon issued action ${id} although the service is frozen`;
       this.#report({rule: 'S6', node, service, text});
@@ -263,6 +266,10 @@ export class FrozenSilence implements Observer {
 
   #mark(key: string, frozen: boolean): void {
     if (!frozen) this.#frozen.delete(key);
-    else if (!this.#frozen.has(key)) this.#frozen.set(key, this.#ledger.turn);
+    else if (!this.#frozen.has(key)) {
+      // The rule is obeyed by doing nothing, so each freeze counts as one case.
+      noteJudged('S6');
+      this.#frozen.set(key, this.#ledger.turn);
+    }
   }
 }

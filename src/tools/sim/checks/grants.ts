@@ -15,6 +15,7 @@ import type {Command, Effect, RecordEntry} from '../../../state/types.ts';
 import type {ActionPlan} from '../../../failover/types.ts';
 import type {NodeName, ServiceName} from '../../../base/common/ids.ts';
 import type {Observer, ScriptCall, Turn} from '../observer.ts';
+import {noteJudged} from './coverage.ts';
 import type {Ledger} from './ledger.ts';
 import {flexService, isExcused, repair, startsService} from './rule.ts';
 import type {Excuse, Report} from './rule.ts';
@@ -193,13 +194,10 @@ export class Grants implements Observer {
     this.#begun.add(key);
     const start = {node, plan, atMs};
     const record = this.#ledger.plan(node, plan.id);
+    if (record === undefined && isExcused(unrecorded, plan)) return;
+    noteJudged('S2');
     if (record === undefined) {
-      if (!isExcused(unrecorded, plan))
-        this.#fail(
-          'S2',
-          start,
-          'the first start script ran before the decision to start was saved',
-        );
+      this.#fail('S2', start, 'the first start script ran before the decision to start was saved');
     } else if (record.cause.detail === '')
       this.#fail('S2', start, 'the journal record of this action gives no reason');
     const isStart = startsService(plan) && record?.data['repair'] !== true;
@@ -235,15 +233,26 @@ export class Grants implements Observer {
         reason: verdict?.cause.reason,
       };
       this.#checkPeer(start, passed);
-      const isActive = world.machine(other).isActive(service.name);
-      if (reason === 'handed-over' && isActive && !isExcused(unstopped, passed)) {
-        this.#fail(
-          'S9',
-          start,
-          `the service was started after a handover, but is still active on ${other}`,
-        );
-      }
+      this.#checkFailedStop(start, passed);
+      if (reason === 'handed-over') this.#checkHandover(start, passed);
     }
+  }
+
+  #checkHandover(start: Start, passed: Passed): void {
+    const {service, other} = passed;
+    const isActive = this.#ledger.world.machine(other).isActive(service.name);
+    if (isActive && isExcused(unstopped, passed)) return;
+    noteJudged('S9');
+    if (!isActive) return;
+    const text = `the service was started after a handover, but is still active on ${other}`;
+    this.#fail('S9', start, text);
+  }
+
+  #checkFailedStop(start: Start, passed: Passed): void {
+    const {service, other} = passed;
+    const latchedTurn = this.#latched.get(`${other}/${service.name}`);
+    if (latchedTurn === undefined || isExcused(pastFailedStop, {...passed, latchedTurn})) return;
+    this.#fail('S10', start, `the service was started although ${other} could not stop it`);
   }
 
   #checkPeer(start: Start, passed: Passed): void {
@@ -255,14 +264,9 @@ export class Grants implements Observer {
     const media = [...links, ...disks];
     const silentMs =
       start.atMs - this.#ledger[lease === 'short' ? 'latestMs' : 'heardMs'](start.node, other);
-    const latchedTurn = this.#latched.get(`${other}/${service.name}`);
-    if (latchedTurn !== undefined && !isExcused(pastFailedStop, {...passed, latchedTurn})) {
-      this.#fail('S10', start, `the service was started although ${other} could not stop it`);
-    }
     if (proof === undefined) {
-      if (isExcused(unproved, passed)) return;
       const unseenMs = start.atMs - this.#ledger.seenMs(start.node, other);
-      if (unseenMs < longestDeadMs(media) + slackMs) return;
+      if (unseenMs < longestDeadMs(media) + slackMs || isExcused(unproved, passed)) return;
       this.#fail(
         'S2',
         start,
@@ -295,7 +299,10 @@ export class Grants implements Observer {
     const known = this.#starts.get(plan.service) ?? [];
     for (const earlier of known) {
       const {epoch} = earlier.plan;
-      if (plan.epoch > epoch || isExcused(unknownEpoch, {...decided, node, earlier})) continue;
+      const isHigher = plan.epoch > epoch;
+      if (!isHigher && isExcused(unknownEpoch, {...decided, node, earlier})) continue;
+      noteJudged('S3');
+      if (isHigher) continue;
       const before = `epoch ${epoch} on ${earlier.node}`;
       const text =
         `the service was started with epoch ${plan.epoch}, but an earlier start already had ` +
@@ -318,8 +325,11 @@ export class Grants implements Observer {
     if (entry.kind !== 'transition') return;
     const key = `${node}/${entry.service}`;
     const to = entry.data['to'];
-    if (to === 'STOP_FAILED') this.#latched.set(key, this.#ledger.turn);
-    else if (to !== 'STOPPING' && to !== 'UNKNOWN') this.#latched.delete(key);
+    if (to === 'STOP_FAILED') {
+      // Rule S10 is obeyed by doing nothing, so each failed stop counts as one case.
+      noteJudged('S10');
+      this.#latched.set(key, this.#ledger.turn);
+    } else if (to !== 'STOPPING' && to !== 'UNKNOWN') this.#latched.delete(key);
   }
 
   #fail(rule: RuleId, {node, plan}: Start, text: string): void {

@@ -11,6 +11,7 @@ import type {ClusterConfig, ServiceConfig} from '../../../config/types.ts';
 import type {NodeName} from '../../../base/common/ids.ts';
 import type {Observer, ScriptCall} from '../observer.ts';
 import type {Circumstances, Sight} from './circumstances.ts';
+import {noteJudged} from './coverage.ts';
 import type {Ledger} from './ledger.ts';
 import {flexService, isExcused, startsService, type Excuse, type Report} from './rule.ts';
 
@@ -75,18 +76,14 @@ export class LeaseMonotony implements Observer {
 
   #checkHolder(call: ScriptCall, holder: NodeName): void {
     const {world} = this.#ledger;
-    const machine = world.machine(holder);
-    const engine = world.daemon(holder)?.engine;
-    const service = engine?.byName.get(call.plan.service);
-    if (engine === undefined || service === undefined) return;
-    if (!machine.isActive(call.plan.service) || !isLeased(engine, service)) return;
-    const state = this.#ledger.state(holder, call.plan.service)?.state;
-    if (state !== 'STARTED' && state !== 'STARTING') return;
-    const start = this.#circumstances.start(world.machine(call.node), call.plan.service);
-    const sight = start?.sights.get(machine);
-    const found = {ledger: this.#ledger, service: service.config, node: holder, sight};
-    if (isExcused(earlyStart, found)) return;
-    const restMs = machine.virtualMs(new NodeLease(engine).mustBeStoppedMs(service)) - call.atMs;
+    const restMs = this.#restMs(call, holder);
+    if (restMs > 0) {
+      const start = this.#circumstances.start(world.machine(call.node), call.plan.service);
+      const sight = start?.sights.get(world.machine(holder));
+      const service = world.daemon(holder)!.engine.byName.get(call.plan.service)!.config;
+      if (isExcused(earlyStart, {ledger: this.#ledger, service, node: holder, sight})) return;
+    }
+    noteJudged('S5');
     if (restMs <= 0) return;
     this.#report({
       rule: 'S5',
@@ -96,6 +93,19 @@ export class LeaseMonotony implements Observer {
         `the service was started too early (action ${call.plan.id}): ${holder} is still allowed ` +
         `to run it for another ${Math.round(restMs)} ms`,
     });
+  }
+
+  /** Returns how much longer the holder's lease lets it run the service. 0 if it does not run it. */
+  #restMs(call: ScriptCall, holder: NodeName): number {
+    const {world} = this.#ledger;
+    const machine = world.machine(holder);
+    const engine = world.daemon(holder)?.engine;
+    const service = engine?.byName.get(call.plan.service);
+    if (engine === undefined || service === undefined) return 0;
+    if (!machine.isActive(call.plan.service) || !isLeased(engine, service)) return 0;
+    const state = this.#ledger.state(holder, call.plan.service)?.state;
+    if (state !== 'STARTED' && state !== 'STARTING') return 0;
+    return machine.virtualMs(new NodeLease(engine).mustBeStoppedMs(service)) - call.atMs;
   }
 }
 

@@ -12,6 +12,7 @@ import type {Action} from '../actions.ts';
 import type {MediumFaults} from '../medium-faults.ts';
 import type {DaemonEvent, Observer, ScriptCall, Turn} from '../observer.ts';
 import type {World} from '../world.ts';
+import {noteJudged} from './coverage.ts';
 import type {Report} from './rule.ts';
 
 /** The actions that harm no node and no link. */
@@ -40,15 +41,19 @@ export class Media implements Observer {
     this.#isRestHealthy = world.shape.rough !== true;
   }
 
+  /** These rules are obeyed by doing nothing, so the faults that test them count as the cases. */
   onAction(_atMs: number, {verb}: Action): void {
     this.#isRestHealthy &&= harmless.has(verb);
+    if (this.#isOnlyMediumFaulty()) noteJudged('L21');
+    if (this.#faults.some((one) => one.past.size > 0 && this.#isHealthy(one))) noteJudged('L22');
+    if (this.#deadWriter() !== undefined) noteJudged('S24');
   }
 
   onDecision({node, effects}: Turn): void {
     for (const effect of effects) {
       if (effect.type !== 'record') continue;
       const {cause, service, data} = effect.entry;
-      if (cause.reason === 'medium-disqualified' && this.#isHealthy(data['medium']))
+      if (cause.reason === 'medium-disqualified' && this.#isHealthy(this.#faultsOf(data['medium'])))
         this.#report({rule: 'L22', node, service, text: `${cause.detail}, but it is healthy`});
       if (cause.reason !== 'dual-active' && cause.reason !== 'fence-lied') continue;
       const dead = this.#deadWriter();
@@ -70,10 +75,14 @@ export class Media implements Observer {
     if (event === 'power-off') this.#harm(node, null, 'the node is reset');
   }
 
+  #faultsOf(id: unknown): MediumFaults {
+    return (this.#world.disks.find(({config}) => config.id === id) ?? this.#world.etcd!).faults;
+  }
+
   /** A medium is healthy even if it is slow, unreachable or throttled, or refuses a late write. */
-  #isHealthy(id: unknown): boolean {
-    const disk = this.#world.disks.find(({config}) => config.id === id);
-    const {past, isDamaged} = (disk ?? this.#world.etcd!).faults;
+  #isHealthy(faults: MediumFaults): boolean {
+    const disk = this.#world.disks.find((one) => one.faults === faults);
+    const {past, isDamaged} = faults;
     const late = disk?.acceptsLateWrites === true ? [] : ['delay', 'duplicate'];
     return !isDamaged && [...past].every((one) => one === 'throttle' || late.includes(one));
   }
@@ -84,8 +93,12 @@ export class Media implements Observer {
     return writers.find((one) => !this.#world.machine(one).powered);
   }
 
+  #isOnlyMediumFaulty(): boolean {
+    return this.#isRestHealthy && this.#faults.some(({past}) => past.size > 0);
+  }
+
   #harm(node: NodeName, service: GuardNews['service'] | null, harm: string): void {
-    if (!this.#isRestHealthy || this.#faults.every(({past}) => past.size === 0)) return;
+    if (!this.#isOnlyMediumFaulty()) return;
     const text = `${harm}, although only a medium has failed and the nodes reach each other`;
     this.#report({rule: 'L21', node, service, text});
   }

@@ -13,6 +13,7 @@ import type {NodeName, ServiceName} from '../../../base/common/ids.ts';
 import type {Action} from '../actions.ts';
 import type {DaemonEvent, Observer, Turn} from '../observer.ts';
 import type {Contact} from './contact.ts';
+import {noteJudged} from './coverage.ts';
 import {cloned, oldFiles, storageFaulty, type AtNode} from './duties.ts';
 import type {Ledger} from './ledger.ts';
 import {isExcused, type Excuse, type Report} from './rule.ts';
@@ -114,8 +115,9 @@ export class NeedlessEnd implements Observer {
     if (kind === 'reset') this.#checkReset(node, service, atMs);
     if (kind === 'stopping') this.#doomed.add(`${node}/${service}`);
     if (kind === 'stopped' || kind === 'resumed') return;
-    if (isExcused(unleased, {kind})) return;
     const why = this.#whyMayRun(node, service, atMs);
+    if (why !== null && isExcused(unleased, {kind})) return;
+    noteJudged('S17');
     if (why === null) return;
     this.#report({rule: 'S17', node, service, text: `the guard acts (${kind}) although ${why}`});
   }
@@ -126,7 +128,6 @@ export class NeedlessEnd implements Observer {
       const {service, cause, data} = effect.entry;
       const key = `${node}/${service}`;
       if (data['to'] === 'STOPPED') this.#doomed.delete(key);
-      if (isExcused(completed, {isBegun: this.#doomed.has(key)})) continue;
       const isLost = cause.reason === 'lease-lost' || cause.reason === 'guard-suspended';
       if (isLost && service !== null) this.#checkContact(node, service);
     }
@@ -137,8 +138,11 @@ export class NeedlessEnd implements Observer {
     const service = config.services.find((one) => one.name === name);
     const others = service?.nodes.filter((other) => other !== node) ?? [];
     const contactMs = this.#contact.contactMs(node, others);
-    if (others.length === 0 || contactMs < 2 * config.timing.deadMs) return;
-    if (cloned.covers({ledger: this.#ledger})) return;
+    const isNeedless = others.length > 0 && contactMs >= 2 * config.timing.deadMs;
+    if (isNeedless && isExcused(completed, {isBegun: this.#doomed.has(`${node}/${name}`)})) return;
+    if (isNeedless && isExcused([cloned], {ledger: this.#ledger})) return;
+    noteJudged('S17');
+    if (!isNeedless) return;
     const text = 'the service is given up for a lost lease, although all nodes hear each other';
     this.#report({rule: 'S17', node, service: name, text});
   }
@@ -166,6 +170,7 @@ export class NeedlessEnd implements Observer {
         one.stoppedMs < atMs - learnMs &&
         one.unaskableUntilMs < one.stoppedMs,
     );
+    noteJudged('S18');
     if (!isGone) return;
     this.#report({rule: 'S18', node, service, text: 'the guard resets the node for nothing'});
   }

@@ -10,6 +10,7 @@ import type {NodeName} from '../../../base/common/ids.ts';
 import type {OffOrder} from '../bmc.ts';
 import type {Sender} from '../network.ts';
 import type {DaemonEvent, Observer, Turn} from '../observer.ts';
+import {noteJudged} from './coverage.ts';
 import type {Ledger} from './ledger.ts';
 import {PairMap} from './pair-map.ts';
 import {isExcused, type RemediedExcuse, type Report} from './rule.ts';
@@ -139,13 +140,15 @@ export class NeedlessFence implements Observer {
 
   onSwitchOff(node: NodeName, {by, sentMs}: OffOrder, atMs: number): void {
     const {sinceMs, lastMs} = this.#runs.of(by, node);
-    if (atMs - lastMs > this.#gapMs()) return;
+    const isHeard = atMs - lastMs <= this.#gapMs();
     const victim = {
       ...this.#shots.of(by, node),
       hasFailedStop: this.#failedStops.has(node),
       heardForMs: sentMs - sinceMs,
     };
-    if (isExcused(fenceExcuses, victim)) return;
+    if (isHeard && isExcused(fenceExcuses, victim)) return;
+    noteJudged('S16');
+    if (!isHeard) return;
     const text = `${node} is switched off although its frames reach this machine`;
     this.#report({rule: 'S16', node: by, service: null, text});
   }
@@ -157,7 +160,10 @@ export class NeedlessFence implements Observer {
     const contactMs = (other: NodeName): number =>
       Math.min(this.#heardForMs(node, other), this.#heardForMs(other, node));
     const living = others.filter((other) => world.daemon(other) !== null);
-    if (living.length === 0 || living.some((other) => contactMs(other) === 0)) return;
+    if (living.length === 0 || living.some((other) => contactMs(other) === 0)) {
+      noteJudged('S16');
+      return;
+    }
     this.#noteScripts(node);
     const {config} = world.configured(node);
     const reset = {
@@ -168,6 +174,7 @@ export class NeedlessFence implements Observer {
         others.some((other) => world.configured(other).config.digest !== config.digest),
     };
     if (isExcused(resetExcuses, reset)) return;
+    noteJudged('S16');
     const text = 'the node resets itself although all nodes hear it and its services obey';
     this.#report({rule: 'S16', node, service: null, text});
   }

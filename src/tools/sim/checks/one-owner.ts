@@ -10,6 +10,7 @@ import type {Machine} from '../machine.ts';
 import type {Observer, Turn} from '../observer.ts';
 import {heldBy} from '../texts/samples.ts';
 import type {World} from '../world.ts';
+import {noteJudged} from './coverage.ts';
 import {excuses} from './excuses.ts';
 import {isExcused, type Report} from './rule.ts';
 import {lookMs, type Witnesses} from './single-effect.ts';
@@ -58,6 +59,7 @@ export class OneOwner implements Observer {
         }
       }
     }
+    if (this.#sinceMs.size === 0 && owners.size > 0) noteJudged('S22');
     if (this.#sinceMs.size === 0 || this.#isWatching) return;
     this.#isWatching = true;
     clock.at(clock.nowMs() + lookMs, () => {
@@ -69,6 +71,7 @@ export class OneOwner implements Observer {
   #isWrong(thing: string, pair: readonly [Owner, Owner], sinceMs: number): boolean {
     if (Number.isNaN(sinceMs)) return true;
     if (this.#isExcused(pair, sinceMs)) return false;
+    noteJudged('S22');
     const owners = pair.map(({machine, service}) => `${service} on ${machine.node}`);
     const text = `${thing} has two owners: ${owners.join(' and ')}`;
     this.#report({rule: 'S22', node: null, service: null, text, kind: thing});
@@ -108,6 +111,7 @@ export function checkNothingLeft(world: World, report: Report): void {
       return resources.filter((one) => !one.disabled && (runs || one.standby)).map(heldBy);
     });
     for (const thing of world.machine(node).holdings.up()) {
+      noteJudged('L4');
       if (meant.includes(thing)) continue;
       report({rule: 'L4', node, service: null, text: `${thing} is left behind`, kind: 'left'});
     }

@@ -11,6 +11,7 @@ import type {GuardNews} from '../../../guard/types.ts';
 import type {NodeName, ServiceName} from '../../../base/common/ids.ts';
 import type {Machine} from '../machine.ts';
 import type {Observer, ScriptCall} from '../observer.ts';
+import {noteJudged} from './coverage.ts';
 import {excuses} from './excuses.ts';
 import {isExcused, type Report} from './rule.ts';
 import type {Suspect} from './suspect.ts';
@@ -77,6 +78,7 @@ export class SingleEffect implements Observer {
     const {flex} = service;
     const count = flex === undefined ? active.length : new Set(active.map(({node}) => node)).size;
     if (count <= (flex?.max ?? 1)) {
+      if (count > 0) noteJudged(ruleOf(service, active));
       this.#duals.delete(service.name);
       return;
     }
@@ -143,12 +145,19 @@ export class SingleEffect implements Observer {
         ? `a clone of ${node}`
         : `${node} ${ledger.state(node, service.name)?.state ?? 'UNKNOWN'}`,
     );
-    const isPromoted = service.resources.some(
-      ({part, rid}) =>
-        part === 'primary' && machines.every((one) => one.resource(service.name, rid).active),
-    );
-    const rule = service.flex === undefined ? (isPromoted ? 'S19' : 'S1') : 'S20';
+    const rule = ruleOf(service, machines);
+    noteJudged(rule);
     const text = `the service (class ${serviceClass}) ${texts[rule]}: ${states.join(' and ')}`;
     this.#report({rule, node: null, service: service.name, text});
   }
+}
+
+/** Returns the rule that limits the service, given the machines on which it is active. */
+function ruleOf(service: ServiceConfig, machines: readonly Machine[]): keyof typeof texts {
+  if (service.flex !== undefined) return 'S20';
+  const isPromoted = service.resources.some(
+    ({part, rid}) =>
+      part === 'primary' && machines.every((one) => one.resource(service.name, rid).active),
+  );
+  return isPromoted ? 'S19' : 'S1';
 }

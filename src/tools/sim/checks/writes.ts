@@ -222,7 +222,10 @@ class Writes implements Observer, Client {
 
   #check(copy: Copy, deed: string): void {
     const lack = lackOf(copy.head, this.#confirmed);
-    if (lack === 0) return;
+    if (lack === 0) {
+      noteJudged('S23');
+      return;
+    }
     const {disks, etcd} = this.#world;
     const traces = {
       writer: this.#losses.get(this.#confirmedBy),
@@ -230,6 +233,7 @@ class Writes implements Observer, Client {
       isUnaware: [...disks, etcd].some((medium) => medium?.unaware.includes(copy.node) === true),
     };
     if (isExcused(untraced, traces)) return;
+    noteJudged('S23');
     const lacked = `${lack} writes that ${this.#confirmedBy} has confirmed`;
     const text = `${copy.node} ${deed}, and lacks ${lacked}`;
     this.#complain('S23', copy.node, text);
