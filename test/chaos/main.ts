@@ -8,7 +8,6 @@ import {writeFileSync} from 'node:fs';
 import {tmpdir} from 'node:os';
 import {join} from 'node:path';
 import {parseArgs} from 'node:util';
-import {waitMarginMs} from '../../src/config/times/inequalities.ts';
 import {Chance} from '../../src/base/common/chance.ts';
 import {startCluster, type Cluster} from '../cluster/harness/cluster.ts';
 import {clusterObstacle} from '../cluster/harness/obstacle.ts';
@@ -16,6 +15,7 @@ import {Pair, serviceName} from '../cluster/kit/pair.ts';
 import {builtVersion} from '../upgrade/version.ts';
 import {Hands} from './hands.ts';
 import {FaultyMedium} from './medium/faulty-medium.ts';
+import {linesOf, verdictOf, withReplays, type Findings, type Verdict} from './overlaps.ts';
 import {playPostgresql} from './postgresql/play.ts';
 import {postgresqlStages} from './postgresql/stages.ts';
 import {cutIfPromised, playRound, settle, untilPointsAt} from './round.ts';
@@ -24,8 +24,6 @@ import {Totals} from './totals.ts';
 import {writtenResources, Writes} from './writes/writes.ts';
 
 const roundsPerCluster = 10;
-/** A machine that stands still for this long uses up the margin of a lease, ms. */
-const excuseMsMin = waitMarginMs;
 
 const {values} = parseArgs({
   options: {
@@ -67,6 +65,12 @@ async function main(): Promise<number> {
 }
 
 async function playSeed(stage: ChaosStage, seed: number): Promise<void> {
+  const verdicts = await withReplays((attempt) => playOnce(stage, seed, attempt));
+  if (verdicts.includes('excused')) totals.excused.push(seed);
+  if (verdicts.includes('failed')) totals.failed.push(seed);
+}
+
+async function playOnce(stage: ChaosStage, seed: number, attempt: number): Promise<Verdict> {
   const said: string[] = [];
   const say = (text: string): void => {
     said.push(text);
@@ -96,22 +100,25 @@ async function playSeed(stage: ChaosStage, seed: number): Promise<void> {
   const settings = [...(options.settings ?? []), 'hold_down = 2s', ...undamped, ...short];
   const pair = new Pair(cluster, {...options, resources, settings, behaviour: {hasPulse: true}});
   const hands = new Hands(pair, await Writes.begin(cluster), old, medium);
-  const found = await play(hands, {stage, chance: new Chance(seed), say});
+  const findings = await play(hands, {stage, chance: new Chance(seed), say});
+  const found = linesOf(findings);
   await totals.addCluster(hands);
   medium?.addTo(totals);
-  const kept = found === null ? '' : [...said, found, ...recordsOf(hands, cluster)].join('\n');
+  const kept = found.length === 0 ? [] : [...said, ...found, ...recordsOf(hands, cluster)];
   const stalls = await cluster.close();
-  if (found === null) return;
-  const path = join(tmpdir(), `ha-chaos-${stage.name}-${seed}.txt`);
-  writeFileSync(path, kept);
-  say(`FOUND: ${found}\nkept in ${path}`);
-  const longestMs = Math.max(0, ...stalls.map(({lengthMs}) => lengthMs));
-  if (longestMs > 0)
-    say(`the machine stood still ${stalls.length} times, for up to ${longestMs} ms`);
-  (longestMs < excuseMsMin ? totals.failed : totals.excused).push(seed);
+  const verdict = verdictOf(findings, stalls);
+  if (verdict === 'passed') return verdict;
+  const path = join(tmpdir(), `ha-chaos-${stage.name}-${seed}-${attempt}.txt`);
+  writeFileSync(path, kept.join('\n'));
+  say(`FOUND: ${found.join('\n')}\nkept in ${path}`);
+  for (const {atMs, lengthMs} of stalls) {
+    say(`the test machine stalled from ${(atMs - lengthMs) / 1_000} s to ${atMs / 1_000} s`);
+  }
+  if (verdict === 'excused') say('a stall explains each overlap, so this run does not count');
+  return verdict;
 }
 
-/** What is wrong, in words; null: nothing. */
+/** Plays the rounds of one seed, and stops after the first round that has a finding. */
 async function play(
   hands: Hands,
   how: {
@@ -119,8 +126,11 @@ async function play(
     readonly chance: Chance;
     readonly say: (text: string) => void;
   },
-): Promise<string | null> {
-  const faults = (): readonly string[] => [...hands.findings, ...hands.pair.conflicts()];
+): Promise<Findings> {
+  const findings = (...more: readonly string[]): Findings => ({
+    overlaps: hands.writes.overlaps(),
+    others: [...hands.findings, ...hands.writes.faults(), ...more],
+  });
   try {
     let owner = await settle(hands);
     for (let round = 0; round < roundsPerCluster; round += 1) {
@@ -130,28 +140,23 @@ async function play(
       owner = await settle(hands);
       how.say(`well on ${owner} after ${((performance.now() - mendedMs) / 1_000).toFixed(1)} s`);
       if (how.stage.hasPointer) await untilPointsAt(hands, owner);
-      const found = [...faults(), ...hands.writes.faults()];
-      if (found.length > 0) return found.join('\n');
+      const found = findings();
+      if (linesOf(found).length > 0) return found;
     }
     const isCut = await cutIfPromised(hands, owner);
     how.say(isCut ? `the promised takeover from ${owner} took place` : 'no takeover was promised');
     await settle(hands);
-    const lost = [...faults(), ...hands.writes.faults()];
-    if (lost.length > 0) return lost.join('\n');
+    const found = findings();
+    if (linesOf(found).length > 0) return found;
     how.say(`${hands.writes.acknowledged} writes were acknowledged, and all are there once`);
-    return null;
+    return found;
   } catch (error) {
     const seen = hands.names.filter((name) => hands.isOn(name));
     const asked = seen.map(async (name) => {
       const answer = await hands.pair.ha(name, 'explain', serviceName).catch(() => null);
       return `---- for ${name}\n${answer?.stdout ?? ''}`;
     });
-    return [
-      ...faults(),
-      ...hands.writes.faults(),
-      String(error),
-      ...(await Promise.all(asked)),
-    ].join('\n');
+    return findings(String(error), ...(await Promise.all(asked)));
   }
 }
 

@@ -26,7 +26,7 @@ const counted: Readonly<Record<string, (record: JournalRecord) => boolean>> = {
 
 export class Totals {
   rounds = 0;
-  /** The seeds with a finding, and those with one while the machine itself stood still. */
+  /** The seeds that have failed, and those that were replayed because a stall excused a run. */
   readonly failed: number[] = [];
   readonly excused: number[] = [];
   readonly #counts = new Map<string, number>();
@@ -50,7 +50,7 @@ export class Totals {
       ['rounds', this.rounds],
       ...this.#counts,
       [`findings ${this.failed.join(' ')}`, this.failed.length],
-      [`excused findings ${this.excused.join(' ')}`, this.excused.length],
+      [`excused and replayed ${this.excused.join(' ')}`, this.excused.length],
     ];
     return rows.map(([name, count]) => `${String(count).padStart(8)}  ${name}\n`).join('');
   }

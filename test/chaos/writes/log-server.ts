@@ -1,24 +1,29 @@
 /**
  * The application of the service under stress: takes `NUMBER` from a client, writes it to the log,
  * and answers with the number once it is on the disk. Arguments: FILE TURN ADDRESS PORT.
- * Like pulse.sh it notes if it ever runs after another node has started the service.
+ * Like pulse.sh, it records for how long it runs after another node has started the service.
  */
 
 import {appendFileSync, constants, readFileSync} from 'node:fs';
 import {open} from 'node:fs/promises';
 import {createServer} from 'node:net';
+import {uptime} from 'node:os';
 import {createInterface} from 'node:readline';
 import {blockBytes, formatBlock, parseLog} from './log-format.ts';
 
 const [path = '', turnPath = '', address = '', port = ''] = process.argv.slice(2);
 const {HA_EPOCH: epoch, HA_NODE: node = ''} = process.env;
 
-let isBlamed = false;
+let overlapFrom: string | null = null;
 
 function checkTurn(): void {
-  if (isBlamed || readFileSync(turnPath, 'utf8').trim() === node) return;
-  isBlamed = true;
-  appendFileSync(`${path}.twice`, `${node}\n`);
+  if (readFileSync(turnPath, 'utf8').trim() === node) {
+    overlapFrom = null;
+    return;
+  }
+  const now = uptime().toFixed(2);
+  overlapFrom ??= now;
+  appendFileSync(`${turnPath}.overlaps`, `${node} ${overlapFrom} ${now}\n`);
 }
 setInterval(checkTurn, 20);
 

@@ -6,6 +6,7 @@ import {join} from 'node:path';
 import {expect, it, onTestFinished} from 'vitest';
 import {waitFor} from '../../cluster/harness/wait-for.ts';
 import {pulseScript} from '../../cluster/harness/witnessed-service.ts';
+import {readOverlaps, type Overlap} from '../overlaps.ts';
 
 it('blames what runs after another node has started, and nothing that stands still', async () => {
   const folder = mkdtempSync(join(tmpdir(), 'ha-pulse-'));
@@ -28,4 +29,7 @@ it('blames what runs after another node has started, and nothing that stands sti
   expect(conflicts()).toBe(1);
   resumed!.kill('SIGCONT');
   await waitFor('the resumed one is blamed', () => conflicts() === 2);
+  const lasts = ({fromMs, untilMs}: Overlap): boolean => untilMs - fromMs >= 100;
+  await waitFor('the overlap grows', () => readOverlaps(`${turn}.overlaps`).some(lasts));
+  expect(conflicts()).toBe(2);
 });

@@ -1,6 +1,6 @@
 /** A client that writes through the service while the cluster is under stress, and what it lost. */
 
-import {chmodSync, existsSync, readFileSync, writeFileSync} from 'node:fs';
+import {chmodSync, readFileSync, writeFileSync} from 'node:fs';
 import {join} from 'node:path';
 import {fileURLToPath} from 'node:url';
 import type {Cluster} from '../../cluster/harness/cluster.ts';
@@ -8,6 +8,7 @@ import {startOnStation} from '../../cluster/harness/station-process.ts';
 import {waitFor} from '../../cluster/harness/wait-for.ts';
 import {turnPath} from '../../cluster/harness/witnessed-service.ts';
 import {serviceName} from '../../cluster/kit/pair.ts';
+import {readOverlaps, type Overlap} from '../overlaps.ts';
 import {faultsOf, parseLog} from './log-format.ts';
 
 const station = {name: 'client', number: 99};
@@ -87,11 +88,11 @@ export class Writes {
   faults(): readonly string[] {
     // First what was acknowledged: the log may grow meanwhile.
     const {acknowledged} = this;
-    const path = join(this.#shared, 'log.twice');
-    const seconds = existsSync(path) ? readFileSync(path, 'utf8').trim().split('\n') : [];
-    return [
-      ...seconds.map((node) => `two writers: that of ${node} ran after another node had started`),
-      ...faultsOf(parseLog(readFileSync(join(this.#shared, 'log'))), acknowledged),
-    ];
+    return faultsOf(parseLog(readFileSync(join(this.#shared, 'log'))), acknowledged);
+  }
+
+  /** The overlaps of both processes of the service, the log server and pulse.sh. */
+  overlaps(): readonly Overlap[] {
+    return readOverlaps(`${turnPath(this.#shared, serviceName)}.overlaps`);
   }
 }
