@@ -142,11 +142,14 @@ function seconds(ms: number | null | undefined): string {
 }
 
 function recipe(part: Part): string {
-  const rows = part.figures.map(({what, value, worst, runs}) => {
+  const rows = part.figures.map((one) => {
+    const {what, value, worst, runs} = one;
     if (worst === undefined) return [what, seconds(value)];
+    // A run that loses a write publishes nothing, but a client that only reads cannot lose one.
+    const writes = has(one, 'verifiedWrites') ? ', no write lost' : '';
     return runs === 1
-      ? ['one power cut of the active node', `${seconds(value)}, no write lost`]
-      : [`${runs} ${what}`, `median ${seconds(value)}, longest ${seconds(worst)}, no write lost`];
+      ? ['one power cut of the active node', `${seconds(value)}${writes}`]
+      : [`${runs} ${what}`, `median ${seconds(value)}, longest ${seconds(worst)}${writes}`];
   });
   return table(['', 'longest time without an answer'], rows) + paragraph(sourceOf(part));
 }

@@ -86,6 +86,19 @@ test.each([
 });
 
 test.each([
+  [{runs: 1, counts: {verifiedWrites: 40}}, true],
+  [{runs: 20, counts: {verifiedWrites: 40}}, true],
+  [{runs: 1, counts: {verifiedWrites: 0}}, false],
+  [{runs: 20, counts: {verifiedWrites: 0}}, false],
+  [{runs: 1}, false],
+])('a recipe with the power cuts %j claims that no write was lost: %s', (run, claims) => {
+  const cuts = {what: 'power cuts', at: '', value: 3_000, worst: 3_000, unit: 'ms', ...run};
+  const parts = madeParts({...figures, 'recipes/nfs': {...figures['clients']!, figures: [cuts]}});
+  const {text} = parts.find(({name}) => name === 'recipes/nfs')!;
+  expect(text.includes('no write lost')).toBe(claims);
+});
+
+test.each([
   ['README.md', 'A switch needs 25 ms.', 1],
   ['README.md', 'With `dead = 1 s` and 2 nodes.', 0],
   ['docs/a.md', 'The checks take 0.9 %\nof a core.', 1],

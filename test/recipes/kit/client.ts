@@ -28,6 +28,7 @@ export class Client {
   readonly #acknowledged = new Map<number, number>();
   readonly #open = new Set<Promise<void>>();
   #last = 0;
+  #verified = 0;
   readonly #failed: number[] = [];
   #writes = false;
   #loop: Promise<void> = Promise.resolve();
@@ -70,7 +71,9 @@ export class Client {
     const acknowledged = [...this.#acknowledged.keys()];
     const stored = await must([...this.#enter, ...read]);
     const there = new Set(stored.split('\n').map(Number));
-    return acknowledged.filter((number) => !there.has(number));
+    const missing = acknowledged.filter((number) => !there.has(number));
+    this.#verified = acknowledged.length - missing.length;
+    return missing;
   }
 
   /** The number that it tried last. */
@@ -80,6 +83,11 @@ export class Client {
 
   get count(): number {
     return this.#acknowledged.size;
+  }
+
+  /** How many writes the last check has read back. It is 0 if the service stores nothing. */
+  get verified(): number {
+    return this.#verified;
   }
 
   /** The writes after that one which have failed so far. */

@@ -78,14 +78,19 @@ export function recipeTest(name: string, recipe: Recipe): void {
   });
 }
 
-/** `gaps`: of the power cuts, the shortest first. */
-function publishGaps(page: string, plannedMs: number, gaps: readonly number[]): void {
+/** `gaps` are those of the power cuts, the shortest first. */
+function publishGaps(
+  page: string,
+  plannedMs: number,
+  gaps: readonly number[],
+  verifiedWrites: number,
+): void {
   const cuts = {value: gaps[gaps.length >> 1]!, worst: gaps.at(-1)!, runs: gaps.length};
   const load = isLong ? ', while other tests were running' : '';
   const how = `The recipe ran as printed on two nodes${load}.`;
   publish(`recipes/${page}`, `${how} A client sent a request every 200 ms.`, [
     row({what: 'the rehearsal with `ha switch`', value: plannedMs, unit: 'ms', runs: 1}),
-    row({what: 'power cuts of the active node', unit: 'ms', ...cuts}),
+    row({what: 'power cuts of the active node', unit: 'ms', ...cuts, counts: {verifiedWrites}}),
   ]);
 }
 
@@ -140,15 +145,15 @@ class Play {
       await hang(await this.#untilReady(), {service, program, client, onEnded: whileAllOff});
       await this.#untilReady();
     }
-    const {count} = client;
     expect(await client.lost()).toEqual([]);
     await this.#recipe.after?.(this.#cluster, this.#machines);
     gaps.sort((left, right) => left - right);
     const [shortest, median, longest] = [0, gaps.length >> 1, -1].map((at) => gaps.at(at));
     const figures = {planned, shortest, median, longest};
     const words = Object.entries(figures).map(([word, ms]) => `${word} ${ms?.toFixed(0)} ms`);
-    console.info(`${gaps.length} power cuts, ${count} writes, none lost; ${words.join(', ')}`);
-    if (isPublishing()) publishGaps(page, planned, gaps);
+    const requests = `${client.count} requests answered, ${client.verified} writes read back`;
+    console.info(`${gaps.length} power cuts, ${requests}; ${words.join(', ')}`);
+    if (isPublishing()) publishGaps(page, planned, gaps, client.verified);
   }
 
   /** Cuts the power of the active node; how long the client waited. Then the node is repaired. */
