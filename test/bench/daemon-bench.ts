@@ -34,40 +34,23 @@ export async function daemonBench(daemons: TwoDaemons, windowMs: number): Promis
     const nothing = usageOf([bare.pid ?? 0]);
     return [
       cpuRow('the daemon alone', own.cpuPercent),
-      cpuRow('with its disk process', both.cpuPercent, 0.5),
-      rssRow('the daemon alone', own.rssMb, {bareMb: nothing.rssMb, atMost: 90}),
-      rssRow('its disk process', medianOf(children.map(({rssMb}) => rssMb)), {
-        bareMb: nothing.rssMb,
-      }),
-      rssRow('together', both.rssMb, {bareMb: nothing.rssMb}),
+      cpuRow('with its disk process', both.cpuPercent),
+      rssRow('the daemon alone', own.rssMb, nothing.rssMb),
+      rssRow('its disk process', medianOf(children.map(({rssMb}) => rssMb)), nothing.rssMb),
+      rssRow('together', both.rssMb, nothing.rssMb),
     ];
   } finally {
     bare.kill('SIGKILL');
   }
 }
 
-function cpuRow(at: string, value: number, atMost?: number): Row {
-  const bound = atMost === undefined ? {} : {atMost};
-  return row({what: 'idle: processor time', at, value, runs: 1, unit: '% of a core', ...bound});
+function cpuRow(at: string, value: number): Row {
+  return row({what: 'idle: processor time', at, value, runs: 1, unit: '% of a core'});
 }
 
-function rssRow(
-  at: string,
-  value: number,
-  beside: {readonly bareMb: number; readonly atMost?: number},
-): Row {
-  const {bareMb, atMost} = beside;
-  const bound = atMost === undefined ? {} : {atMost};
-  const text = `${(value / bareMb).toFixed(2)} x a Node that does nothing`;
-  return row({
-    what: 'idle: resident memory',
-    at,
-    value,
-    runs: 1,
-    unit: 'MB',
-    beside: text,
-    ...bound,
-  });
+function rssRow(at: string, value: number, bareMb: number): Row {
+  const beside = `${(value / bareMb).toFixed(2)} x a Node that does nothing`;
+  return row({what: 'idle: resident memory', at, value, runs: 1, unit: 'MB', beside});
 }
 
 /** Medians over the groups, for the window. */

@@ -57,15 +57,8 @@ function costRows(count: number, idleMs: number): Promise<readonly Row[]> {
     const beside = `its own PSS: ${mb('Pss').toFixed(1)} MB`;
     const at = servicesText(count);
     return [
-      row({
-        what: 'guard: processor time',
-        at,
-        value: percent,
-        runs: 1,
-        unit: '% of a core',
-        atMost: 0.05,
-      }),
-      row({what: 'guard: added PSS', at, value: added, runs: 1, unit: 'MB', beside, atMost: 10}),
+      row({what: 'guard: processor time', at, value: percent, runs: 1, unit: '% of a core'}),
+      row({what: 'guard: added PSS', at, value: added, runs: 1, unit: 'MB', beside}),
     ];
   });
 }

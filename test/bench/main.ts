@@ -12,9 +12,9 @@
  *                    [--minutes OF_THE_SOAK]
  *
  * `growth`, `reload`, `soak` and `hiccups` take long and run only if named, or with `--all`.
- * `--commands` selects lines of `growth`, `--events` and `--products` those of `hiccups`. If one of
- * their targets is missed, the exit code is 1. With `PUBLISH=1` a whole run of `hiccups` or
- * `clients` replaces its figures in docs/figures.json.
+ * `--commands` selects lines of `growth`, `--events` and `--products` those of `hiccups`. If any
+ * part misses a target, the exit code is 1. With `PUBLISH=1` a whole run of `hiccups` or `clients`
+ * replaces its figures in docs/figures.json.
  */
 
 import {writeFileSync} from 'node:fs';
@@ -37,7 +37,7 @@ import {hastBench} from './hast-bench.ts';
 import {hiccupsBench} from './hiccups/hiccups-bench.ts';
 import {journalBench} from './journal-bench.ts';
 import {lunsBench} from './luns-bench.ts';
-import {busyCores, table, type Row} from './measure.ts';
+import {busyCores, exitCodeOf, table, type Row} from './measure.ts';
 import {memoryBench} from './memory-bench.ts';
 import {methodOf} from './methods.ts';
 import {parallelBench} from './parallel-bench.ts';
@@ -146,11 +146,9 @@ async function main(): Promise<number> {
     process.stderr.write('bench: this machine is busy; what follows may not mean much\n');
   }
   const rows: Row[] = [];
-  let isMissed = false;
   for (const name of names) {
     process.stderr.write(`bench: ${name} ...\n`);
     const found = await benches[name]!();
-    isMissed ||= long.has(name) && found.some(({met}) => met === false);
     rows.push(...found);
     const method = isPublishing() && products === null ? await methodOf(name, idleMs) : null;
     if (method !== null) publish(name, method, events === null ? found : withRepeated(name, found));
@@ -160,7 +158,7 @@ async function main(): Promise<number> {
     const result = {at: new Date().toISOString(), machine: machine(), load, rows};
     writeFileSync(values.json, `${JSON.stringify(result, null, 2)}\n`);
   }
-  return isMissed ? 1 : 0;
+  return exitCodeOf(rows);
 }
 
 process.exitCode = await main();

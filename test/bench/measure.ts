@@ -92,6 +92,10 @@ export function row({what, at = '', value, unit, beside = '', atMost, ...more}: 
   return {what, at, value, unit, beside, target, met, ...more};
 }
 
+/** A run fails if any of its figures misses a target, whichever part has measured it. */
+export const exitCodeOf = (rows: readonly Row[]): number =>
+  rows.some(({met}) => met === false) ? 1 : 0;
+
 /** The rows of one benchmark as a Markdown table with aligned columns. */
 export function table(rows: readonly Row[]): string {
   const head = ['what', 'at', 'value', 'beside', 'target'];

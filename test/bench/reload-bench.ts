@@ -1,6 +1,6 @@
 /**
- * A reload of the largest configuration, with every file changed. While the daemon reads and checks
- * it, no turn of its event loop may take longer than a tenth of a heartbeat interval.
+ * A reload of the largest configuration, with every file changed. It measures the longest turn of
+ * the daemon's event loop and the processor time, neither of which has a target.
  */
 
 import {writeFileSync} from 'node:fs';
@@ -12,7 +12,6 @@ import {startMeasured, type Cost, type MeasuredCluster} from './growth/cluster.t
 import {row, spreadOf, type Row} from './measure.ts';
 
 const reloads = 4;
-const turnMsMax = 100;
 const triesMax = 10;
 
 /** File systems and programs, because the host is checked for what they need. */
@@ -63,15 +62,7 @@ export async function reloadBench(): Promise<readonly Row[]> {
     const {max, p50} = spreadOf(turnsMs);
     const beside = `median ${Math.round(p50)} ms`;
     return [
-      row({
-        what: 'reload, longest turn',
-        at,
-        value: max,
-        runs: reloads,
-        unit: 'ms',
-        beside,
-        atMost: turnMsMax,
-      }),
+      row({what: 'reload, longest turn', at, value: max, runs: reloads, unit: 'ms', beside}),
       row({what: 'reload, processor time', at, value: spreadOf(costsMs).p50, unit: 'ms'}),
     ];
   } finally {

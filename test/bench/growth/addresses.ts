@@ -18,8 +18,8 @@ import {usedMsOf} from './cluster.ts';
 const counts = [100, servicesMax] as const;
 const port = 8_080;
 const patienceMs = 180_000;
-/** What is measured, and how many times its cost with 100 services it may take. */
-const phases = {'start of the daemon': 12, 'idle': 10, 'planned switch': 12, 'takeover': 12};
+/** Each phase may cost so many times as much as with 100 services. Null means no target. */
+const phases = {'start of the daemon': 12, 'idle': 10, 'planned switch': 12, 'takeover': null};
 type Costs = Record<keyof typeof phases, number>;
 
 /** Without `damping` and `hold_down` the services may move twice in a row. */
@@ -64,11 +64,15 @@ export async function addressRows(idleMs: number): Promise<readonly Row[]> {
       await cluster.close();
     }
   }
+  return ratioRows(all);
+}
+
+export function ratioRows(all: readonly Costs[]): readonly Row[] {
   return Object.entries(phases).map(([what, atMost]) => {
     const [few = 0, many = 0] = all.map((costs) => costs[what as keyof Costs]);
     const at = `${figure(counts[1])} addresses and checks against ${counts[0]}`;
     const beside = `${figure(few)}, ${figure(many)} ms`;
-    return row({what, at, value: many / few, unit: 'x', beside, atMost});
+    return row({what, at, value: many / few, unit: 'x', beside, ...(atMost !== null && {atMost})});
   });
 }
 

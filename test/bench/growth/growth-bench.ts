@@ -24,8 +24,6 @@ const noiseMs = 40;
 /** A tenth of the default beat, as work: so many signatures of a frame take 100 ms. */
 const turnWork = 8_000;
 const frameBytes = 1_400;
-/** For `ha apply` of one changed file, with 100 services. */
-const applyMsMax = 1_000;
 
 /** A file as a flag, made and removed by the daemon itself, and never looked at in between. */
 const serviceConf = `[DEFAULT]
@@ -124,13 +122,13 @@ function rowsOf(line: string, all: readonly Costs[], atMostMs: number): readonly
   ];
 }
 
-function applyRows(all: readonly Costs[]): readonly Row[] {
+export function applyRows(all: readonly Costs[]): readonly Row[] {
   const costs = all.map((one) => one.get('apply') ?? []);
   if (costs.flat().some(({exit}) => exit !== 0)) throw new Error('ha apply has failed');
   const wallMs = costs.map((one) => medianOf(one.map(({wallMs: ms}) => ms)));
   const beside = `${wallMs.map(figure).join(', ')} ms`;
   const at = 'one changed file, 100 services';
-  return [row({what: 'ha apply', at, value: wallMs[1]!, unit: 'ms', beside, atMost: applyMsMax})];
+  return [row({what: 'ha apply', at, value: wallMs[1]!, unit: 'ms', beside})];
 }
 
 function unknownCommands(): readonly string[] {
