@@ -3,6 +3,7 @@
 import type {Figure, Figures, Part} from '../bench/figures.ts';
 import {upTo} from '../bench/measure.ts';
 import {compared, names} from '../bench/products/names.ts';
+import {paragraph} from './paragraph.ts';
 import {placeOf} from './recipes.ts';
 
 /** What stands between `<!-- figures: NAME -->` and `<!-- end -->`. */
@@ -12,7 +13,6 @@ export interface MadePart {
   readonly text: string;
 }
 
-const columnsMax = 100;
 const recipes = 'recipes/';
 const unmeasured = 'Not measured yet. `npm run bench -- hiccups` measures it.\n\n';
 const ofServer = [names.understudy, names.keepalived, names.pacemaker];
@@ -22,11 +22,6 @@ function table(head: readonly string[], rows: readonly (readonly string[])[]): s
   const line = (cells: readonly string[]): string =>
     `| ${cells.join(' | ')} |\n`.replaceAll('|  |', '| |');
   return `${line(head)}|${'---|'.repeat(head.length)}\n${rows.map(line).join('')}\n`;
-}
-
-function paragraph(text: string): string {
-  const lines = text.match(new RegExp(`\\S.{0,${columnsMax - 1}}(?= |$)`, 'g')) ?? [];
-  return `${lines.join('\n')}\n\n`;
 }
 
 const sourceOf = ({machine, date}: Part): string => `Measured on ${date} with ${machine}.`;

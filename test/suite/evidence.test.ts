@@ -5,10 +5,20 @@ import {mkdirSync, mkdtempSync, readFileSync, rmSync, writeFileSync} from 'node:
 import {tmpdir} from 'node:os';
 import {join} from 'node:path';
 import {expect, onTestFinished, test} from 'vitest';
-import {readEvidence, record, stillHolds, testedCommit, type Run} from './evidence.ts';
-import {tableHead, testedTable, writeTable} from './tested-table.ts';
+import {currentSource, filePending, lastRuns, passedOn, readEvidence, record} from './evidence.ts';
+import {sourceOf, testedCommit, type Run} from './evidence.ts';
+import {marks, testedParts, writePages} from './tested-table.ts';
 
-const passed: Run = {outcome: 'passed', commit: '', date: '2026-03-01', minutes: 1, system: 'any'};
+const passed: Run = {
+  outcome: 'passed',
+  commit: '',
+  source: '',
+  date: '2026-03-01',
+  minutes: 1,
+  system: 'any',
+};
+const pageWith = (name: string, text: string): string =>
+  `Before.\n\n${marks.after(name)}${text}${marks.end}\n\nAfter.\n`;
 
 /** A repository with one commit. */
 function repository() {
@@ -22,22 +32,36 @@ function repository() {
   };
   for (const folder of ['docs', 'src', 'test']) mkdirSync(join(root, folder));
   write('docs/evidence.json', '{}');
-  write('docs/testing.md', `Before.\n\n${tableHead}| old | row |\n\nAfter.\n`);
+  for (const {page, name} of testedParts({})) write(page, pageWith(name, 'Old.\n\n'));
+  write('.gitignore', 'node_modules');
   write('src/a.ts', 'one');
   commit();
   return {root, write, commit};
 }
 
-test('a run replaces the last one of its slice, and the table in the manual', () => {
+test('results reach the evidence file and the pages only at the end of a run', () => {
   const {root} = repository();
+  const commit = testedCommit(root);
   record('upgrade', passed, root);
   record('load', passed, root);
   record('upgrade', {...passed, outcome: 'failed'}, root);
-  const evidence = readEvidence(root);
-  expect(evidence).toEqual({load: passed, upgrade: {...passed, outcome: 'failed'}});
-  writeTable(evidence, root);
-  const table = tableHead + testedTable(evidence);
-  expect(readFileSync(join(root, 'docs/testing.md'), 'utf8')).toBe(`Before.\n\n${table}\nAfter.\n`);
+  const evidence = {load: passed, upgrade: {...passed, outcome: 'failed' as const}};
+  expect([readEvidence(root), lastRuns(root), testedCommit(root)]).toEqual([{}, evidence, commit]);
+  expect([filePending(root), filePending(root)]).toEqual([true, false]);
+  expect(readEvidence(root)).toEqual(evidence);
+  writePages(evidence, root);
+  for (const {page, name, text} of testedParts(evidence)) {
+    expect(readFileSync(join(root, page), 'utf8')).toBe(pageWith(name, text));
+  }
+});
+
+test('a result that a killed run left behind does not replace a later one', () => {
+  const {root, write} = repository();
+  record('load', passed, root);
+  const later = {load: {...passed, outcome: 'failed', date: '2026-03-02'}};
+  write('docs/evidence.json', JSON.stringify(later));
+  filePending(root);
+  expect(readEvidence(root)).toEqual(later);
 });
 
 test.each(['', '[]', '{"load": {}}', '{\n<<<<<<< HEAD\n}'])('the file %j is refused', (text) => {
@@ -61,14 +85,19 @@ test.each([
   expect(testedCommit(root)).toBe(isAbout ? commit : null);
 });
 
-test('a pass holds until the product changes, and only for a commit that is known', () => {
+test('a pass holds until the product changes, whether or not the change is committed', () => {
   const {root, write, commit} = repository();
-  const run = {...passed, commit: testedCommit(root)!};
+  const run = {...passed, source: sourceOf(testedCommit(root)!, root)!};
+  const holds = (one?: Run): boolean => passedOn(currentSource(root), one);
   write('test/a.test.ts', 'one');
   commit();
-  const others = [{...run, outcome: 'failed' as const}, {...run, commit: '123456789'}, undefined];
-  expect([run, ...others].map((one) => stillHolds(one, root))).toEqual([true, false, false, false]);
+  expect([run, {...run, outcome: 'failed' as const}, undefined].map(holds)).toEqual([
+    true,
+    false,
+    false,
+  ]);
   write('src/a.ts', 'two');
+  expect(holds(run)).toBe(false);
   commit();
-  expect(stillHolds(run, root)).toBe(false);
+  expect(holds(run)).toBe(false);
 });

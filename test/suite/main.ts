@@ -1,16 +1,16 @@
 /**
  * `npm run test:gate`, `test:nightly` and `test:release`, with `[--list] [--minutes N] [NAME ...]`.
- * Records each slice in docs/evidence.json, and ends with the tests that have failed, a line for
- * each slice, and the totals. Exit 1 unless all have passed.
+ * After the last slice it updates docs/evidence.json and the pages that are generated from it, and
+ * prints the failed tests, a line for each slice, and the totals. Exit 1 unless all have passed.
  */
 
 import {parseArgs} from 'node:util';
-import {readEvidence, record, stillHolds, testedCommit, thisSystem} from './evidence.ts';
-import type {Evidence} from './evidence.ts';
+import {currentSource, filePending, lastRuns, passedOn, readEvidence, record} from './evidence.ts';
+import {sourceOf, testedCommit, thisSystem, type Evidence} from './evidence.ts';
 import {oldestFirst, planned, within, type Planned} from './plan.ts';
 import {lineOf, nameWidth, runSlices, typed, type Result} from './run-slices.ts';
 import {deadlineMinutes, named, slices, suiteOf, type Slice} from './slices.ts';
-import {writeTable} from './tested-table.ts';
+import {countsOn, writePages} from './tested-table.ts';
 
 const say = (line: string): void => void process.stderr.write(`understudy: ${line}\n`);
 
@@ -18,7 +18,8 @@ function slicesOf(command: string, names: readonly string[], evidence: Evidence)
   if (command === 'gate') return named(names.length > 0 ? names : ['gate']);
   const usual = slices.filter((slice) => command === 'release' || suiteOf(slice) !== 'gate');
   const all = oldestFirst(names.length > 0 ? named(names) : usual, evidence);
-  return command === 'release' ? all.filter(({name}) => !stillHolds(evidence[name])) : all;
+  const source = currentSource();
+  return command === 'release' ? all.filter(({name}) => !passedOn(source, evidence[name])) : all;
 }
 
 function asked(): {readonly plan: readonly Planned[]; readonly lists: boolean} {
@@ -28,7 +29,7 @@ function asked(): {readonly plan: readonly Planned[]; readonly lists: boolean} {
     const [command = '', ...names] = positionals;
     const minutes = Number(values.minutes ?? Infinity);
     if (!(minutes > 0)) throw new Error(`expected --minutes above 0, found "${values.minutes}"`);
-    const evidence = readEvidence();
+    const evidence = lastRuns();
     const all = slicesOf(command, names, evidence).map((one) => planned(one, evidence[one.name]));
     return {plan: within(all, minutes), lists: values.list === true};
   } catch (error) {
@@ -44,6 +45,7 @@ function list(plan: readonly Planned[], evidence: Evidence): void {
     console.log(`${slice.name.padEnd(nameWidth)}${last ?? 'no run on record'}`);
     for (const step of slice.steps) console.log(`  ${typed(slice, step)}`);
   }
+  say(countsOn(currentSource(), 'the current source', evidence));
 }
 
 /** `commit`: the one that was there when the first slice began. */
@@ -56,8 +58,8 @@ function keep({slice, outcome, tookMs}: Result, commit: string | null): void {
   const date = `${new Date().toISOString().slice(0, 16)}Z`;
   const minutes = Math.ceil(tookMs / 6_000) / 10;
   const seeds = slice.seeds && {seeds: slice.seeds};
-  record(slice.name, {outcome, commit, date, minutes, ...seeds, system: thisSystem()});
-  writeTable(readEvidence());
+  const source = sourceOf(commit)!;
+  record(slice.name, {outcome, commit, source, date, minutes, ...seeds, system: thisSystem()});
 }
 
 async function runAll(plan: readonly Planned[]): Promise<number> {
@@ -81,6 +83,10 @@ async function runAll(plan: readonly Planned[]): Promise<number> {
     },
     ended: (result) => keep(result, commit),
   });
+  if (filePending()) {
+    writePages(readEvidence());
+    say('docs/evidence.json and its pages are updated; commit them once, after your last run');
+  }
   for (const line of [...failures, ...results.map(lineOf)]) console.log(line);
   const sum = (at: number): number => totals.reduce((all, counts) => all + counts[at]!, 0);
   if (totals.length > 0) console.log(`${sum(0)} passed, ${sum(1)} failed, ${sum(2)} skipped`);
@@ -89,5 +95,5 @@ async function runAll(plan: readonly Planned[]): Promise<number> {
 
 const {plan, lists} = asked();
 if (plan.length === 0) say('each of these slices has passed since the product last changed');
-if (lists) list(plan, readEvidence());
+if (lists) list(plan, lastRuns());
 else process.exitCode = await runAll(plan);

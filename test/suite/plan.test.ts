@@ -8,6 +8,7 @@ import {minutesMax, named} from './slices.ts';
 const run = (outcome: Run['outcome'], date = '2026-01-01', more: Partial<Run> = {}): Run => ({
   outcome,
   commit: 'abc',
+  source: 'any',
   date,
   minutes: 7,
   system: 'any',

@@ -9,6 +9,7 @@ import {naming} from '../naming.ts';
 import {projectRoot} from '../tidy/files.ts';
 import type {Planned} from './plan.ts';
 import {lineOf, runSlices} from './run-slices.ts';
+import {slices} from './slices.ts';
 
 /** Stands for scripts/run.mjs. The lock is free again when the whole process group has ended. */
 const script = `cd "$0"; echo "$* $CI $SIZE" >>steps
@@ -109,6 +110,7 @@ test('--list prints the plan, and an unknown name or a wrong time is refused', (
   expect(typing('load')).toMatchObject({
     status: 0,
     stdout: naming(/^load .*\n +npm run test:load -- \d+\n$/),
+    stderr: naming(String(slices.length)),
   });
   expect(typing('vms')).toMatchObject({status: 2, stderr: naming('"vms"', 'vm,')});
   expect(typing('--minutes', '1h')).toMatchObject({status: 2, stderr: naming('--minutes', '"1h"')});

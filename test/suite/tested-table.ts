@@ -1,9 +1,13 @@
-/** Generates the table of docs/testing.md from the recorded test runs. */
+/**
+ * Generates the table of docs/testing.md, and the summary there and in the README, from the
+ * recorded test runs. They name the commit that they refer to, so later commits leave them true.
+ */
 
 import {readFileSync, writeFileSync} from 'node:fs';
 import {join} from 'node:path';
 import {projectRoot} from '../tidy/files.ts';
-import type {Evidence} from './evidence.ts';
+import {paragraph} from '../docs/paragraph.ts';
+import type {Evidence, Run} from './evidence.ts';
 import {slices} from './slices.ts';
 
 interface Row {
@@ -77,10 +81,50 @@ const rows: readonly Row[] = [
     platform: 'speed and size',
     tests:
       'The benchmarks run on two cores. Some [targets are missed](internals/benchmark-parts.md), ' +
-      'which makes the long benchmarks fail.',
+      'which makes their slices fail.',
     slices: /^bench\//,
   },
 ];
+
+const newestOf = (evidence: Evidence): Run | undefined =>
+  Object.values(evidence)
+    .toSorted((one, other) => one.date.localeCompare(other.date, 'en'))
+    .at(-1);
+
+/** Says how many of all slices last ran on the source with this digest, which is called `name`. */
+export function countsOn(source: string | null, name: string, evidence: Evidence): string {
+  const runs = slices.flatMap((slice) => evidence[slice.name] ?? []);
+  const current = runs.filter((run) => run.source === source);
+  const count = (some: readonly Run[]): string => {
+    const failed = some.filter(({outcome}) => outcome !== 'passed').length;
+    return `${some.length}${failed === 0 ? '' : ` (${failed} failed)`}`;
+  };
+  const earlier = runs.filter((run) => run.source !== source);
+  return (
+    `Of the ${slices.length} test slices, ${count(current)} last ran on ${name}, ` +
+    `${count(earlier)} on earlier code, and ${slices.length - runs.length} have no run on record.`
+  );
+}
+
+export function summaryOf(evidence: Evidence): string {
+  const newest = newestOf(evidence);
+  if (newest === undefined) return paragraph('No test run is on record.');
+  return paragraph(
+    `The most recent test run on record ended on ${newest.date.slice(0, 10)}, at commit ` +
+      `${newest.commit}. ${countsOn(newest.source, 'the source of that commit', evidence)} ` +
+      'These counts do not cover later changes to the source. To get the counts for your ' +
+      'checkout, run `npm run test:release -- --list`.',
+  );
+}
+
+/** Says how many of these slices ran on the same source as the most recent run of any slice. */
+export function ageOf(names: readonly string[], evidence: Evidence): string {
+  const runs = names.flatMap((name) => evidence[name] ?? []);
+  const newest = newestOf(evidence);
+  if (newest === undefined || runs.length === 0) return '-';
+  const current = runs.filter(({source}) => source === newest.source).length;
+  return `${current} on ${newest.commit}, ${runs.length - current} on earlier code`;
+}
 
 /** `passed on 2026-12-30`, or how many of the slices have. The date is that of the oldest pass. */
 export function cellOf(names: readonly string[], evidence: Evidence): string {
@@ -99,24 +143,36 @@ export function cellOf(names: readonly string[], evidence: Evidence): string {
 
 const rowOf = (name: string): Row | undefined => rows.findLast((row) => row.slices?.test(name));
 
-export function testedTable(evidence: Evidence): string {
+function testedTable(evidence: Evidence): string {
   const lines = rows.map((row) => {
     const names = slices.map(({name}) => name).filter((name) => rowOf(name) === row);
     if (row.slices !== undefined && names.length === 0) {
       throw new Error(`expected a slice for the row "${row.platform}"`);
     }
-    return `| ${row.platform} | ${row.tests} | ${cellOf(names, evidence)} |\n`;
+    const cells = [row.platform, row.tests, cellOf(names, evidence), ageOf(names, evidence)];
+    return `| ${cells.join(' | ')} |\n`;
   });
   return lines.join('');
 }
 
-export const testedPage = 'docs/testing.md';
-export const tableHead = '| platform | what is tested | last runs of its slices |\n|---|---|---|\n';
+export const marks = {after: (name: string) => `<!-- tested: ${name} -->\n\n`, end: '<!-- end -->'};
+const tableHead = '| platform | what is tested | last runs of its slices | source they ran on |';
 
-export function writeTable(evidence: Evidence, root = projectRoot): void {
-  const path = join(root, testedPage);
-  const [before, after] = readFileSync(path, 'utf8').split(tableHead);
-  if (after === undefined) throw new Error(`expected in ${testedPage}: ${tableHead}`);
-  const rest = after.replace(/^(?:\|.*\n)*/, '');
-  writeFileSync(path, `${before}${tableHead}${testedTable(evidence)}${rest}`);
+/** The generated parts of the pages. Each stands between the `marks`. */
+export function testedParts(evidence: Evidence) {
+  const table = `${tableHead}\n|---|---|---|---|\n${testedTable(evidence)}\n`;
+  return [
+    {page: 'README.md', name: 'summary', text: summaryOf(evidence)},
+    {page: 'docs/testing.md', name: 'table', text: summaryOf(evidence) + table},
+  ];
+}
+
+export function writePages(evidence: Evidence, root = projectRoot): void {
+  for (const {page, name, text} of testedParts(evidence)) {
+    const path = join(root, page);
+    const [before, rest = ''] = readFileSync(path, 'utf8').split(marks.after(name));
+    const end = rest.indexOf(marks.end);
+    if (end === -1) throw new Error(`expected in ${page}: ${marks.after(name)}${marks.end}`);
+    writeFileSync(path, `${before}${marks.after(name)}${text}${rest.slice(end)}`);
+  }
 }
