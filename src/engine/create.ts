@@ -1,61 +1,52 @@
 /**
- * Creates a new engine, with the initial state of its peers and services. At first the engine knows
- * only what the previous daemon saved (the `facts`), and it probes all services. reload.ts uses the
- * same functions to add peers and services later.
+ * Creates a new engine when the daemon starts.
+ *
+ * At first the engine knows only what the previous daemon saved (the `facts`). `buildEngine` takes
+ * these steps:
+ * 1. It creates an engine without peers or services.
+ * 2. It adds the other nodes (the *peers*), and restores what is known about the heartbeat disks
+ *    and the witness.
+ * 3. It writes the daemon's start to the journal.
+ * 4. It adds the services, each in the state UNKNOWN, and catches up with the changes that were
+ *    made to the configuration while no daemon was running.
+ * 5. It queues every service for evaluation.
+ *
+ * For example, the daemon on node1 is restarted while `web` runs there. The new engine knows that
+ * node1 was the owner, but `web` stays UNKNOWN until a check has found its resources up.
+ *
+ * The code's *arbiter* is the manual's witness. The *guard* is the process that stops services when
+ * this node's lease expires.
  */
 
 import {contestsIn} from '../config/service/claims.ts';
-import {fromText} from '../config/as-text.ts';
 import {renamesBetween} from '../config/service/renames.ts';
 import type {ServiceConfig} from '../config/types.ts';
-import {PeerView, type PeerViewOptions} from '../heartbeat/peer-view.ts';
 import {hashName} from '../base/common/hash.ts';
-import type {NodeName, ServiceName} from '../base/common/ids.ts';
+import type {ServiceName} from '../base/common/ids.ts';
 import {createArbiter} from './proof/arbiter.ts';
 import {cause, persistChanged, record} from '../state/emit.ts';
-import {createRetry} from './service/failed-start.ts';
-import {planTests} from './proof/fence-test.ts';
-import {createFence} from './proof/fence-state.ts';
-import {enterLeftovers, interruptedPlan} from './service/leftovers.ts';
+import {enterLeftovers} from './service/leftovers.ts';
 import {savedRemoved} from './service/removed.ts';
 import {avoidTakenName, followFolders, renameService} from './service/renamed.ts';
 import {currentNameOf, reportWithNames} from '../state/renamed-services.ts';
 import {createNews} from './turn/frames.ts';
-import {createServiceActor} from './service/machine.ts';
-import {keptUntilMs, knownIncarnations} from './turn/peer-memory.ts';
+import {knownIncarnations} from './turn/peer-memory.ts';
 import type {EngineOptions} from '../state/ports.ts';
-import {createTracking} from '../state/tracking.ts';
-import {createReach} from './placement/client-reach.ts';
-import {markAllDirty, type Engine, type MediumRuntime} from '../state/state.ts';
-import type {ServiceFacts} from '../state/saved-state.ts';
+import {markAllDirty, type Engine} from '../state/state.ts';
 import {createWatchdog} from './proof/watchdog.ts';
 import {onGuard} from './proof/guard-reports.ts';
 import {createGuard} from '../state/guard.ts';
-import {factsOf, noFacts} from '../state/facts.ts';
-import type {PeerRuntime} from '../state/peer.ts';
-import type {ServiceRuntime, StartedAs} from '../state/service.ts';
-import {savedEnding} from '../ownership/endings.ts';
-import {savedSlots} from '../ownership/slot-trust.ts';
+import type {ServiceRuntime} from '../state/service.ts';
 import {chooseNames, renameOrders} from './orders/follow-renames.ts';
 import {addOrdersForSavedFreezes} from './orders/obey-node.ts';
 import {createStanding} from '../state/standing.ts';
-import {createFailback} from '../state/failback.ts';
-import {createReady} from '../state/readiness.ts';
-import {savedCopies} from './create-copies.ts';
 import {adoptMedia} from './media/saved-trust.ts';
 import {createOwnLease} from './proof/own-lease.ts';
-import {updateCopyReport} from './proof/copy-reports.ts';
-import {LeaseHold} from '../state/lease-hold.ts';
-import {Announcement} from '../state/announcement.ts';
-import {Holders} from '../state/holders.ts';
-import {PendingStart} from '../state/pending-start.ts';
 import {Stall} from '../state/stall.ts';
-import {ProbeSchedule} from '../state/probe-schedule.ts';
-import {savedStanding} from '../ownership/left-out.ts';
-import {Reprobe} from '../state/reprobe.ts';
 import {refreshHolds} from './inventory/holds.ts';
-import {emptyInventory} from './inventory/items.ts';
 import {markOutdatedItems, restoreInventory, presumeHoldsOnPeers} from './inventory/on-reload.ts';
+import {addPeer, createPeerView, createMedia} from './create-peers.ts';
+import {savedFacts, addService} from './create-service.ts';
 
 /** Returns a new engine with all configured peers and services, each marked for evaluation. */
 export function buildEngine(options: EngineOptions): Engine {
@@ -189,15 +180,6 @@ function addFirstServices(engine: Engine, options: EngineOptions): void {
 }
 
 /**
- * Returns a service's saved state, or undefined if the service is new on this node. The entry that
- * a rename leaves under the old name does not count.
- */
-export function savedFacts({storedFacts}: Engine, name: ServiceName): ServiceFacts | undefined {
-  const facts = storedFacts.get(name);
-  return facts?.renamedTo === undefined ? facts : undefined;
-}
-
-/**
  * Initial values for the fields that track what this node has sent to its peers or requested from
  * them.
  */
@@ -241,270 +223,6 @@ function noChange({config, node, facts, bootId}: EngineOptions): Engine['change'
   return {...none, peersSameAtLastExit: inStep, isFirstRunSinceBoot: hasBooted, extraLinks: []};
 }
 
-/** Creates the object that verifies heartbeats and tracks when each peer last sent one. */
-export function createPeerView(
-  options: Pick<EngineOptions, 'config' | 'node' | 'incarnation' | 'nonce' | 'auth' | 'nowMs'> &
-    Pick<PeerViewOptions, 'known'>,
-): PeerView {
-  const {config} = options;
-  return new PeerView({
-    self: options.node,
-    incarnation: options.incarnation,
-    nonce: options.nonce,
-    nodes: config.nodes,
-    media: [
-      ...config.links.map((link) => ({
-        id: link.id,
-        kind: 'link' as const,
-        deadMs: link.deadMs,
-        beatMs: config.timing.beatMs,
-      })),
-      ...config.disks.map((disk) => ({
-        id: disk.id,
-        kind: 'disk' as const,
-        deadMs: disk.deadMs,
-        beatMs: disk.renewMs,
-      })),
-    ],
-    holdDownMsMax: config.timing.holdDownMsMax,
-    auth: options.auth,
-    known: options.known ?? new Map(),
-    nowMs: options.nowMs,
-  });
-}
-
-/** Creates the initial state of each network link and heartbeat disk. */
-export function createMedia(config: EngineOptions['config'], nowMs: number): MediumRuntime[] {
-  const medium = (id: MediumRuntime['id'], kind: 'link' | 'disk'): MediumRuntime => ({
-    id,
-    kind,
-    hash: hashName(id),
-    fault: null,
-    faults: {write: null, read: null},
-    sentMs: null,
-    bornMs: nowMs,
-    writeMs: null,
-    readMs: null,
-    watchedSinceMs: nowMs,
-    nextWriteMs: nowMs,
-  });
-  return [
-    ...config.links.map((link) => medium(link.id, 'link')),
-    ...config.disks.map((disk) => medium(disk.id, 'disk')),
-  ];
-}
-
-/** Adds another node to the engine, with whatever the previous daemon saved about it. */
-export function addPeer(engine: Engine, name: NodeName): void {
-  const peer: PeerRuntime = {
-    name,
-    hash: hashName(name),
-    stateSinceMs: engine.nowMs,
-    incarnation: 0,
-    left: false,
-    keepingUntilMs: keptUntilMs(engine, name, 0),
-    graceAfterReturn: null,
-    leaseSeenMs: null,
-    slots: savedSlots(engine, name),
-    fence: createFence(
-      engine.facts.fences.find(({node}) => node === name),
-      engine.nowMs,
-    ),
-    frozen: false,
-    drained: false,
-    unfit: false,
-    leaving: false,
-    decisionAgeMs: 0,
-    configDigest: '',
-    configReport: null,
-    ...savedStanding(engine, name),
-    isSkewed: engine.facts.skewed?.includes(name) ?? false,
-    tooOldIncarnation: 0,
-    leaseMs: 0,
-    watchdogMs: 0,
-    guard: null,
-    storesClaims: false,
-    sendsReceipts: false,
-    passedMs: -Infinity,
-    lease: null,
-    askedOn: new Set(),
-    checkedMs: -Infinity,
-    reportedMs: -Infinity,
-    guarded: new Set(),
-    peerPort: 0,
-    load: null,
-    addresses: new Map(),
-    ackSequence: 0,
-    lacksClaims: true,
-    appliedSequence: 0,
-    lastSignOfLifeMs: engine.nowMs,
-    proven: false,
-    wasEverConnected: false,
-    claimsTotal: 0,
-    claimsDigest: 0,
-    thirdNodeReports: new Map(),
-    daemonSinceMs: engine.nowMs,
-    isYoung: false,
-    claims: new Map(),
-    judged: new Map(),
-    knownDigest: 0,
-    complete: false,
-    ...savedEnding(engine, name),
-  };
-  engine.peers.set(name, peer);
-  planTests(engine, peer);
-  engine.peersByHash.set(peer.hash, peer);
-}
-
-/** Initial values for the fields of a service that track a switchover or a wait in progress. */
-const nothingPending = {
-  takenOverAtMs: null,
-  handTo: 0,
-  handUntilMs: null,
-  deferredMs: null,
-  unableSinceMs: null,
-  fallback: null,
-} as const;
-
-/** Initial values for a service that has not been probed yet. */
-const nothingSeen = {
-  probe: null,
-  probeAtMs: null,
-  faults: [],
-  activePeer: null,
-} as const;
-
-/**
- * Initial values for the fields that mark an exceptional condition of a service, such as a split
- * brain.
- */
-const nothingAdrift = {
-  stopAll: false,
-  replicaBackoff: null,
-  replicaDisconnectedMs: null,
-  isStartedByHand: false,
-  isSplitBrain: false,
-  dirty: false,
-} as const;
-
-/**
- * Adds a service to the engine, in the state UNKNOWN. `facts` is its saved state, if it has one.
- */
-export function addService(
-  engine: Engine,
-  entry: {
-    readonly service: ServiceConfig;
-    readonly index: number;
-    readonly facts: ServiceFacts | undefined;
-  },
-): ServiceRuntime {
-  const known = entry.facts ?? birthFacts(engine, entry.service);
-  const facts = frozenSecondary(engine, entry.service, known);
-  const service: ServiceRuntime = {
-    config: entry.service,
-    listed: entry.service.nodes,
-    index: entry.index,
-    hash: hashName(entry.service.name),
-    startedAs: facts.startedAs === undefined ? null : (fromText(facts.startedAs) as StartedAs),
-    inventory: emptyInventory(entry.service.resources),
-    actor: createServiceActor({frozen: facts.frozen, failed: facts.failed}, engine.intents),
-    state: 'UNKNOWN',
-    sinceMs: engine.nowMs,
-    downSinceMs: null,
-    cause: cause('waiting-for-probe', 'the daemon has just started'),
-    epoch: facts.epoch,
-    owner: facts.owner,
-    lease: savedLease(engine, facts),
-    waiting: null,
-    waitUntilMs: null,
-    verdicts: new Map(),
-    freeze: facts.freeze,
-    failed: facts.failed,
-    retry: createRetry(facts, engine.nowMs),
-    ready: createReady(),
-    lastAction: facts.lastAction,
-    bootId: facts.bootId,
-    plan: null,
-    interrupted: interruptedPlan(engine, entry.service, facts),
-    leftover: null,
-    sidePlan: null,
-    ...savedCopies(engine, entry.service, facts),
-    holders: new Holders(facts),
-    isUnseen: entry.facts === undefined || facts.unseen === true,
-    stoppedByOperator: new Set(facts.held),
-    planCount: 0,
-    startGrounds: {},
-    progress: null,
-    probes: new ProbeSchedule(),
-    reprobe: new Reprobe(engine, facts.unlooked === true),
-    reach: createReach(),
-    failback: createFailback(facts.failback),
-    tracking: createTracking(),
-    checks: new Map(),
-    restarts: new Map(),
-    ailing: new Map(),
-    announcement: new Announcement(),
-    pendingStart: new PendingStart(),
-    freezeAfterStart: null,
-    isOf03: facts.of03 === true,
-    persisted: '',
-    lastReport: null,
-    dueMs: engine.nowMs,
-    announceLeft: 0,
-    autostarted: false,
-    ...nothingAdrift,
-    ...nothingSeen,
-    ...nothingPending,
-  };
-  registerService(engine, service);
-  updateCopyReport(engine, service);
-  return service;
-}
-
-/** Registers a new service in the engine's list and indexes. */
-function registerService(engine: Engine, service: ServiceRuntime): void {
-  // Treat the initial state as already saved, except for a removed service. Its settings must be
-  // saved again, because the previous daemon may not have saved them.
-  if (service.config.removed !== true)
-    service.persisted = JSON.stringify(factsOf(service, engine.bootId));
-  engine.services.push(service);
-  engine.byName.set(service.config.name, service);
-  engine.byHash.set(service.hash, service);
-  if (service.startedAs !== null) engine.byOldName.set(service.startedAs.name, service);
-}
-
-/**
- * The initial state of a service that the daemon sees for the first time. A service from an OpenHA
- * configuration starts frozen.
- */
-function birthFacts(engine: Engine, service: ServiceConfig): ServiceFacts {
-  if (service.origin !== 'openha') return noFacts;
-  const since = new Date(engine.wallOffsetMs + engine.nowMs).toISOString();
-  const why = 'a new service starts frozen; unfreeze it when both nodes are ready';
-  const freeze = {by: 'understudy', why, since, untilMs: null, until: null};
-  return {...noFacts, frozen: 'stop', freeze};
-}
-
-/**
- * Freezes a service on every node except its first one, if the OpenHA setting
- * FREEZE_SERVICE_SECONDARY_INSTANCE_ON_START is on.
- */
-function frozenSecondary(
-  engine: Engine,
-  service: ServiceConfig,
-  facts: ServiceFacts,
-): ServiceFacts {
-  if (!engine.config.freezeSecondaryOnStart || facts.frozen !== null) return facts;
-  if (service.nodes[0] === engine.node) return facts;
-  const since = new Date(engine.wallOffsetMs + engine.nowMs).toISOString();
-  const why = 'FREEZE_SERVICE_SECONDARY_INSTANCE_ON_START is set';
-  return {
-    ...facts,
-    frozen: 'stop',
-    freeze: {by: 'understudy', why, since, untilMs: null, until: null},
-  };
-}
-
 /** Writes the daemon's start to the journal. */
 function recordStart(engine: Engine): void {
   const {config} = engine;
@@ -520,11 +238,4 @@ function recordStart(engine: Engine): void {
       services: config.services.length,
     },
   });
-}
-
-/** Restores a service's lease state. A suspension survives a daemon restart, but not a reboot. */
-function savedLease({bootId, nowMs}: Engine, facts: ServiceFacts): LeaseHold {
-  const isSuspended = facts.suspended === true && facts.bootId === bootId;
-  const suspension = isSuspended ? {endMs: nowMs, endedBy: null} : null;
-  return new LeaseHold({isSpared: facts.spared === true, suspension});
 }

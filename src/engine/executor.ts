@@ -13,7 +13,7 @@
 import {assert} from '../base/common/assert.ts';
 import type {HaError} from '../base/common/result.ts';
 import type {Timers} from '../base/common/work.ts';
-import type {Effect} from '../state/types.ts';
+import type {Effect} from '../state/effects.ts';
 import {SlotOrder} from './turn/slot-order.ts';
 
 /**

@@ -13,16 +13,18 @@ import type {ServiceConfig} from '../config/types.ts';
 import {fromHost, hostConfigOf, serviceOnHost, toHost} from '../state/renamed-services.ts';
 import type {LastRun} from '../base/common/copy-readiness.ts';
 import {isEndingOutdated} from '../ownership/outdated-endings.ts';
-import {peerRunningService} from './service/commands-in-progress.ts';
+import {peerRunningService} from './service/whereabouts.ts';
 import {takeStep} from './step.ts';
-import type {Effect, Input} from '../state/types.ts';
+import type {Effect} from '../state/effects.ts';
+import type {Input} from '../state/inputs.ts';
 import type {AgedCheck} from '../base/common/readiness.ts';
 import {readinessView} from './status/readiness-view.ts';
 import {roleChecks} from './status/role-view.ts';
-import {buildView, serviceView} from './status/view-builder.ts';
+import {buildView} from './status/view-builder.ts';
+import {serviceView} from './status/service-view.ts';
 import type {EngineView} from '../state/view.ts';
 import {beginChange} from './change/change.ts';
-import {isTooOld} from '../state/peer.ts';
+import {isTooOld} from '../state/peer-release.ts';
 import {lacksCurrentReplica} from './service/replication-status.ts';
 
 export {admit, type Admission} from './change/admit.ts';
@@ -31,8 +33,14 @@ export {currentNameOf} from '../state/renamed-services.ts';
 export type {Engine} from '../state/state.ts';
 export type * from '../state/ports.ts';
 export type * from '../state/saved-state.ts';
-export type * from '../state/types.ts';
+export type * from '../state/commands.ts';
+export type * from '../state/effects.ts';
+export type * from '../state/inputs.ts';
 export type * from '../state/view.ts';
+export type * from '../state/view-local-instance.ts';
+export type * from '../state/view-nodes.ts';
+export type * from '../state/view-protection.ts';
+export type * from '../state/view-services.ts';
 
 /**
  * Creates an engine. Also returns its first effects: probes, the first heartbeat, and the journal

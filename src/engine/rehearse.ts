@@ -21,7 +21,8 @@ import {onProbeResult} from './turn/probes.ts';
 import {isUpState} from './placement/relations.ts';
 import type {ServiceRuntime} from '../state/service.ts';
 import {markDirty, type Engine} from '../state/state.ts';
-import type {Answer, Command, Effect} from '../state/types.ts';
+import type {Answer, Command} from '../state/commands.ts';
+import type {Effect} from '../state/effects.ts';
 import {activeStates, type ServiceState} from '../base/common/words.ts';
 
 /** The result of a dry run. */

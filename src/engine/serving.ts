@@ -9,7 +9,7 @@ import type {Serving} from '../base/common/serving.ts';
 import {deadlineOf, type BothLeases} from '../ownership/deadline.ts';
 import {NodeLease} from '../ownership/node-lease.ts';
 import {willSuspend} from './proof/guard-abilities.ts';
-import {peerRunningService} from './service/commands-in-progress.ts';
+import {peerRunningService} from './service/whereabouts.ts';
 import {ordersAbout} from '../state/order-record.ts';
 import type {ServiceRuntime} from '../state/service.ts';
 import type {Engine} from '../state/state.ts';

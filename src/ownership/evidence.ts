@@ -21,7 +21,8 @@ import {contenderWaitMs, ownerEndsMs, watchedWaitMs} from '../config/times/inequ
 import type {OwnersNumbers} from '../config/times/inequalities.ts';
 import type {ServiceClass} from '../config/types.ts';
 import type {ServiceName, DiskId} from '../base/common/ids.ts';
-import type {Judged, PeerRuntime} from '../state/peer.ts';
+import type {Judged} from '../state/peer-verdicts.ts';
+import type {PeerRuntime} from '../state/peer.ts';
 import {holdsWitnessLease, takeoverClaimAgainst, leaseOf} from './arbiter.ts';
 import {hasQuorum, quorumEvidence, hearsayOf} from './quorum.ts';
 import {NodeLease} from './node-lease.ts';

@@ -9,7 +9,8 @@ import {factsOf} from './facts.ts';
 import {countInstances} from './instances.ts';
 import type {ServiceRuntime} from './service.ts';
 import type {Engine} from './state.ts';
-import type {Answer, NoticeLevel, RecordEntry} from './types.ts';
+import type {Answer} from './commands.ts';
+import type {NoticeLevel, RecordEntry} from './effects.ts';
 
 /** Builds a `Cause` from a reason code and a message. */
 export const cause = (reason: ReasonCode, detail: string): Cause => ({reason, detail});

@@ -1,38 +1,28 @@
 /**
- * Holds what the engine knows about another node, a peer.
+ * Defines `PeerRuntime`, which holds what the engine knows about another node (a *peer*).
  *
- * An incarnation is one run of a daemon, and its number grows with each start. A
- * `claim` is what the peer reports about one service. A slot is the area of a shared disk to which
- * one node writes its heartbeats. The guard is the process that enforces a node's lease.
+ * The comments use these terms:
+ * - An *incarnation* is one run of a daemon. Its number grows with each start.
+ * - Each daemon numbers its heartbeats in sequence, and each heartbeat *acknowledges* the newest
+ *   ones that its sender has received. For example, if node2 has received heartbeat 40 of node1,
+ *   then node1's `ackSequence` for node2 becomes 40.
+ * - A *claim* is what the peer reports about one service.
+ * - A *slot* is the area of a shared disk to which one node writes its heartbeats.
+ * - The *guard* is the process that suspends or stops a node's services when its lease expires.
+ * - A *proof* is the evidence that an unreachable peer has stopped its services, and a *verdict*
+ *   says whether that evidence is enough for a takeover.
  */
 
-import type {JudgeInput, Verdict} from '../judge/types.ts';
-import type {FenceConfig, ServiceClass} from '../config/types.ts';
+import type {ServiceClass} from '../config/types.ts';
 import type {LinkId, NodeName, ServiceName, DiskId} from '../base/common/ids.ts';
 import type {NodeLoad} from '../base/common/node-load.ts';
 import type {ServiceState} from '../base/common/words.ts';
-import type {Frame} from '../heartbeat/types.ts';
-import type {NodeState} from './view.ts';
+import type {NodeState} from './view-nodes.ts';
 import type {Confirmation} from './saved-state.ts';
 import type {ConfigReport} from './change.ts';
-import type {Answered} from './readiness.ts';
 import type {Means} from '../config/times/takeover.ts';
-
-/** What another node reports about one service. */
-export interface PeerClaim {
-  readonly state: ServiceState;
-  /** The highest epoch that the peer knows. It grows with each start, like a term in Raft. */
-  readonly epoch: number;
-  /** True if the start with this epoch happened on the peer. */
-  readonly owner: boolean;
-  /** The target of a switchover, as a position in `nodes` counted from 1. 0 if there is none. */
-  readonly handTo: number;
-  /** For a stopped service: true if the reporting node could not start it now. */
-  readonly unable: boolean;
-  /** Set if the peer has not seen the service run since its state directory was created. */
-  readonly unseen?: true;
-  readonly sinceMs: number;
-}
+import type {FenceRuntime} from './peer-fencing.ts';
+import type {JudgedRuntime} from './peer-verdicts.ts';
 
 /** Another node: what it reports about itself, and what is known about it. */
 export interface PeerRuntime {
@@ -195,44 +185,20 @@ export interface PeerRuntime {
   readonly judged: Map<ServiceClass, JudgedRuntime>;
 }
 
-/** A verdict, and the input from which it was computed. */
-export interface Judged {
-  /**
-   * The input from which the verdict was computed. It names the service for which the verdict was
-   * requested, but the verdict is valid for every service of the same class.
-   */
-  readonly question: JudgeInput;
-  readonly verdict: Verdict;
-}
-
-/** Tracks which verdicts about a peer were written to the journal, for one service class. */
-export interface JudgedRuntime {
-  /**
-   * The last verdict that was written to the journal, as text. The text leaves out all times, so
-   * that it can be compared with later verdicts. Empty if none was written since the peer became
-   * unreachable.
-   */
-  written: string;
-  /**
-   * The last verdict, in the same form as `written`, even if the rate limit kept it out of the
-   * journal. The same verdict is computed again in every turn. Comparing with this field ensures
-   * that `leftOut` counts a skipped verdict once, instead of once per turn.
-   */
-  seen: string;
-  /**
-   * The latest verdict computed in the current engine turn, or null if there is none yet. At the
-   * end of the turn, this verdict is written to the journal if it differs from the previous one and
-   * the rate limit allows it.
-   */
-  fresh: Judged | null;
-  /**
-   * The rate limit for recording verdicts. `allowance` is how many may still be recorded now, and
-   * grows by one per interval. `sinceMs` is the start of the current interval.
-   */
-  allowance: number;
-  sinceMs: number;
-  /** How many changed verdicts the rate limit has skipped since the last journal record. */
-  leftOut: number;
+/** What another node reports about one service. */
+export interface PeerClaim {
+  readonly state: ServiceState;
+  /** The highest epoch that the peer knows. It grows with each start, like a term in Raft. */
+  readonly epoch: number;
+  /** True if the start with this epoch happened on the peer. */
+  readonly owner: boolean;
+  /** The target of a switchover, as a position in `nodes` counted from 1. 0 if there is none. */
+  readonly handTo: number;
+  /** For a stopped service: true if the reporting node could not start it now. */
+  readonly unable: boolean;
+  /** Set if the peer has not seen the service run since its state directory was created. */
+  readonly unseen?: true;
+  readonly sinceMs: number;
 }
 
 /** The newest heartbeat that a peer has received from a third node, as the peer reports it. */
@@ -268,170 +234,6 @@ export interface SlotTrust {
   expectedChange: {readonly sinceMs: number; overdueMs: number | null} | null;
 }
 
-/** The state of this node's attempts to fence a peer. */
-export interface FenceRuntime {
-  /** `confirmed` means that the peer was verified to be off, and has sent no heartbeat since. */
-  state: 'none' | 'pending' | 'confirmed' | 'failed';
-  /** The number of the current or last fencing attempt. */
-  attempt: number;
-  /**
-   * The peer's incarnation when the attempt began. After a success, the incarnation that was
-   * powered off.
-   */
-  incarnation: number;
-  /** Like `incarnation`, but for the highest incarnation that any source has shown. */
-  latestIncarnation: number;
-  sinceMs: number;
-  /**
-   * When the last attempt or power query began. If it succeeded, the peer was off at some time
-   * after this.
-   */
-  begunMs: number;
-  /**
-   * The node that reported the peer as off (proof/reported-off.ts). Null if this node found out
-   * itself.
-   */
-  reportedBy: NodeName | null;
-  detail: string;
-  /** True if the fence device reported the peer as off, but a heartbeat arrived after that. */
-  lied: boolean;
-  /**
-   * When heartbeats began to arrive after the report "off". Set only while they may still be
-   * delayed heartbeats from before the power was cut.
-   */
-  strayMs: number | null;
-  /** True if the engine began the last attempt by itself, and not on an operator's command. */
-  automatic: boolean;
-  /**
-   * Set if the last attempt began because the peer was unreachable. A sign of life aborts such an
-   * attempt.
-   */
-  recheck: Recheck | null;
-  /** When the node will be fenced automatically. Infinity if it will not. */
-  dueMs: number;
-  /**
-   * Since when this node has intended to fence the peer, and how many fencing delays it waits first
-   * (service/fence-turn.ts).
-   */
-  aimed: {readonly atMs: number; readonly turns: Turns};
-  /**
-   * True if a power query showed the peer as off, and no heartbeat has arrived since that query.
-   */
-  isSilentSincePowerOff: boolean;
-  /**
-   * Set if the peer is due to be powered on again after a fencing, until its first heartbeat. With
-   * `staysOff`, it is left off because it has failed too often (proof/switch-on.ts).
-   */
-  boot: {readonly sinceMs: number; readonly level: number; readonly staysOff: boolean} | null;
-  /**
-   * The number of failures in a row after which the peer was powered on again, and the time of the
-   * last.
-   */
-  failureStreak: {readonly count: number; readonly lastMs: number};
-  /** The number of failed attempts since the peer became unreachable. */
-  failures: number;
-  /** When an automatic attempt last succeeded. */
-  autoAtMs: number | null;
-  readonly power: PowerCheck;
-  /** The ids of the commands that are waiting for the result of the attempt. */
-  readonly asked: number[];
-}
-
-/**
- * How many fencing delays a node waits, so that two nodes do not fence each other. `last` is for a
- * node that has missed its turn.
- */
-export type Turns = 0 | 1 | 2 | 'last';
-
-/** One `status` call to a fence device. `tookMs` is Infinity if the call failed. */
-export interface FenceStatusCall {
-  readonly askedMs: number;
-  readonly tookMs: number;
-}
-
-/**
- * The `status` calls to this node's own fence device. They measure how quickly a peer could fence
- * this node (proof/call-times.ts).
- */
-export interface OwnDevice {
-  attempt: number;
-  askedMs: number | null;
-  readonly calls: FenceStatusCall[];
-}
-
-/** The state of a fencing attempt that checks again for signs of life before it cuts the power. */
-export interface Recheck {
-  /** When the waiting fence agent may send its `off` command. Infinity if no agent is waiting. */
-  goMs: number;
-  /** True if an `off` command may have been sent. */
-  isSent: boolean;
-  /** True if a sign of life has aborted the attempt, and its result has not arrived yet. */
-  isRecalled: boolean;
-}
-
-/** The scheduled test of one fence device (proof/fence-test.ts). */
-export interface FenceTest {
-  readonly device: FenceConfig;
-  /** True if the device has reported "on" to this daemon while the node was alive. */
-  wasSeenOn: boolean;
-  last: Answered | null;
-  /**
-   * A failed test that does not count yet, because no heartbeat has arrived from the peer since. If
-   * the peer has just died, the device may be right.
-   */
-  doubted: (Omit<Answered, 'faults'> & {readonly reportedOff: boolean}) | null;
-  /** Why the last call to the device failed. This is only used for the status display. */
-  error: string | null;
-  /** How many tests in a row have failed. */
-  failures: number;
-  dueMs: number;
-}
-
-/**
- * What the fence devices report about the peer's power. A test queries a device while the peer is
- * alive, and a reading queries it after the peer has missed a heartbeat.
- */
-export interface PowerCheck {
-  /** One test for each fencing level. */
-  tests: readonly FenceTest[];
-  /** The test that is running. */
-  testing: {readonly attempt: number; readonly test: FenceTest; readonly atMs: number} | null;
-  /** The most recent calls to the first device. */
-  readonly calls: FenceStatusCall[];
-  /**
-   * A checksum of the settings of the first fence device, if it has reported "on" while the node
-   * was alive. Unlike the tests, this is saved across restarts of the daemon.
-   */
-  known: string | null;
-  /** The reading that is in progress. There is at most one at a time. */
-  asked: {
-    readonly attempt: number;
-    readonly test: FenceTest;
-    readonly atMs: number;
-    readonly latestIncarnation: number;
-    /** True if a heartbeat has arrived since the reading began, which invalidates its result. */
-    isVoid: boolean;
-  } | null;
-  /** Numbers the tests and the readings, so that each response can be matched to its request. */
-  attempt: number;
-  /** When the last reading ended. */
-  endedMs: number;
-  /** When the disks were last read because the peer had missed a heartbeat. */
-  rereadMs: number;
-  /** Counts the readings since the peer became unreachable. */
-  readingCount: number;
-  /**
-   * The device with `action = reboot` that has just found the peer off. It is set for only one turn
-   * of the engine.
-   */
-  deviceThatFoundOff: FenceConfig | null;
-  /**
-   * How many heartbeats from nodes that are not in `nodes` had arrived at the time of the last
-   * reading.
-   */
-  unknownCount: number;
-}
-
 /**
  * True if the other node is frozen, drained or leaving the cluster. Such a node starts no service
  * until an operator acts or its daemon is restarted.
@@ -450,31 +252,4 @@ export function isAlive(peer: PeerRuntime): boolean {
  */
 export function isOff({confirmedDead, fence}: PeerRuntime): boolean {
   return confirmedDead !== null || fence.state === 'confirmed';
-}
-
-const tooOldMark = 'too old: ';
-
-/**
- * Returns the configuration digest that counts for the sender of a heartbeat. A peer whose release
- * is too old gets a digest that matches no configuration. Such a peer counts as alive while its
- * heartbeats arrive, no service starts alongside it, and neither its missing heartbeats nor its
- * expired lease prove anything.
- *
- * peer 0.4: its heartbeats look the same as those of 0.3. So 0.3 is rejected only after it has
- * answered on the TCP connection between the nodes, and the code that keeps its data safe until
- * then also carries the comment "peer 0.4". `storesClaims` distinguishes both from later releases.
- */
-export function digestOf(
-  {tooOldIncarnation}: PeerRuntime,
-  frame: Pick<Frame, 'configDigest' | 'incarnation' | 'orders'>,
-): string {
-  // The peer is too old if its heartbeats lack the field `orders`, or if this run of its daemon was
-  // found to be release 0.3.
-  const isOld = frame.orders === undefined || frame.incarnation === tooOldIncarnation;
-  return isOld ? tooOldMark + frame.configDigest : frame.configDigest;
-}
-
-/** Returns true if the peer runs a release that is too old to work with this one. */
-export function isTooOld({configDigest}: PeerRuntime): boolean {
-  return configDigest.startsWith(tooOldMark);
 }

@@ -15,7 +15,8 @@ import type {LeaseRequestTimes, GuardOrder, GuardReport} from '../guard/types.ts
 import type {ServiceName} from '../base/common/ids.ts';
 import type {ServiceRuntime} from './service.ts';
 import type {Engine} from './state.ts';
-import type {Effect, Input} from './types.ts';
+import type {Effect} from './effects.ts';
+import type {Input} from './inputs.ts';
 
 /** Caches the translated configurations, because their users treat a new object as a change. */
 const hostConfigs = new WeakMap<ServiceConfig, Map<ServiceName, ServiceConfig>>();

@@ -10,7 +10,7 @@
 import type {NodeName, ServiceName} from '../base/common/ids.ts';
 import {createRecord, markOfDigest, type OrderRecord} from './order-record.ts';
 import type {OrderRow} from './saved-state.ts';
-import type {Answer, CommandSender, Command} from './types.ts';
+import type {Answer, CommandSender, Command} from './commands.ts';
 
 /** The directives that this node knows, and the progress of their replication. */
 export interface Standing {

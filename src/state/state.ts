@@ -25,11 +25,14 @@ import type {
   LastLease,
   OwnLease,
 } from './own-leases.ts';
-import type {OwnDevice, PeerClaim, PeerRuntime} from './peer.ts';
+import type {OwnDevice} from './peer-fencing.ts';
+import type {PeerClaim, PeerRuntime} from './peer.ts';
 import type {ServiceRuntime} from './service.ts';
 import type {NodeFacts, ServiceFacts} from './saved-state.ts';
 import type {Accepting} from '../base/common/readiness.ts';
-import type {Command, Effect, Input} from './types.ts';
+import type {Command} from './commands.ts';
+import type {Effect} from './effects.ts';
+import type {Input} from './inputs.ts';
 import type {GuardRuntime} from './guard.ts';
 import type {ChangeRuntime} from './change.ts';
 import type {Standing} from './standing.ts';

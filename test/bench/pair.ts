@@ -4,7 +4,9 @@
  */
 
 import {createEngine, nextDueMs, step, view, type Engine} from '../../src/engine/index.ts';
-import type {Command, Effect, Input} from '../../src/state/types.ts';
+import type {Command} from '../../src/state/commands.ts';
+import type {Effect} from '../../src/state/effects.ts';
+import type {Input} from '../../src/state/inputs.ts';
 import type {ClusterConfig} from '../../src/config/types.ts';
 import type {Authenticator} from '../../src/heartbeat/types.ts';
 import type {NodeName, ServiceName} from '../../src/base/common/ids.ts';

@@ -7,7 +7,7 @@ import type {DaemonView} from '../../src/operator/control/daemon-view.ts';
 import {mkdirSync, readFileSync, writeFileSync} from 'node:fs';
 import {describe, expect, test} from 'vitest';
 import {unreachable} from '../../src/base/common/assert.ts';
-import type {Command} from '../../src/state/types.ts';
+import type {Command} from '../../src/state/commands.ts';
 import type {Request} from '../../src/operator/control/types.ts';
 import {writePage} from '../docs/made.ts';
 import {healthy, node, other, own, peerNode, service, takeoverWaiting} from '../status/views.ts';

@@ -5,7 +5,7 @@ import {existsSync, readFileSync, statSync, writeFileSync} from 'node:fs';
 import {join} from 'node:path';
 import {afterEach, beforeEach, describe, expect, test} from 'vitest';
 import {serviceName} from '../../src/base/common/ids.ts';
-import type {Command} from '../../src/state/types.ts';
+import type {Command} from '../../src/state/commands.ts';
 import {Site} from './harness.ts';
 
 const web = serviceName('web');

@@ -15,7 +15,7 @@ import {call} from '../../src/operator/control/io/client.ts';
 import type {CallEnd} from '../../src/operator/control/io/client.ts';
 import {controlSocketPath} from '../../src/operator/control/paths.ts';
 import type {Request} from '../../src/operator/control/types.ts';
-import type {Command} from '../../src/state/types.ts';
+import type {Command} from '../../src/state/commands.ts';
 import type {JournalRecord} from '../../src/journal/types.ts';
 import {endGuards} from '../end-guards.ts';
 import {eventually} from '../eventually.ts';

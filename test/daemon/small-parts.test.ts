@@ -12,7 +12,7 @@ import {findingLine} from '../../src/daemon/log/findings-text.ts';
 import {failure} from '../../src/daemon/process/start-failure.ts';
 import {lockState, pidFilePath, removePid, writePid} from '../../src/daemon/start/instance-lock.ts';
 import {watchdogMs} from '../../src/daemon/start/service-manager.ts';
-import type {Command} from '../../src/state/types.ts';
+import type {Command} from '../../src/state/commands.ts';
 import {parseBootTime} from '../../src/base/os/freebsd/machine.ts';
 
 let directory = '';

@@ -16,7 +16,7 @@ import {
 import {dirname, join} from 'node:path';
 import {afterEach, beforeEach, describe, expect, test} from 'vitest';
 import {serviceName} from '../../src/base/common/ids.ts';
-import type {Command} from '../../src/state/types.ts';
+import type {Command} from '../../src/state/commands.ts';
 import {Site} from './harness.ts';
 import type {TestDaemon} from './harness.ts';
 import {canMount, smallDisk} from './small-disk.ts';

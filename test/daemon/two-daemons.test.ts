@@ -4,7 +4,7 @@ import {afterEach, beforeEach, describe, expect, test} from 'vitest';
 import type {DaemonView} from '../../src/operator/control/daemon-view.ts';
 import {nodeName, serviceName} from '../../src/base/common/ids.ts';
 import type {FreezeInfo} from '../../src/state/saved-state.ts';
-import type {Command} from '../../src/state/types.ts';
+import type {Command} from '../../src/state/commands.ts';
 import type {LogRecord} from '../../src/operator/status/log-line.ts';
 import {eventually} from '../eventually.ts';
 import {patient, Site} from './harness.ts';

@@ -16,7 +16,7 @@ import {page} from './pages.ts';
 const path = 'docs/internals/architecture.md';
 const {text} = page(path);
 const sources = readFiles('src').filter(isTypeScript);
-/** `src/engine/turn/peers.ts` -> `turn`; empty outside of the engine and for its own files. */
+/** `src/engine/turn/probes.ts` -> `turn`; empty outside of the engine and for its own files. */
 const engineFolderOf = (file: string): string =>
   /^src\/engine\/([^/]+)\/[^/]+$/.exec(file)?.[1] ?? '';
 

@@ -4,7 +4,7 @@ import {describe, expect, it} from 'vitest';
 import type {TrackCheck} from '../../src/config/options/track-checks.ts';
 import type {ServiceConfig} from '../../src/config/types.ts';
 import {view} from '../../src/engine/index.ts';
-import type {RunCommand} from '../../src/state/types.ts';
+import type {RunCommand} from '../../src/state/effects.ts';
 import {clusterConfig, Desk, freeze, node1, node2, run, web} from './rig.ts';
 import {asDaemon} from '../../src/base/common/run-as.ts';
 

@@ -7,7 +7,9 @@
 import fc from 'fast-check';
 import {describe, expect, it} from 'vitest';
 import type {ClusterConfig, ServiceConfig} from '../../src/config/types.ts';
-import type {Command, Effect, Input, Scope} from '../../src/state/types.ts';
+import type {Command, Scope} from '../../src/state/commands.ts';
+import type {Effect} from '../../src/state/effects.ts';
+import type {Input} from '../../src/state/inputs.ts';
 import {newsKinds, type GuardReport} from '../../src/guard/types.ts';
 import {diskId, linkId, nodeName, resourceId, serviceName} from '../../src/base/common/ids.ts';
 import {

@@ -12,7 +12,7 @@ export const memory: readonly Defect[] = [
   },
   {
     name: 'the epoch of the others is ignored',
-    file: 'engine/turn/peers.ts',
+    file: 'engine/turn/peer-reports.ts',
     find: 'const isNewEpoch = epoch > service.epoch;',
     replace: 'const isNewEpoch = epoch > service.epoch + 1_000_000;',
     by: {scenario: 'clean-leave'},

@@ -113,7 +113,7 @@ export const rights: readonly Defect[] = [
   },
   {
     name: 'what queued up during a stall counts as news',
-    file: 'engine/turn/peers.ts',
+    file: 'engine/turn/peer-heartbeats.ts',
     find: '{draining: engine.stall.isDraining};\n  const result = engine.peerView.receive(',
     replace: '{draining: false};\n  const result = engine.peerView.receive(',
     by: {scenario: 'pause-long'},

@@ -97,14 +97,14 @@ export const starts: readonly Defect[] = [
   },
   {
     name: 'a node that is too old passes for a neighbour',
-    file: 'state/peer.ts',
+    file: 'state/peer-release.ts',
     find: 'tooOldMark + frame.configDigest',
     replace: 'frame.configDigest',
     by: {test: 'test/engine/too-old.test.ts'},
   },
   {
     name: 'a restart of the daemon forgets that not all have looked',
-    file: 'engine/create.ts',
+    file: 'engine/create-service.ts',
     find: 'new Reprobe(engine, facts.unlooked === true)',
     replace: 'new Reprobe(engine, facts.unlooked === undefined && engine.nowMs < 0)',
     by: {scenario: 'moved-daemon-restarts'},
@@ -132,7 +132,7 @@ export const starts: readonly Defect[] = [
   },
   {
     name: 'nobody is told that a service runs nowhere',
-    file: 'engine/status/alarms.ts',
+    file: 'engine/status/alarms-outage.ts',
     find: 'service.downSinceMs ??= engine.nowMs;',
     replace: 'service.downSinceMs = engine.nowMs;',
     by: {scenario: 'fence-missing-alone'},

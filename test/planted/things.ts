@@ -12,7 +12,7 @@ export const things: readonly Defect[] = [
   },
   {
     name: 'a resource that is disabled while it is up is left behind by the stop',
-    file: 'engine/inventory/items.ts',
+    file: 'engine/inventory/effective-resources.ts',
     find: 'return older.includes(own) ? effectiveResource(own) : one;',
     replace: 'return older.includes(own) && !one.disabled ? effectiveResource(own) : one;',
     by: {seeds: 300, from: 4_000_000},

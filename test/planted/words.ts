@@ -40,7 +40,7 @@ export const words: readonly Defect[] = [
   },
   {
     name: 'what cannot be asked is stopped after a restart of the daemon',
-    file: 'engine/turn/probes.ts',
+    file: 'engine/turn/state-from-probe.ts',
     find: 'if (service.bootId !== engine.bootId) {',
     replace: 'if (service.bootId !== null) {',
     by: {scenario: 'daemon-restart-unprobeable'},

@@ -8,7 +8,7 @@ import type {Exchange} from '../../src/operator/control/io/session.ts';
 import type {Request} from '../../src/operator/control/types.ts';
 import {ownChecks} from '../../src/engine/index.ts';
 import {onPeerChecks} from '../../src/engine/readiness/report.ts';
-import type {Command} from '../../src/state/types.ts';
+import type {Command} from '../../src/state/commands.ts';
 import type {JournalRecord} from '../../src/journal/types.ts';
 import {exitCodes} from '../../src/base/common/exit-codes.ts';
 import {Place, serve, type Circumstances, type Outcome} from '../cli/cli.ts';

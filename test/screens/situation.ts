@@ -14,7 +14,7 @@
  *   > person heal * *>* what somebody does at the machines, where no command helps alone
  */
 
-import type {Input} from '../../src/state/types.ts';
+import type {Input} from '../../src/state/inputs.ts';
 import {findCommand} from '../../src/cli/command-table/commands.ts';
 import {exitCodes} from '../../src/base/common/exit-codes.ts';
 import {levels} from '../../src/operator/status/headline.ts';

@@ -1,6 +1,6 @@
 /** The wording of the transcripts in test/scenarios: codes and values, and no sentence. */
 
-import type {RecordEntry} from '../../src/state/types.ts';
+import type {RecordEntry} from '../../src/state/effects.ts';
 import {serviceStates} from '../../src/base/common/words.ts';
 import type {Turn} from '../../src/tools/sim/observer.ts';
 import type {Wording} from '../../src/tools/sim/transcript.ts';

@@ -1,7 +1,7 @@
 /** What the status says of nodes that were never heard, of freezes, and of many faults at once. */
 
 import {describe, expect, test} from 'vitest';
-import type {ServiceView} from '../../src/state/view.ts';
+import type {ServiceView} from '../../src/state/view-services.ts';
 import {abnormal} from '../../src/operator/status/abnormal.ts';
 import {toText} from '../../src/operator/status/lines.ts';
 import {matrix, servicesShownMax} from '../../src/operator/status/matrix.ts';

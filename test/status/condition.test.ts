@@ -1,4 +1,4 @@
-import {readFileSync} from 'node:fs';
+import {readdirSync, readFileSync} from 'node:fs';
 import {join} from 'node:path';
 import {describe, expect, test} from 'vitest';
 import {conditionOf} from '../../src/operator/status/condition.ts';
@@ -49,7 +49,11 @@ describe('a command that can destroy data', () => {
   });
 
   test('has a condition wherever an alarm advises it', () => {
-    const source = readFileSync(join(projectRoot, 'src/engine/status/alarms.ts'), 'utf8');
+    const directory = join(projectRoot, 'src/engine/status');
+    const source = readdirSync(directory)
+      .filter((name) => name.startsWith('alarms'))
+      .map((name) => readFileSync(join(directory, name), 'utf8'))
+      .join('');
     const advised = [...source.matchAll(/`(ha [^`]+)`/g)].map(([, command = '']) =>
       command.replaceAll(/\$\{[^}]+\}/g, 'node2'),
     );

@@ -5,7 +5,7 @@ import {nodeName} from '../../src/base/common/ids.ts';
 import type {AgedCheck} from '../../src/base/common/readiness.ts';
 import {compareCopies, type CopyFacts} from '../../src/engine/status/compare-copies.ts';
 import type {DaemonView} from '../../src/operator/control/daemon-view.ts';
-import type {ServiceView} from '../../src/state/view.ts';
+import type {ServiceView} from '../../src/state/view-services.ts';
 import {healthy, local, node, other, own, peerNode, service} from './views.ts';
 
 export const [n1, n2, n3] = [nodeName('node1'), nodeName('node2'), nodeName('node3')];

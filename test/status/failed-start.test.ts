@@ -1,7 +1,7 @@
 /** What a person reads, and a program, of a start that did not succeed. */
 
 import {describe, expect, it} from 'vitest';
-import type {LocalInstanceView} from '../../src/state/view.ts';
+import type {LocalInstanceView} from '../../src/state/view-local-instance.ts';
 import {statusJson} from '../../src/operator/status/json.ts';
 import {abnormalLines} from '../../src/operator/status/abnormal.ts';
 import {toText} from '../../src/operator/status/lines.ts';

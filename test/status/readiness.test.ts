@@ -2,7 +2,8 @@
 
 import {describe, expect, test} from 'vitest';
 import type {DaemonView} from '../../src/operator/control/daemon-view.ts';
-import type {InstanceView, NodeView, ServiceView} from '../../src/state/view.ts';
+import type {InstanceView, ServiceView} from '../../src/state/view-services.ts';
+import type {NodeView} from '../../src/state/view-nodes.ts';
 import {nodeName} from '../../src/base/common/ids.ts';
 import type {AgedCheck} from '../../src/base/common/readiness.ts';
 import {abnormal, abnormalLines} from '../../src/operator/status/abnormal.ts';

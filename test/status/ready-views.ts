@@ -1,6 +1,6 @@
 /** Hand-made checks of a passive node. */
 
-import type {InstanceView} from '../../src/state/view.ts';
+import type {InstanceView} from '../../src/state/view-services.ts';
 import {weakestOf, type AgedCheck} from '../../src/base/common/readiness.ts';
 import {node1, other} from './views.ts';
 

@@ -7,7 +7,7 @@ import {describe, expect, test} from 'vitest';
 import type {ResourceLabel} from '../../src/operator/control/daemon-view.ts';
 import {resourceLabels} from '../../src/daemon/node/resource-labels.ts';
 import {createRegistry} from '../drivers/all-drivers.ts';
-import type {MediumView} from '../../src/state/view.ts';
+import type {MediumView} from '../../src/state/view-nodes.ts';
 import {linkId, nodeName, resourceId} from '../../src/base/common/ids.ts';
 import {toText} from '../../src/operator/status/lines.ts';
 import {treeJson} from '../../src/operator/status/tree-model.ts';

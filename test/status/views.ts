@@ -1,14 +1,9 @@
 /** Hand-made views for the rendering tests: a healthy pair, and the ways in which it goes wrong. */
 
 import type {DaemonView} from '../../src/operator/control/daemon-view.ts';
-import type {
-  InstanceView,
-  LocalInstanceView,
-  MediumPeerView,
-  MediumView,
-  NodeView,
-  ServiceView,
-} from '../../src/state/view.ts';
+import type {InstanceView, ServiceView} from '../../src/state/view-services.ts';
+import type {LocalInstanceView} from '../../src/state/view-local-instance.ts';
+import type {MediumPeerView, MediumView, NodeView} from '../../src/state/view-nodes.ts';
 import type {PlanProgress} from '../../src/failover/types.ts';
 import {diskId, linkId, nodeName, resourceId, serviceName} from '../../src/base/common/ids.ts';
 import type {ReasonCode} from '../../src/base/common/reasons.ts';

@@ -4,7 +4,7 @@
  */
 
 import type {DaemonView} from '../../operator/control/daemon-view.ts';
-import type {ServiceView} from '../../state/view.ts';
+import type {ServiceView} from '../../state/view-services.ts';
 import type {NodeName} from '../../base/common/ids.ts';
 import {isFailed, isFrozenInstance, isPresent, runningNodes} from '../../operator/status/model.ts';
 

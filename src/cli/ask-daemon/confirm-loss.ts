@@ -3,7 +3,7 @@
  */
 
 import type {DaemonView} from '../../operator/control/daemon-view.ts';
-import type {CopyState, ServiceView} from '../../state/view.ts';
+import type {CopyState, ServiceView} from '../../state/view-services.ts';
 import {formatAge} from '../../base/common/duration.ts';
 import {exitCodes} from '../../base/common/exit-codes.ts';
 import type {NodeName} from '../../base/common/ids.ts';

@@ -1,6 +1,6 @@
 /** Asks for the processes of a service, on the node where it runs. */
 
-import type {ServiceView} from '../../state/view.ts';
+import type {ServiceView} from '../../state/view-services.ts';
 import type {ServiceProcesses} from '../../base/common/process-view.ts';
 import type {Invocation} from '../command-line/invocation.ts';
 import type {SeenView} from '../terminal/seen-view.ts';

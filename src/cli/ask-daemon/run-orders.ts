@@ -4,7 +4,7 @@
  * running, and the daemon continues with it.
  */
 
-import type {Command} from '../../state/types.ts';
+import type {Command} from '../../state/commands.ts';
 import {exitCodes} from '../../base/common/exit-codes.ts';
 import type {NodeName} from '../../base/common/ids.ts';
 import {plainStates} from '../../base/common/words.ts';

@@ -5,8 +5,8 @@
  */
 
 import type {DaemonView} from '../../operator/control/daemon-view.ts';
-import type {Scope} from '../../state/types.ts';
-import type {ServiceView} from '../../state/view.ts';
+import type {Scope} from '../../state/commands.ts';
+import type {ServiceView} from '../../state/view-services.ts';
 import {exitCodes} from '../../base/common/exit-codes.ts';
 import type {NodeName} from '../../base/common/ids.ts';
 import {

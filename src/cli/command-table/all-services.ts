@@ -6,7 +6,7 @@
  */
 
 import {exitCodes} from '../../base/common/exit-codes.ts';
-import type {ServiceView} from '../../state/view.ts';
+import type {ServiceView} from '../../state/view-services.ts';
 import {printable} from '../../operator/status/text.ts';
 import {askView, nodeFlag} from '../ask-daemon/ask.ts';
 import type {Invocation, Verb} from '../command-line/invocation.ts';

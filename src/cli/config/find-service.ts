@@ -1,7 +1,7 @@
 /** Finds a service by its name. If there is none, prints an error that suggests a similar name. */
 
 import {nearest} from '../../config/read/nearest.ts';
-import type {ServiceView} from '../../state/view.ts';
+import type {ServiceView} from '../../state/view-services.ts';
 import {exitCodes} from '../../base/common/exit-codes.ts';
 import {printable} from '../../operator/status/text.ts';
 import type {World} from '../terminal/process-context.ts';

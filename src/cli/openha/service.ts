@@ -1,7 +1,7 @@
 /** OpenHA's command `service`. */
 
 import type {FreezeInfo} from '../../state/saved-state.ts';
-import type {Command} from '../../state/types.ts';
+import type {Command} from '../../state/commands.ts';
 import {exitCodes} from '../../base/common/exit-codes.ts';
 import type {NodeName, ServiceName} from '../../base/common/ids.ts';
 import {openhaColumns, openhaInfo, openhaServices} from '../../operator/status/openha.ts';

@@ -5,7 +5,9 @@
  */
 
 import {exitCodes} from '../../base/common/exit-codes.ts';
-import type {EngineView, InstanceView, NodeView} from '../../state/view.ts';
+import type {EngineView} from '../../state/view.ts';
+import type {InstanceView} from '../../state/view-services.ts';
+import type {NodeView} from '../../state/view-nodes.ts';
 import {isMoving, isRunning} from '../../operator/status/model.ts';
 import {printable} from '../../operator/status/text.ts';
 import {askView} from '../ask-daemon/ask.ts';

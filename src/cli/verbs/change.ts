@@ -1,7 +1,7 @@
 /** The commands start, stop, restart, switch, takeover and clear. */
 
 import type {DaemonView} from '../../operator/control/daemon-view.ts';
-import type {ServiceView, InstanceView} from '../../state/view.ts';
+import type {ServiceView, InstanceView} from '../../state/view-services.ts';
 import type {NodeName} from '../../base/common/ids.ts';
 import type {Selection} from '../../base/common/selection.ts';
 import {isFailed, isFrozenInstance, isPresent, runningNodes} from '../../operator/status/model.ts';
@@ -18,7 +18,7 @@ import {ownNames} from '../terminal/own-names.ts';
 import {needDaemon} from '../ask-daemon/need-daemon.ts';
 import {selectionOf} from '../config/selection.ts';
 import {ableNodes, afterStopOn} from '../ask-daemon/able-nodes.ts';
-import type {Command} from '../../state/types.ts';
+import type {Command} from '../../state/commands.ts';
 import {misuse} from '../command-line/usage.ts';
 
 /** The service that the command names, as this node sees it now. */

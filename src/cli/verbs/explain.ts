@@ -6,7 +6,7 @@
 import type {DaemonView} from '../../operator/control/daemon-view.ts';
 import {exitCodes} from '../../base/common/exit-codes.ts';
 import type {NodeName} from '../../base/common/ids.ts';
-import type {ServiceView} from '../../state/view.ts';
+import type {ServiceView} from '../../state/view-services.ts';
 import {explain as explanation} from '../../operator/status/explain.ts';
 import {statusJson} from '../../operator/status/json.ts';
 import {askPart, askView, viewOf} from '../ask-daemon/ask.ts';

@@ -4,7 +4,7 @@
 
 import type {DaemonView} from '../../operator/control/daemon-view.ts';
 import type {FreezeInfo} from '../../state/saved-state.ts';
-import type {Command, Scope} from '../../state/types.ts';
+import type {Command, Scope} from '../../state/commands.ts';
 import {exitCodes} from '../../base/common/exit-codes.ts';
 import type {NodeName, ServiceName} from '../../base/common/ids.ts';
 import {askView, nodeFlag} from '../ask-daemon/ask.ts';

@@ -8,7 +8,7 @@
  */
 
 import type {DaemonView} from '../../operator/control/daemon-view.ts';
-import type {ServiceView} from '../../state/view.ts';
+import type {ServiceView} from '../../state/view-services.ts';
 import {exitCodes} from '../../base/common/exit-codes.ts';
 import type {NodeName} from '../../base/common/ids.ts';
 import {newestNode} from '../../operator/status/copy-states.ts';

@@ -12,7 +12,7 @@ import type {Invocation} from '../command-line/invocation.ts';
 import {needDaemon} from '../ask-daemon/need-daemon.ts';
 import {runSteps, type Step} from '../ask-daemon/run-orders.ts';
 import {misuse} from '../command-line/usage.ts';
-import type {Command} from '../../state/types.ts';
+import type {Command} from '../../state/commands.ts';
 
 interface NodeTarget {
   readonly view: DaemonView;

@@ -9,7 +9,8 @@
 import type {ArbiterQuestion} from '../../arbitration/arbiter.ts';
 import type {ServiceConfig, WatchdogConfig} from '../../config/types.ts';
 import {apart, attempt, settled} from '../../base/host/faults.ts';
-import type {Effect, Input, NoticeLevel, RunCommand} from '../../state/types.ts';
+import type {Effect, NoticeLevel, RunCommand} from '../../state/effects.ts';
+import type {Input} from '../../state/inputs.ts';
 import {unrecordedAnswer} from '../../engine/commands/unrecorded.ts';
 import type {Runner} from '../../failover/io/runner.ts';
 import type {ActionPlan, ServiceProbe} from '../../failover/types.ts';

@@ -4,7 +4,7 @@ import {apart, settled} from '../../base/host/faults.ts';
 import {hostRuntime} from '../../base/host/runtime.ts';
 import {WriteAheadExecutor} from '../../engine/executor.ts';
 import type {ExecutorLimits, ExecutorPorts} from '../../engine/executor.ts';
-import type {Effect} from '../../state/types.ts';
+import type {Effect} from '../../state/effects.ts';
 import type {HaError} from '../../base/common/result.ts';
 import type {Timers} from '../../base/common/work.ts';
 import {inCore} from '../process/core-fault.ts';

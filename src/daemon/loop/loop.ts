@@ -10,7 +10,8 @@
  * of packets has been read. It does the same if other inputs have waited for too long.
  */
 
-import type {Effect, Input} from '../../state/types.ts';
+import type {Effect} from '../../state/effects.ts';
+import type {Input} from '../../state/inputs.ts';
 import {BoundedQueue} from '../../base/common/bounded-queue.ts';
 import {inCore} from '../process/core-fault.ts';
 import {LagMeter, type LoopLag} from './lag.ts';

@@ -2,7 +2,7 @@
  * Maps command ids to the clients that wait for them. The engine knows a command only by its id.
  */
 
-import type {Answer} from '../../state/types.ts';
+import type {Answer} from '../../state/commands.ts';
 import type {Work} from '../../state/work.ts';
 import {ordersMax} from '../../base/common/limits.ts';
 

@@ -6,7 +6,7 @@ import type {EtcdArbiter} from '../../arbitration/io/etcd.ts';
 import {createSeal, type SealKey} from '../../arbitration/io/seal.ts';
 import type {ClusterConfig} from '../../config/types.ts';
 import {settled} from '../../base/host/faults.ts';
-import type {Input} from '../../state/types.ts';
+import type {Input} from '../../state/inputs.ts';
 import type {NodeName} from '../../base/common/ids.ts';
 import {etcdCode} from '../process/optional-code.ts';
 

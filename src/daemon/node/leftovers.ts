@@ -5,7 +5,7 @@
  */
 
 import type {LeftoverKind} from '../../state/ports.ts';
-import type {Input} from '../../state/types.ts';
+import type {Input} from '../../state/inputs.ts';
 import type {FoundAction} from '../../base/host/action-lines.ts';
 import type {ActionRecords} from '../../base/host/action-records.ts';
 import {endLeftover, type EndingPorts, type LeftoverEnd} from '../../base/host/end-leftover.ts';

@@ -6,7 +6,7 @@
 import {performance} from 'node:perf_hooks';
 import {overlaps, ownLinks, type OwnLink} from '../../config/cluster/own-link.ts';
 import type {ClusterConfig, DiskConfig, LinkConfig} from '../../config/types.ts';
-import type {Input} from '../../state/types.ts';
+import type {Input} from '../../state/inputs.ts';
 import {apart, attempt} from '../../base/host/faults.ts';
 import type {DiskClient} from '../../heartbeat/io/disk-client.ts';
 import {UdpLink} from '../../heartbeat/io/udp-link.ts';

@@ -3,7 +3,8 @@
 import type {DriverHost} from '../../drivers/kit/call.ts';
 import {settled} from '../../base/host/faults.ts';
 import {runServiceCommand} from '../../drivers/service/command.ts';
-import type {Input, RunCommand} from '../../state/types.ts';
+import type {Input} from '../../state/inputs.ts';
+import type {RunCommand} from '../../state/effects.ts';
 import {assert} from '../../base/common/assert.ts';
 import type {ActionNews} from '../log/action-news.ts';
 import type {KnownServices} from './known-services.ts';

@@ -26,7 +26,7 @@ import {apart} from '../../base/host/faults.ts';
 import {hostIdHere} from '../../base/host/host-id.ts';
 import type {ClusterConfig} from '../../config/types.ts';
 import {poolsOn} from '../../config/service/pools.ts';
-import type {Input} from '../../state/types.ts';
+import type {Input} from '../../state/inputs.ts';
 import type {AlarmView} from '../../state/view.ts';
 import type {Work} from '../../state/work.ts';
 import {askPeer, dataOf, type PeerPorts} from './ask-peer.ts';

@@ -4,7 +4,7 @@
  */
 
 import type {Exchange} from '../../operator/control/io/session.ts';
-import type {Answer, Command} from '../../state/types.ts';
+import type {Answer, Command} from '../../state/commands.ts';
 import {exitCodes} from '../../base/common/exit-codes.ts';
 import type {NodeName, ResourceId, ServiceName} from '../../base/common/ids.ts';
 import {dateFreeze} from './date-freeze.ts';

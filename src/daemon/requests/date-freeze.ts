@@ -4,7 +4,7 @@
  */
 
 import type {FreezeInfo} from '../../state/saved-state.ts';
-import type {Command} from '../../state/types.ts';
+import type {Command} from '../../state/commands.ts';
 import type {BothClocks} from '../saved-state/facts-format.ts';
 
 /**

@@ -4,7 +4,7 @@
  */
 
 import {attempt} from '../../base/host/faults.ts';
-import type {Input} from '../../state/types.ts';
+import type {Input} from '../../state/inputs.ts';
 import type {Log} from '../log/log.ts';
 import type {Orders} from '../loop/waiting-clients.ts';
 

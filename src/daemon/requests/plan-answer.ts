@@ -5,8 +5,8 @@
 
 import type {FenceConfig, ResourceConfig, ServiceConfig} from '../../config/types.ts';
 import type {Rehearsal} from '../../engine/rehearse.ts';
-import type {Command} from '../../state/types.ts';
-import type {ServiceView} from '../../state/view.ts';
+import type {Command} from '../../state/commands.ts';
+import type {ServiceView} from '../../state/view-services.ts';
 import type {ActionPlan, Driver, ResourceProbe, PlanStep} from '../../failover/types.ts';
 import {formatDuration} from '../../base/common/duration.ts';
 import {exitCodes} from '../../base/common/exit-codes.ts';

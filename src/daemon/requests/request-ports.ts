@@ -7,7 +7,7 @@ import type {ClusterConfig} from '../../config/types.ts';
 import type {DriverRegistry} from '../../drivers/registry.ts';
 import type {RehearsedOrder, Rehearsal} from '../../engine/rehearse.ts';
 import type {Engine} from '../../state/state.ts';
-import type {Input} from '../../state/types.ts';
+import type {Input} from '../../state/inputs.ts';
 import type {DrillOrder} from '../../base/common/drill.ts';
 import type {NodeName, ServiceName} from '../../base/common/ids.ts';
 import type {Applier} from '../apply/applier.ts';

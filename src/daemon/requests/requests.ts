@@ -28,7 +28,8 @@ import {OtherNodes} from './other-nodes.ts';
 import type {Lane} from './reader-turns.ts';
 import {nobody, type Answering, type Origin, type RequestPorts} from './request-ports.ts';
 import {runningNodes} from '../../operator/status/running.ts';
-import {isAlive, isTooOld} from '../../state/peer.ts';
+import {isAlive} from '../../state/peer.ts';
+import {isTooOld} from '../../state/peer-release.ts';
 import {tooOldText} from '../../base/common/too-old.ts';
 
 /** Requests that only daemons send to each other. Clients have no reason to use them. */

@@ -11,7 +11,7 @@ import {countInstances, instanceOn} from '../../state/instances.ts';
 import {isAlive} from '../../state/peer.ts';
 import type {ServiceRuntime} from '../../state/service.ts';
 import type {Engine} from '../../state/state.ts';
-import type {Command} from '../../state/types.ts';
+import type {Command} from '../../state/commands.ts';
 import {mergeAnswers, type NodeAnswer} from './fan-out.ts';
 import {dependentsOn} from '../../engine/clones/instance-count.ts';
 

@@ -3,8 +3,10 @@
  * service. A freeze is an order of the cluster, which this node gives.
  */
 
-import type {Command} from '../../state/types.ts';
-import type {EngineView, NodeState, ServiceView} from '../../state/view.ts';
+import type {Command} from '../../state/commands.ts';
+import type {EngineView} from '../../state/view.ts';
+import type {NodeState} from '../../state/view-nodes.ts';
+import type {ServiceView} from '../../state/view-services.ts';
 import {exitCodes} from '../../base/common/exit-codes.ts';
 import type {NodeName, ServiceName} from '../../base/common/ids.ts';
 import {activeStates} from '../../base/common/words.ts';

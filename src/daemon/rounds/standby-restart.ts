@@ -14,7 +14,7 @@ import {moveBudgetMs} from '../../engine/service/commands-in-progress.ts';
 import {rolesOf} from '../../state/roles.ts';
 import type {ServiceRuntime} from '../../state/service.ts';
 import {claimOf, type Engine} from '../../state/state.ts';
-import type {Command} from '../../state/types.ts';
+import type {Command} from '../../state/commands.ts';
 import {frozenBy} from '../../ownership/own-conditions.ts';
 import {until, type Outcome, type Round} from './clone-requests.ts';
 import {mergeAnswers, type NodeAnswer} from './fan-out.ts';

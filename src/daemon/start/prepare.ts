@@ -10,7 +10,7 @@ import {noNodeFacts, type ServiceFacts} from '../../state/saved-state.ts';
 import type {ClusterConfig} from '../../config/types.ts';
 import type {FoundAction} from '../../base/host/action-lines.ts';
 import {ActionRecords} from '../../base/host/action-records.ts';
-import type {RecordEntry} from '../../state/types.ts';
+import type {RecordEntry} from '../../state/effects.ts';
 import {frozenFacts, traceServices} from '../../engine/service/lost-facts.ts';
 import {openJournal, type JournalFile} from '../../journal/io/journal-file.ts';
 import {readJournal, tailRecordsMax} from '../../journal/io/read-journal.ts';

@@ -37,7 +37,7 @@ import {filesTargets, syncedSums} from './synced-files.ts';
 import type {TimedCopy} from './timed-copies.ts';
 import {isDataCopy} from '../../drivers/traits.ts';
 import {loadForCommand} from '../process/optional-code.ts';
-import type {Effect} from '../../state/types.ts';
+import type {Effect} from '../../state/effects.ts';
 import type {Copied} from '../../base/common/copy-record.ts';
 
 type CopyOp = 'sync' | 'sync-offer' | 'trial' | `copy-${string}` | 'node-news';

@@ -15,7 +15,7 @@ import type {Exchange} from '../../operator/control/io/session.ts';
 import {type Request} from '../../operator/control/types.ts';
 import type {DriverRegistry} from '../../drivers/registry.ts';
 import type {DriverContext} from '../../failover/types.ts';
-import type {Answer, Command} from '../../state/types.ts';
+import type {Answer, Command} from '../../state/commands.ts';
 import {isCopyFate, type CopyFate} from '../../base/common/copy-fate.ts';
 import {formatDuration} from '../../base/common/duration.ts';
 import {exitCodes} from '../../base/common/exit-codes.ts';

@@ -30,9 +30,10 @@ import {answer, cause, persistChanged, reply} from '../../state/emit.ts';
 import type {FreezeInfo} from '../../state/saved-state.ts';
 import type {ServiceRuntime} from '../../state/service.ts';
 import {markAllDirty, markDirty, type Engine} from '../../state/state.ts';
-import type {Answer, CommandSender, Command, On} from '../../state/types.ts';
+import type {Answer, CommandSender, Command, On} from '../../state/commands.ts';
 import {drainRefusal, beginDrain} from './drain.ts';
-import {isAlive, isTooOld} from '../../state/peer.ts';
+import {isAlive} from '../../state/peer.ts';
+import {isTooOld} from '../../state/peer-release.ts';
 import {tooOldText} from '../../base/common/too-old.ts';
 
 type CommandWithVerb<Verb> = Command & {readonly verb: Verb};

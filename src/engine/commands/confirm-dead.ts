@@ -9,7 +9,7 @@
  * node reboots. To "lift" a confirmation is to cancel it for all nodes.
  */
 
-import type {CommandSender, Command} from '../../state/types.ts';
+import type {CommandSender, Command} from '../../state/commands.ts';
 import {dateOf, heardAgeMs, type Engine} from '../../state/state.ts';
 import type {Confirmation, StandingOrder} from '../../state/saved-state.ts';
 import {isAlive, type PeerRuntime} from '../../state/peer.ts';

@@ -11,18 +11,14 @@
 import {exitCodes} from '../../base/common/exit-codes.ts';
 import {ordersMax} from '../../base/common/limits.ts';
 import type {Accepting} from '../../base/common/readiness.ts';
-import type {Answer, CommandSender} from '../../state/types.ts';
+import type {Answer, CommandSender} from '../../state/commands.ts';
 import {answer, cause, reply} from '../../state/emit.ts';
 import {orderingDelayMs} from '../service/children-first.ts';
 import {moveAway} from '../service/companions.ts';
 import {chooseTarget} from '../service/hand-over.ts';
 import {ranHere} from '../service/machine.ts';
-import {
-  isServiceInTransit,
-  moveBudgetMs,
-  peerRunningService,
-  tooManyCommandsAnswer,
-} from '../service/commands-in-progress.ts';
+import {isServiceInTransit, peerRunningService} from '../service/whereabouts.ts';
+import {moveBudgetMs, tooManyCommandsAnswer} from '../service/commands-in-progress.ts';
 import {isUpState, stateOn} from '../placement/relations.ts';
 import type {ServiceRuntime} from '../../state/service.ts';
 import type {Engine, Drain} from '../../state/state.ts';

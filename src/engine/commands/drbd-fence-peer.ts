@@ -12,7 +12,7 @@ import {cancelHandOverAndRestart} from '../service/hand-over.ts';
 import {probeAfterRunning} from '../service/plans.ts';
 import type {ServiceRuntime} from '../../state/service.ts';
 import type {Engine} from '../../state/state.ts';
-import type {Command, CommandSender} from '../../state/types.ts';
+import type {Command, CommandSender} from '../../state/commands.ts';
 
 /** The handler's request. `node` is the lost peer, and `writes` is true if this node is primary. */
 export type Vouch = Command & {readonly verb: 'vouch'};

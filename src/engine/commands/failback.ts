@@ -13,7 +13,7 @@ import {chooseTarget} from '../service/hand-over.ts';
 import {cause, notice, persistChanged, record} from '../../state/emit.ts';
 import type {ServiceRuntime} from '../../state/service.ts';
 import {markDirty, type Engine} from '../../state/state.ts';
-import type {Command} from '../../state/types.ts';
+import type {Command} from '../../state/commands.ts';
 import {beginMovePreparation} from './prepare-move.ts';
 
 const actor = 'understudy';

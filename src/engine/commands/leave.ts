@@ -24,7 +24,7 @@ import {dateOf, markAllDirty, type Engine, type MediumRuntime} from '../../state
 import {guardDelaysExit, guardExitWarning} from '../proof/guard-at-exit.ts';
 import {watchdogDelaysExit, watchdogExitWarning} from '../proof/watchdog-at-exit.ts';
 import type {ServiceRuntime} from '../../state/service.ts';
-import type {Command, CommandSender} from '../../state/types.ts';
+import type {Command, CommandSender} from '../../state/commands.ts';
 
 /**
  * How many times the final heartbeat is sent, in case one gets lost. If none arrived, the other

@@ -17,7 +17,7 @@ import {stopRefusal} from '../service/stop-conditions.ts';
 import {answer, cause, notice, reply} from '../../state/emit.ts';
 import type {ServiceRuntime} from '../../state/service.ts';
 import {markDirty, type Engine} from '../../state/state.ts';
-import type {CommandSender, Command} from '../../state/types.ts';
+import type {CommandSender, Command} from '../../state/commands.ts';
 import {drainServices} from './drain.ts';
 import {failBack} from './failback.ts';
 import {beginLeave} from './leave.ts';

@@ -18,7 +18,8 @@ import {answer, cause, notice} from '../../state/emit.ts';
 import {isAlive, acceptsNoServices, type PeerRuntime} from '../../state/peer.ts';
 import type {ServiceRuntime} from '../../state/service.ts';
 import {claimOf, markDirty, type Engine, type Preparation} from '../../state/state.ts';
-import type {Answer, Input} from '../../state/types.ts';
+import type {Answer} from '../../state/commands.ts';
+import type {Input} from '../../state/inputs.ts';
 import {stayingOthers} from '../clones/instance-count.ts';
 import {isDataCopy} from '../../drivers/traits.ts';
 

@@ -21,7 +21,7 @@ import {appliesToNode} from '../../state/order-row.ts';
 import type {StandingOrder} from '../../state/saved-state.ts';
 import type {ServiceRuntime} from '../../state/service.ts';
 import {dateOf, markAllDirty, markDirty, type Engine} from '../../state/state.ts';
-import type {Command} from '../../state/types.ts';
+import type {Command} from '../../state/commands.ts';
 import {obeyConfirmations, onConfirmationLifted} from './confirm-dead.ts';
 import {runPostponedLifts} from './command-freeze.ts';
 import {beginDrain} from './drain.ts';

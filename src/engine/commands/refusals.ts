@@ -2,11 +2,11 @@
 
 import {exitCodes} from '../../base/common/exit-codes.ts';
 import {whyDependentBlocksStop} from '../placement/relations.ts';
-import {peerRunningService} from '../service/commands-in-progress.ts';
+import {peerRunningService} from '../service/whereabouts.ts';
 import {answer, reply} from '../../state/emit.ts';
 import type {ServiceRuntime} from '../../state/service.ts';
 import type {Engine} from '../../state/state.ts';
-import type {CommandSender} from '../../state/types.ts';
+import type {CommandSender} from '../../state/commands.ts';
 
 /**
  * Refuses the command if other services need this one and must be stopped first. Returns true if it

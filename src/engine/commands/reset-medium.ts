@@ -7,7 +7,7 @@
 import {exitCodes} from '../../base/common/exit-codes.ts';
 import {answer, reply} from '../../state/emit.ts';
 import type {Engine} from '../../state/state.ts';
-import type {CommandSender} from '../../state/types.ts';
+import type {CommandSender} from '../../state/commands.ts';
 import {breakHistory} from '../media/history.ts';
 
 export function resetMedium(engine: Engine, id: string, asked: CommandSender): void {

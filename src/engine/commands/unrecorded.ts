@@ -5,7 +5,8 @@
 
 import {exitCodes} from '../../base/common/exit-codes.ts';
 import type {HaError} from '../../base/common/result.ts';
-import type {Answer, Effect} from '../../state/types.ts';
+import type {Answer} from '../../state/commands.ts';
+import type {Effect} from '../../state/effects.ts';
 
 /**
  * The exit codes of commands that may have changed something. Any other code means that the command

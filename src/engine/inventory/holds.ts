@@ -20,7 +20,7 @@ import type {Hold, HoldElsewhere} from '../../state/inventory.ts';
 import {isOff, type PeerRuntime} from '../../state/peer.ts';
 import type {ServiceRuntime} from '../../state/service.ts';
 import {markAllDirty, type Engine} from '../../state/state.ts';
-import {probeAnew, setInventory} from './items.ts';
+import {probeAnew, setInventory} from './update-items.ts';
 import {updatePeerHolds} from './on-reload.ts';
 
 /**

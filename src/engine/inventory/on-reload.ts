@@ -23,7 +23,8 @@ import {isOff} from '../../state/peer.ts';
 import type {ServiceFacts} from '../../state/saved-state.ts';
 import type {ServiceRuntime} from '../../state/service.ts';
 import type {Engine} from '../../state/state.ts';
-import {runsOnlyStandbyResources, probeAnew, setInventory} from './items.ts';
+import {runsOnlyStandbyResources} from './items.ts';
+import {probeAnew, setInventory} from './update-items.ts';
 
 /**
  * Restores the inventory of resources that the previous daemon left running. If that daemon saved

@@ -23,7 +23,8 @@ import {hostConfigOf} from '../../state/renamed-services.ts';
 import type {Item} from '../../state/inventory.ts';
 import type {ServiceRuntime} from '../../state/service.ts';
 import type {Engine} from '../../state/state.ts';
-import {itemOf, removeFromInventory, setInventory} from './items.ts';
+import {itemOf} from './items.ts';
+import {removeFromInventory, setInventory} from './update-items.ts';
 
 /** A resource whose stop would take `thing` away from `holder`, which has it as `item`. */
 interface Shared {

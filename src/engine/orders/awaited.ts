@@ -10,7 +10,8 @@
 
 import {exitCodes} from '../../base/common/exit-codes.ts';
 
-import {moveBudgetMs, stopOutcome} from '../service/commands-in-progress.ts';
+import {moveBudgetMs} from '../service/commands-in-progress.ts';
+import {stopOutcome} from '../service/command-outcomes.ts';
 import {isDown} from '../../state/claims.ts';
 import {answer, reply} from '../../state/emit.ts';
 import {ordersAbout} from '../../state/order-record.ts';
@@ -18,7 +19,7 @@ import {isAlive, type PeerRuntime} from '../../state/peer.ts';
 import type {ServiceRuntime} from '../../state/service.ts';
 import type {Awaited} from '../../state/standing.ts';
 import {claimOf, type Engine} from '../../state/state.ts';
-import type {Answer, CommandSender} from '../../state/types.ts';
+import type {Answer, CommandSender} from '../../state/commands.ts';
 import {peersLackingOrders} from './exchange.ts';
 import {stopOrderWaitMs} from './obey-service.ts';
 

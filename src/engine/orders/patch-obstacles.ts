@@ -11,7 +11,9 @@
 
 import type {NodeName, ServiceName} from '../../base/common/ids.ts';
 import type {PatchStop} from '../../base/common/patch.ts';
-import type {EngineView, InstanceView, NodeView, ServiceView} from '../../state/view.ts';
+import type {EngineView} from '../../state/view.ts';
+import type {InstanceView, ServiceView} from '../../state/view-services.ts';
+import type {NodeView} from '../../state/view-nodes.ts';
 import {tooOldText} from '../../base/common/too-old.ts';
 import {plainStates} from '../../base/common/words.ts';
 

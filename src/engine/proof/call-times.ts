@@ -13,7 +13,8 @@ import {powerDeviceOf} from '../../config/times/fence-time.ts';
 import {leasesOf} from '../../config/times/inequalities.ts';
 import type {FenceTimes} from '../../config/times/takeover.ts';
 import type {PowerReport} from '../../failover/types.ts';
-import type {FenceStatusCall, PeerRuntime} from '../../state/peer.ts';
+import type {FenceStatusCall} from '../../state/peer-fencing.ts';
+import type {PeerRuntime} from '../../state/peer.ts';
 import {heardAgeMs, type Engine} from '../../state/state.ts';
 
 /**

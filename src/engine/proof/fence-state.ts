@@ -13,7 +13,8 @@
  *   credible.
  */
 
-import type {FenceRuntime, PeerRuntime} from '../../state/peer.ts';
+import type {FenceRuntime} from '../../state/peer-fencing.ts';
+import type {PeerRuntime} from '../../state/peer.ts';
 import {createPowerCheck} from './power-check.ts';
 import type {Engine} from '../../state/state.ts';
 import type {FenceFact} from '../../state/saved-state.ts';

@@ -11,7 +11,7 @@ import type {PeerRuntime} from '../../state/peer.ts';
 import {typicalFenceCallTimes} from './call-times.ts';
 import {sectionOf} from './fence-test.ts';
 import type {Engine} from '../../state/state.ts';
-import type {FenceView} from '../../state/view.ts';
+import type {FenceView} from '../../state/view-nodes.ts';
 import {fencesOf, fenceCooldownMs} from '../../state/fences.ts';
 import {isBooting} from './switch-on.ts';
 

@@ -5,8 +5,8 @@
 
 import type {PingConfig} from '../../config/types.ts';
 import {markAllDirty, type Engine} from '../../state/state.ts';
-import type {Input} from '../../state/types.ts';
-import type {PingView} from '../../state/view.ts';
+import type {Input} from '../../state/inputs.ts';
+import type {PingView} from '../../state/view-protection.ts';
 import {answeringTargets, pingReachable, replyAgeMs} from '../../state/ping.ts';
 
 /**

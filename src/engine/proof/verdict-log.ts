@@ -12,7 +12,8 @@ import type {Verdict} from '../../judge/types.ts';
 import type {ServiceClass} from '../../config/types.ts';
 import {judgedBurst, judgedEveryMs, judgedNamesMax} from '../../base/common/limits.ts';
 import {record} from '../../state/emit.ts';
-import type {Judged, JudgedRuntime, PeerRuntime} from '../../state/peer.ts';
+import type {Judged, JudgedRuntime} from '../../state/peer-verdicts.ts';
+import type {PeerRuntime} from '../../state/peer.ts';
 import type {Engine} from '../../state/state.ts';
 
 /**

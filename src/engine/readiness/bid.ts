@@ -13,7 +13,7 @@ import type {NodeName} from '../../base/common/ids.ts';
 import {hasRoles, isSameBid, isVacant, type Bid, type Roles} from '../../base/common/roles.ts';
 import {wakeRelated} from '../placement/relations.ts';
 import {isDead} from '../resources/dead-resources.ts';
-import {restartsOf} from '../resources/repair.ts';
+import {restartsOf} from '../resources/restart-limits.ts';
 import {probesOfPart} from '../resources/stray-primary.ts';
 import {probeAfterRunning} from '../service/plans.ts';
 import {announceService} from '../../state/claims.ts';

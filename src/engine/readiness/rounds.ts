@@ -12,7 +12,7 @@ import {backoff} from '../../base/common/backoff.ts';
 import type {ServiceName} from '../../base/common/ids.ts';
 import {weakestOf, type Check} from '../../base/common/readiness.ts';
 import {standbyOf} from '../resources/resource-plans.ts';
-import {peerRunningService} from '../service/commands-in-progress.ts';
+import {peerRunningService} from '../service/whereabouts.ts';
 import {requestProbe} from '../service/plans.ts';
 import {onObstacle} from '../service/retry.ts';
 import {claimsToRun, isDown} from '../../state/claims.ts';

@@ -14,12 +14,14 @@ import {persistChanged, record, reply} from '../../state/emit.ts';
 import {wasStartedHere} from '../service/owed-stop.ts';
 import {recoveryGrounds} from '../service/permits.ts';
 import {brokenAndHungResources, probeDiscardingRunning, runPlan} from '../service/plans.ts';
-import type {ServiceRuntime, SidePlan} from '../../state/service.ts';
+import type {ServiceRuntime} from '../../state/service.ts';
+import type {SidePlan} from '../../state/running-plans.ts';
 import {markDirty, type Engine} from '../../state/state.ts';
-import type {Answer} from '../../state/types.ts';
+import type {Answer} from '../../state/commands.ts';
 import type {Permit} from '../../ownership/permit.ts';
 import {rolesToSend} from '../../state/roles.ts';
-import {notePlan, prepareItems} from '../inventory/items.ts';
+import {notePlan} from '../inventory/track-use.ts';
+import {prepareItems} from '../inventory/edited-scripts.ts';
 import {withoutSharedStops} from '../inventory/shared.ts';
 
 /**

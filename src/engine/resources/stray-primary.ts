@@ -13,7 +13,7 @@ import type {Cause} from '../../base/common/words.ts';
 import type {ResourceProbe} from '../../failover/types.ts';
 import {sendEvent} from '../service/machine.ts';
 import {isUnderFreeze} from '../service/moved-by-hand.ts';
-import {peerRunningService} from '../service/commands-in-progress.ts';
+import {peerRunningService} from '../service/whereabouts.ts';
 import {wasStartedHere} from '../service/owed-stop.ts';
 import {cause, notice} from '../../state/emit.ts';
 import type {ServiceRuntime} from '../../state/service.ts';

@@ -21,8 +21,9 @@ import {sendEvent} from './machine.ts';
 import {requestProbe} from './plans.ts';
 import {markDirty, type Engine} from '../../state/state.ts';
 import type {LeftoverKind} from '../../state/ports.ts';
-import type {LeftoverRuntime, ServiceRuntime} from '../../state/service.ts';
-import type {Input} from '../../state/types.ts';
+import type {LeftoverRuntime} from '../../state/running-plans.ts';
+import type {ServiceRuntime} from '../../state/service.ts';
+import type {Input} from '../../state/inputs.ts';
 
 /**
  * Called when an engine is created. Notes on each service which action the previous daemon left

@@ -28,7 +28,7 @@ import {StartRequest} from '../../ownership/start-request.ts';
 import type {Permit} from '../../ownership/permit.ts';
 import {propose} from './permits.ts';
 import {followMachine} from '../../ownership/epoch.ts';
-import {noteState} from '../inventory/items.ts';
+import {noteState} from '../inventory/track-use.ts';
 
 /** Creates and starts the state machine of one service. Its intents are collected in `intents`. */
 export function createServiceActor(input: ServiceInput, intents: ServiceIntent[]): ServiceActor {

@@ -15,7 +15,7 @@ import {cause, notice} from '../../state/emit.ts';
 import {isRunning} from './check-times.ts';
 import {askAllToProbe} from './probe-freshness.ts';
 import {sendEvent} from './machine.ts';
-import {peerRunningService} from './commands-in-progress.ts';
+import {peerRunningService} from './whereabouts.ts';
 import {owesStop, wasStartedHere} from './owed-stop.ts';
 import {isAlive} from '../../state/peer.ts';
 import type {ServiceRuntime} from '../../state/service.ts';

@@ -26,7 +26,8 @@ import {assert} from '../../base/common/assert.ts';
 import type {Permit} from '../../ownership/permit.ts';
 import {rolesToSend} from '../../state/roles.ts';
 import {mayStartLeaveAiling} from './ailing.ts';
-import {notePlan, prepareItems} from '../inventory/items.ts';
+import {notePlan} from '../inventory/track-use.ts';
+import {prepareItems} from '../inventory/edited-scripts.ts';
 import {withoutSharedStops} from '../inventory/shared.ts';
 
 /** A request to start, repair or stop a service. A repair has the type `start`. */

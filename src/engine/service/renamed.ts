@@ -21,7 +21,7 @@ import {isAlive} from '../../state/peer.ts';
 import type {ServiceRuntime, StartedAs} from '../../state/service.ts';
 import type {Engine} from '../../state/state.ts';
 import {noFacts} from '../../state/facts.ts';
-import {setInventory} from '../inventory/items.ts';
+import {setInventory} from '../inventory/update-items.ts';
 import {renameInventory} from '../inventory/on-reload.ts';
 
 /**

@@ -12,7 +12,7 @@ import {backoff} from '../../base/common/backoff.ts';
 import {retryDefaults} from '../../config/declare/deadlines.ts';
 import type {StartRetries} from '../../config/types.ts';
 import type {Pace} from '../../state/facts.ts';
-import type {Failures} from '../../state/service.ts';
+import type {Failures} from '../../state/retries.ts';
 
 /** The facts about one failure that determine when the start is retried. */
 export interface Failure {

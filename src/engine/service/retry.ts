@@ -12,10 +12,11 @@
 import type {Check} from '../../base/common/readiness.ts';
 import type {Cause} from '../../base/common/words.ts';
 import {cause} from '../../state/emit.ts';
-import type {Obstacle, ServiceRuntime} from '../../state/service.ts';
+import type {Obstacle} from '../../state/retries.ts';
+import type {ServiceRuntime} from '../../state/service.ts';
 import {countNodesOff} from './failed-start.ts';
 import {sendEvent} from './machine.ts';
-import {peerRunningService} from './commands-in-progress.ts';
+import {peerRunningService} from './whereabouts.ts';
 import {pauseAfter} from './retry-pace.ts';
 import {isUntilCleared} from '../../state/facts.ts';
 import {countInstances} from '../../state/instances.ts';

@@ -12,7 +12,7 @@ import {cause, notice} from '../../state/emit.ts';
 import type {ServiceRuntime} from '../../state/service.ts';
 import {markDirty, type Engine} from '../../state/state.ts';
 import {trackFault, unansweredCheck} from '../../state/tracking.ts';
-import type {Input} from '../../state/types.ts';
+import type {Input} from '../../state/inputs.ts';
 import {onCheckResult, runCommand} from './track-checks.ts';
 import {asDaemon} from '../../base/common/run-as.ts';
 

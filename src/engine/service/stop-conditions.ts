@@ -11,7 +11,7 @@ import type {ActionPlan} from '../../failover/types.ts';
 import {exitCodes} from '../../base/common/exit-codes.ts';
 import {answer} from '../../state/emit.ts';
 import type {ServiceRuntime} from '../../state/service.ts';
-import type {Answer} from '../../state/types.ts';
+import type {Answer} from '../../state/commands.ts';
 
 /**
  * Checks the `stop_requires` conditions before the whole service is stopped. Returns a refusal if

@@ -19,7 +19,7 @@ import {cause, notice} from '../../state/emit.ts';
 import type {ServiceRuntime} from '../../state/service.ts';
 import {markDirty, type Engine} from '../../state/state.ts';
 import {trackFault, unansweredCheck, type CheckRuntime, type Run} from '../../state/tracking.ts';
-import type {RunCommand} from '../../state/types.ts';
+import type {RunCommand} from '../../state/effects.ts';
 import {sendEvent} from './machine.ts';
 import {abortPlan} from './plans.ts';
 

@@ -15,7 +15,7 @@ import type {ServiceRuntime} from '../../state/service.ts';
 import {claimOf, type Engine} from '../../state/state.ts';
 import {ranHere, sendEvent} from './machine.ts';
 import {isUnderFreeze} from './moved-by-hand.ts';
-import {peerRunningService} from './commands-in-progress.ts';
+import {peerRunningService} from './whereabouts.ts';
 
 /**
  * How long a check may stay inconclusive, in ms. This is long enough for a service manager such as

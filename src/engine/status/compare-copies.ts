@@ -15,7 +15,7 @@ import {isComplete, type CopyRecord} from '../../base/common/copy-record.ts';
 import type {NodeName} from '../../base/common/ids.ts';
 import type {AgedCheck, Reach} from '../../base/common/readiness.ts';
 import type {CopyKind} from '../../state/copies.ts';
-import type {CopyState} from '../../state/view.ts';
+import type {CopyState} from '../../state/view-services.ts';
 
 /** Everything that the rating is based on. copy-view.ts collects it. */
 export interface CopyFacts {

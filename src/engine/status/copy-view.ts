@@ -14,7 +14,7 @@ import {isAlive, isOff, type PeerRuntime} from '../../state/peer.ts';
 import {heardChecks} from '../../state/readiness.ts';
 import type {ServiceRuntime} from '../../state/service.ts';
 import type {Engine} from '../../state/state.ts';
-import type {CopyState} from '../../state/view.ts';
+import type {CopyState} from '../../state/view-services.ts';
 import {compareCopies} from './compare-copies.ts';
 import {isRoleCheck} from './role-view.ts';
 

@@ -2,7 +2,8 @@
 
 import {alarmOf, type Alarm, type RecordedCode} from '../../base/common/problem-codes.ts';
 import {atRest} from '../resources/health.ts';
-import type {FaultKind, ResourceFault, ServiceRuntime} from '../../state/service.ts';
+import type {FaultKind, ResourceFault} from '../../state/resource-health.ts';
+import type {ServiceRuntime} from '../../state/service.ts';
 import type {Engine} from '../../state/state.ts';
 import {commandsToRenew} from '../inventory/differences.ts';
 import {isUpState} from '../placement/relations.ts';

@@ -16,7 +16,8 @@ import {alarmOf, type Alarm} from '../../base/common/problem-codes.ts';
 import {isAlive} from '../../state/peer.ts';
 import type {ServiceRuntime} from '../../state/service.ts';
 import type {Engine} from '../../state/state.ts';
-import type {OlderView, ServiceView} from '../../state/view.ts';
+import type {OlderView} from '../../state/view-local-instance.ts';
+import type {ServiceView} from '../../state/view-services.ts';
 import {commandsToRenew, differingRids} from '../inventory/differences.ts';
 
 /**

@@ -16,7 +16,7 @@ import {isAlive} from '../../state/peer.ts';
 import {heardChecks} from '../../state/readiness.ts';
 import type {ServiceRuntime} from '../../state/service.ts';
 import {claimOf, type Engine} from '../../state/state.ts';
-import type {InstanceView} from '../../state/view.ts';
+import type {InstanceView} from '../../state/view-services.ts';
 import {isRoleCheck} from './role-view.ts';
 
 /**

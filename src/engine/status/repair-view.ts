@@ -3,8 +3,8 @@
  * number of failed checks and restarts, and says what the next failure will lead to.
  */
 
-import type {RepairView} from '../../state/view.ts';
-import {restartsOf} from '../resources/repair.ts';
+import type {RepairView} from '../../state/view-local-instance.ts';
+import {restartsOf} from '../resources/restart-limits.ts';
 import {isRunning} from '../service/check-times.ts';
 import type {ServiceRuntime} from '../../state/service.ts';
 import type {Engine} from '../../state/state.ts';

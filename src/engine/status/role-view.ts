@@ -19,7 +19,7 @@ import {isAlive, isOff, type PeerRuntime} from '../../state/peer.ts';
 import {heardChecks} from '../../state/readiness.ts';
 import type {ServiceRuntime} from '../../state/service.ts';
 import type {Engine} from '../../state/state.ts';
-import type {InstanceView, RoleView} from '../../state/view.ts';
+import type {InstanceView, RoleView} from '../../state/view-services.ts';
 
 /** The subject under which the role appears among the readiness checks. */
 const about = 'role';

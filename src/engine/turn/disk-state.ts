@@ -11,7 +11,7 @@ import {checkDiskAccess} from '../media/disk-access.ts';
 import {expirePeerOnDisks} from '../proof/check-for-request.ts';
 import {wakeServicesAwaitingRecords} from '../proof/stored-records.ts';
 import {noteSlotWritten} from '../proof/last-node.ts';
-import {refreshPeer} from './peers.ts';
+import {refreshPeer} from './peer-state.ts';
 
 /**
  * Stores the result of one read or write of a heartbeat disk, and logs when the disk fails or

@@ -26,7 +26,7 @@ import {standbyEnded} from '../resources/standby.ts';
 import type {ServiceRuntime} from '../../state/service.ts';
 import {markDirty, type Engine} from '../../state/state.ts';
 import {noteActionResult} from '../service/failed-start.ts';
-import {notePlanEnd} from '../inventory/items.ts';
+import {notePlanEnd} from '../inventory/track-use.ts';
 import {
   restoreRecordAfterFailedStart,
   noteStartMayHaveWritten,

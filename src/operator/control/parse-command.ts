@@ -1,6 +1,6 @@
 /** The fields of the command in a request. `Command` says what they mean. */
 
-import type {Command, On} from '../../state/types.ts';
+import type {Command, On} from '../../state/commands.ts';
 import {durationMsMax} from '../../base/common/duration.ts';
 import {nameCharsMax} from '../../base/common/ids.ts';
 import {limits} from '../../base/common/limit-table.ts';

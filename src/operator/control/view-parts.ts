@@ -3,7 +3,7 @@
  * cluster has tens of megabytes.
  */
 
-import type {ServiceView} from '../../state/view.ts';
+import type {ServiceView} from '../../state/view-services.ts';
 import type {DaemonView} from './daemon-view.ts';
 
 /**

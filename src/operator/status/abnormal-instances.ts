@@ -1,7 +1,7 @@
 /** A clone without its number of instances, and a standby that is none, as items of the status. */
 
 import type {DaemonView} from '../control/daemon-view.ts';
-import type {InstanceView, ServiceView} from '../../state/view.ts';
+import type {InstanceView, ServiceView} from '../../state/view-services.ts';
 import {countText} from './instances.ts';
 import type {Item} from './item.ts';
 import {isFrozenInstance, isMoving, isPresent, isRunning, runningNodes} from './model.ts';

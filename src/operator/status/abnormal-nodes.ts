@@ -1,8 +1,8 @@
 /** The abnormal states of nodes, links and the whole cluster, as items of the status. */
 
 import type {DaemonView} from '../control/daemon-view.ts';
-import type {MediumPeerView, MediumView, NodeState, NodeView} from '../../state/view.ts';
-import type {ServiceView} from '../../state/view.ts';
+import type {MediumPeerView, MediumView, NodeState, NodeView} from '../../state/view-nodes.ts';
+import type {ServiceView} from '../../state/view-services.ts';
 import {someOf} from '../../base/common/plural.ts';
 import {formatAge} from '../../base/common/duration.ts';
 import {deviceSentences} from './fencing.ts';

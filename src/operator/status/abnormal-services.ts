@@ -2,7 +2,8 @@
 
 import {repairSentences} from './repairs.ts';
 import type {DaemonView} from '../control/daemon-view.ts';
-import type {InstanceView, LocalInstanceView, ServiceView} from '../../state/view.ts';
+import type {InstanceView, ServiceView} from '../../state/view-services.ts';
+import type {LocalInstanceView} from '../../state/view-local-instance.ts';
 import {reasons} from '../../base/common/reasons.ts';
 import type {Cause} from '../../base/common/words.ts';
 import {countItems, standbyItems} from './abnormal-instances.ts';

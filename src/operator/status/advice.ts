@@ -4,7 +4,7 @@
  */
 
 import {someOf} from '../../base/common/plural.ts';
-import type {InstanceView, ServiceView} from '../../state/view.ts';
+import type {InstanceView, ServiceView} from '../../state/view-services.ts';
 import type {Work} from '../../state/work.ts';
 import type {DaemonView} from '../control/daemon-view.ts';
 import type {Item} from './item.ts';

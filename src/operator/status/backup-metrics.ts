@@ -1,7 +1,7 @@
 /** The metrics of backups and archives. */
 
 import {lastOkMs} from '../../base/common/schedule/last-ok.ts';
-import type {RoleView} from '../../state/view.ts';
+import type {RoleView} from '../../state/view-services.ts';
 import {flag, one, seconds, type Metric} from './metric.ts';
 
 function ofArchives(value: (one: NonNullable<RoleView['archive']>) => number): Metric['samples'] {

@@ -1,6 +1,6 @@
 /** The readiness checks of each node, for `ha status SVC` and `ha explain`. */
 
-import type {InstanceView, ReadinessView} from '../../state/view.ts';
+import type {InstanceView, ReadinessView} from '../../state/view-services.ts';
 import {lackText} from '../../base/common/copy-readiness.ts';
 import {formatAge} from '../../base/common/duration.ts';
 import {evidenceWords} from '../../base/common/proof.ts';

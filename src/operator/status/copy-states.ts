@@ -1,7 +1,7 @@
 /** Says whether each copy of a service is complete, and what a start on one of them may lose. */
 
 import type {DaemonView} from '../control/daemon-view.ts';
-import type {CopyState, ServiceView} from '../../state/view.ts';
+import type {CopyState, ServiceView} from '../../state/view-services.ts';
 import {lackText} from '../../base/common/copy-readiness.ts';
 import {formatAge} from '../../base/common/duration.ts';
 import type {NodeName} from '../../base/common/ids.ts';

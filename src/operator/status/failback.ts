@@ -1,6 +1,6 @@
 /** Words for a service that does not run on the node that it prefers. */
 
-import type {ServiceView} from '../../state/view.ts';
+import type {ServiceView} from '../../state/view-services.ts';
 import type {Item} from './item.ts';
 import {formatWait} from './model.ts';
 import {remediesFor} from './remedies.ts';

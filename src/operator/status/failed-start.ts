@@ -1,7 +1,8 @@
 /** Says why a start has failed, and what follows: a retry, or a wait for the operator. */
 
 import type {DaemonView} from '../control/daemon-view.ts';
-import type {InstanceView, LocalInstanceView} from '../../state/view.ts';
+import type {InstanceView} from '../../state/view-services.ts';
+import type {LocalInstanceView} from '../../state/view-local-instance.ts';
 import {reasons} from '../../base/common/reasons.ts';
 import type {Cause} from '../../base/common/words.ts';
 import {timeOfDay} from './log-line.ts';

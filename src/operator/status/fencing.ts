@@ -1,8 +1,11 @@
 /** Says how far the fencing of a node is, what follows a failed stop, and why a device fails. */
 
 import type {DaemonView} from '../control/daemon-view.ts';
-import type {FenceView, InstanceView, LocalInstanceView} from '../../state/view.ts';
-import type {NodeView, ServiceView} from '../../state/view.ts';
+import type {FenceView} from '../../state/view-nodes.ts';
+import type {InstanceView} from '../../state/view-services.ts';
+import type {LocalInstanceView} from '../../state/view-local-instance.ts';
+import type {NodeView} from '../../state/view-nodes.ts';
+import type {ServiceView} from '../../state/view-services.ts';
 import {proofRank} from '../../base/common/proof.ts';
 import {reasons} from '../../base/common/reasons.ts';
 import type {Cause} from '../../base/common/words.ts';

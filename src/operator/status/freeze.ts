@@ -1,7 +1,7 @@
 /** Says who gave an order, when, why and until when. */
 
 import type {FreezeInfo, OrderKind} from '../../state/saved-state.ts';
-import type {OrderView} from '../../state/view.ts';
+import type {OrderView} from '../../state/view-services.ts';
 
 export function freezeSentence(freeze: FreezeInfo): string {
   const why = freeze.why === '' ? '' : `: ${freeze.why}`;

@@ -1,7 +1,9 @@
 /** Describes the guard of a node, and how it holds a service. */
 
 import type {DaemonView} from '../control/daemon-view.ts';
-import type {GuardView, HoldView, InstanceView, ServiceView} from '../../state/view.ts';
+import type {GuardView} from '../../state/view-protection.ts';
+import type {HoldView} from '../../state/view-local-instance.ts';
+import type {InstanceView, ServiceView} from '../../state/view-services.ts';
 import {formatAge} from '../../base/common/duration.ts';
 import {plural} from '../../base/common/plural.ts';
 import {reasons} from '../../base/common/reasons.ts';

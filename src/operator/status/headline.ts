@@ -6,7 +6,7 @@
 
 import {someOf} from '../../base/common/plural.ts';
 import type {DaemonView} from '../control/daemon-view.ts';
-import type {ServiceView} from '../../state/view.ts';
+import type {ServiceView} from '../../state/view-services.ts';
 import {formatAge} from '../../base/common/duration.ts';
 import {sourceWords} from '../../base/common/proof.ts';
 import {diskWord} from './medium-words.ts';

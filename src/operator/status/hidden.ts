@@ -6,7 +6,7 @@
 import {isOfAbsence} from '../../base/common/outage.ts';
 import {meaningOf} from '../../base/common/problem-codes.ts';
 import type {DaemonView} from '../control/daemon-view.ts';
-import type {FlexView, ServiceView} from '../../state/view.ts';
+import type {FlexView, ServiceView} from '../../state/view-services.ts';
 import {isMoving, isPresent, isRestingOnPurpose, isRunning} from './model.ts';
 import {wordFor} from './readiness.ts';
 import {settleMs} from './serving.ts';

@@ -1,6 +1,6 @@
 /** The words for the instances of a clone, and for primary and standby. All screens use them. */
 
-import type {FlexView, OrderView, RoleView, ServiceView} from '../../state/view.ts';
+import type {FlexView, OrderView, RoleView, ServiceView} from '../../state/view-services.ts';
 import {lackText} from '../../base/common/copy-readiness.ts';
 import {plural} from '../../base/common/plural.ts';
 

@@ -5,7 +5,8 @@
  */
 
 import type {DaemonView} from '../control/daemon-view.ts';
-import type {InstanceView, NodeView, ServiceView} from '../../state/view.ts';
+import type {InstanceView, ServiceView} from '../../state/view-services.ts';
+import type {NodeView} from '../../state/view-nodes.ts';
 import {abnormal, type Shown} from './abnormal.ts';
 import {conditionOf} from './condition.ts';
 import {nextTryAt} from './failed-start.ts';

@@ -4,7 +4,7 @@
  */
 
 import type {DaemonView} from '../control/daemon-view.ts';
-import type {Direction, MediumPeerView, MediumView} from '../../state/view.ts';
+import type {Direction, MediumPeerView, MediumView} from '../../state/view-nodes.ts';
 import {formatAge} from '../../base/common/duration.ts';
 import {bad, blank, dim, strong, warn, type Line, type Piece, type Tone} from './lines.ts';
 import {mediumText} from './medium-words.ts';

@@ -1,7 +1,8 @@
 /** The table in the middle of `ha status`. It shows each service on each node, and its address. */
 
 import type {DaemonView, ResourceLabel} from '../control/daemon-view.ts';
-import type {InstanceView, NodeState, NodeView, ServiceView} from '../../state/view.ts';
+import type {InstanceView, ServiceView} from '../../state/view-services.ts';
+import type {NodeState, NodeView} from '../../state/view-nodes.ts';
 import type {ServiceState} from '../../base/common/words.ts';
 import type {Line, Piece, Tone} from './lines.ts';
 import {blank, dim, pageWidth, paragraph, strong} from './lines.ts';

@@ -5,7 +5,7 @@
  */
 
 import type {DaemonView} from '../control/daemon-view.ts';
-import type {FlexView, ReadinessView} from '../../state/view.ts';
+import type {FlexView, ReadinessView} from '../../state/view-services.ts';
 import {unguardedInstance} from './guard.ts';
 import {backupMetrics} from './backup-metrics.ts';
 import {flag, one, seconds, type Labels, type Metric, type Sample} from './metric.ts';

@@ -5,14 +5,9 @@
  */
 
 import type {DaemonView} from '../control/daemon-view.ts';
-import type {
-  EngineView,
-  InstanceView,
-  MediumPeerView,
-  MediumView,
-  NodeView,
-  ServiceView,
-} from '../../state/view.ts';
+import type {EngineView} from '../../state/view.ts';
+import type {InstanceView, ServiceView} from '../../state/view-services.ts';
+import type {MediumPeerView, MediumView, NodeView} from '../../state/view-nodes.ts';
 import {formatDuration} from '../../base/common/duration.ts';
 import {appliesTo} from './instances.ts';
 import {isPresent, isRunning, runningNodes} from './running.ts';

@@ -5,7 +5,8 @@
  */
 
 import type {DaemonView} from '../control/daemon-view.ts';
-import type {MediumView, ServiceView} from '../../state/view.ts';
+import type {MediumView} from '../../state/view-nodes.ts';
+import type {ServiceView} from '../../state/view-services.ts';
 import {padTo, printable} from './text.ts';
 
 /**

@@ -3,7 +3,8 @@
  * shown while a command waits, and in the status.
  */
 
-import type {InstanceView, LocalInstanceView} from '../../state/view.ts';
+import type {InstanceView} from '../../state/view-services.ts';
+import type {LocalInstanceView} from '../../state/view-local-instance.ts';
 import {formatAge} from '../../base/common/duration.ts';
 import {stepWords} from '../../base/common/roles.ts';
 

@@ -2,7 +2,7 @@
 
 import {formatDuration} from '../../base/common/duration.ts';
 import {plural} from '../../base/common/plural.ts';
-import type {LocalInstanceView, RepairView} from '../../state/view.ts';
+import type {LocalInstanceView, RepairView} from '../../state/view-local-instance.ts';
 
 const nextTexts: Readonly<Record<RepairView['next'], string>> = {
   restart: 'it is restarted',

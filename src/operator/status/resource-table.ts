@@ -1,7 +1,7 @@
 /** The resources of a service on this node, for `ha status SVC`. OpenSVC's commands get tree.ts. */
 
 import type {DaemonView} from '../control/daemon-view.ts';
-import type {ServiceView} from '../../state/view.ts';
+import type {ServiceView} from '../../state/view-services.ts';
 import {filesRid} from '../../base/common/sync-verbs.ts';
 import {dim, pageWidth, strong, type Line, type Piece} from './lines.ts';
 import {table} from './table.ts';

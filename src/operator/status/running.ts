@@ -1,6 +1,7 @@
 /** What the daemon itself reads from a view: which nodes are there, and where a service runs. */
 
-import type {InstanceView, NodeView, ServiceView} from '../../state/view.ts';
+import type {InstanceView, ServiceView} from '../../state/view-services.ts';
+import type {NodeView} from '../../state/view-nodes.ts';
 
 /** The states in which a service runs on a node. */
 const runningStates: ReadonlySet<string> = new Set(['STARTED', 'FROZEN_START']);

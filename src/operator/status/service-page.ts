@@ -5,7 +5,7 @@
 
 import {repairSentences} from './repairs.ts';
 import type {DaemonView} from '../control/daemon-view.ts';
-import type {CopyState, InstanceView, ServiceView} from '../../state/view.ts';
+import type {CopyState, InstanceView, ServiceView} from '../../state/view-services.ts';
 import {formatAge, formatDuration} from '../../base/common/duration.ts';
 import type {ProcessView, ServiceProcesses} from '../../base/common/process-view.ts';
 import {readinessItems} from './abnormal-readiness.ts';

@@ -5,7 +5,7 @@
 
 import {isOutage} from '../../base/common/outage.ts';
 import type {DaemonView} from '../control/daemon-view.ts';
-import type {InstanceView, ServiceView} from '../../state/view.ts';
+import type {InstanceView, ServiceView} from '../../state/view-services.ts';
 import type {Item} from './item.ts';
 import {isFailed, isLost, isMoving, isPresent, isRestingOnPurpose} from './model.ts';
 import {isRunning, isSuspended} from './model.ts';

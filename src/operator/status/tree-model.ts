@@ -5,7 +5,9 @@
  */
 
 import type {DaemonView, ResourceLabel} from '../control/daemon-view.ts';
-import type {LocalInstanceView, MediumView, ServiceView} from '../../state/view.ts';
+import type {LocalInstanceView} from '../../state/view-local-instance.ts';
+import type {MediumView} from '../../state/view-nodes.ts';
+import type {ServiceView} from '../../state/view-services.ts';
 import {formatAge} from '../../base/common/duration.ts';
 import {mergeStates, overallState, type TreeState} from './merge.ts';
 import {isRunning, peerWorks} from './model.ts';

@@ -6,7 +6,7 @@
  */
 
 import type {DaemonView} from '../control/daemon-view.ts';
-import type {ServiceView} from '../../state/view.ts';
+import type {ServiceView} from '../../state/view-services.ts';
 import type {Line, Tone} from './lines.ts';
 import type {TreeState} from './merge.ts';
 import {padTo, printable, wrap} from './text.ts';

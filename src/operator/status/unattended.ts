@@ -2,7 +2,8 @@
 
 import {someOf} from '../../base/common/plural.ts';
 import type {DaemonView} from '../control/daemon-view.ts';
-import type {GuardView, ServiceView} from '../../state/view.ts';
+import type {GuardView} from '../../state/view-protection.ts';
+import type {ServiceView} from '../../state/view-services.ts';
 import {formatAge} from '../../base/common/duration.ts';
 import {reasons} from '../../base/common/reasons.ts';
 import {isPresent} from './model.ts';

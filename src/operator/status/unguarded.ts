@@ -1,7 +1,8 @@
 /** Finds services that would stay down if the node on which they run failed now. */
 
 import type {DaemonView} from '../control/daemon-view.ts';
-import type {ServiceView, TakeoverView} from '../../state/view.ts';
+import type {ServiceView} from '../../state/view-services.ts';
+import type {TakeoverView} from '../../state/view.ts';
 import type {ServiceName} from '../../base/common/ids.ts';
 import {isFrozenInstance, isRunning, mainInstances, movesByItself} from './model.ts';
 import {ableNodes, isReadyThere, unreadyNodes} from './readiness.ts';

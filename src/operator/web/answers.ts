@@ -3,7 +3,7 @@
  */
 
 import type {DaemonView} from '../control/daemon-view.ts';
-import type {InstanceView, ServiceView} from '../../state/view.ts';
+import type {InstanceView, ServiceView} from '../../state/view-services.ts';
 import {instanceAvail} from '../status/json.ts';
 import {isRunning} from '../status/model.ts';
 import {isReadyThere} from '../status/readiness.ts';

@@ -4,7 +4,7 @@ import type {DaemonView} from '../../operator/control/daemon-view.ts';
 import {call} from '../../operator/control/io/client.ts';
 import {controlSocketPath} from '../../operator/control/paths.ts';
 import type {Operation} from '../../operator/control/types.ts';
-import type {RecordEntry} from '../../state/types.ts';
+import type {RecordEntry} from '../../state/effects.ts';
 import {run} from '../../base/host/run.ts';
 import {startProgram} from '../../base/host/start-program.ts';
 import {serviceName} from '../../base/common/ids.ts';

@@ -1,6 +1,6 @@
 /** Draws the demo as lines of at most 80 characters. The result depends only on the given data. */
 
-import type {MediumPeerView} from '../../state/view.ts';
+import type {MediumPeerView} from '../../state/view-nodes.ts';
 import {formatAge} from '../../base/common/duration.ts';
 import {plainStates} from '../../base/common/words.ts';
 import {demoNodes, type DemoNodeName} from './layout.ts';

@@ -4,7 +4,8 @@
  */
 
 import type {DaemonView} from '../../operator/control/daemon-view.ts';
-import type {InstanceView, NodeView} from '../../state/view.ts';
+import type {InstanceView} from '../../state/view-services.ts';
+import type {NodeView} from '../../state/view-nodes.ts';
 import type {HttpSeen} from './http-watch.ts';
 import {demoNodes, type DemoNodeName} from './layout.ts';
 

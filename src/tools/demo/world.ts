@@ -7,7 +7,7 @@ import {copyFile, readFile, rm} from 'node:fs/promises';
 import {join} from 'node:path';
 import {setTimeout as sleep} from 'node:timers/promises';
 import {system} from '../../base/os/system.ts';
-import type {RecordEntry} from '../../state/types.ts';
+import type {RecordEntry} from '../../state/effects.ts';
 import {HttpWatch} from './http-watch.ts';
 import {demoNodes, freezeOnStart, type DemoNodeName, type DemoPaths} from './layout.ts';
 import {kill, type DemoNode} from './node.ts';

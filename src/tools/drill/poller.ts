@@ -8,7 +8,7 @@ import {performance} from 'node:perf_hooks';
 import {setTimeout as sleep} from 'node:timers/promises';
 import type {NodeName, ServiceName} from '../../base/common/ids.ts';
 import {Tally, type Tallied} from '../sim/tally.ts';
-import type {ServiceView} from '../../state/view.ts';
+import type {ServiceView} from '../../state/view-services.ts';
 
 export interface PollerPorts {
   /** Asks the daemon of a node for its status. Returns null if the daemon does not answer. */

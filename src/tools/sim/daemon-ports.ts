@@ -1,7 +1,9 @@
 /** What a simulated daemon needs from its machine and from the simulation. */
 
 import type {Engine} from '../../engine/index.ts';
-import type {Answer, Effect, Input} from '../../state/types.ts';
+import type {Answer} from '../../state/commands.ts';
+import type {Effect} from '../../state/effects.ts';
+import type {Input} from '../../state/inputs.ts';
 import type {ClusterConfig} from '../../config/types.ts';
 import type {Authenticator} from '../../heartbeat/types.ts';
 import type {Chance} from '../../base/common/chance.ts';

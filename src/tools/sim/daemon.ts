@@ -13,7 +13,9 @@ import {
   onHost,
   type Engine,
 } from '../../engine/index.ts';
-import type {Command, Effect, Input} from '../../state/types.ts';
+import type {Command} from '../../state/commands.ts';
+import type {Effect} from '../../state/effects.ts';
+import type {Input} from '../../state/inputs.ts';
 import {isPlacedByLoad} from '../../config/options/placement.ts';
 import type {ClusterConfig, ServiceConfig} from '../../config/types.ts';
 import type {GuardReport} from '../../guard/types.ts';

@@ -4,7 +4,7 @@
  * this node's slot, reads it back, and reads the slots of all other nodes.
  */
 
-import type {Input} from '../../state/types.ts';
+import type {Input} from '../../state/inputs.ts';
 import type {NodeName} from '../../base/common/ids.ts';
 import {drive} from '../../base/common/work.ts';
 import {RoundQueue, type AccessResult} from '../../heartbeat/medium/round-queue.ts';

@@ -8,7 +8,8 @@
 import {SeenOn} from '../../config/times/fence-seen.ts';
 import {powerPollMs} from '../../base/common/fence-seconds.ts';
 import type {FenceConfig} from '../../config/types.ts';
-import type {Effect, Input} from '../../state/types.ts';
+import type {Effect} from '../../state/effects.ts';
+import type {Input} from '../../state/inputs.ts';
 import type {FenceReport, PowerState} from '../../failover/types.ts';
 import type {NodeName} from '../../base/common/ids.ts';
 import type {BmcAction, BmcAnswer, SimBmc} from './bmc.ts';

@@ -6,7 +6,7 @@
  */
 
 import type {ClusterConfig} from '../../config/types.ts';
-import type {Input} from '../../state/types.ts';
+import type {Input} from '../../state/inputs.ts';
 import {killGraceMs, unkillableMs} from '../../base/common/ending.ts';
 import type {ServiceName} from '../../base/common/ids.ts';
 import {wait, type Work} from '../../base/common/work.ts';

@@ -1,7 +1,7 @@
 /** The real runner in a simulated daemon. The engine gets its progress and its results. */
 
 import type {ServiceConfig} from '../../config/types.ts';
-import type {Input} from '../../state/types.ts';
+import type {Input} from '../../state/inputs.ts';
 import type {ReadyQuestion} from '../../failover/run/readiness.ts';
 import {PlanRunner} from '../../failover/run/runner.ts';
 import type {ActionPlan, PlanId, ProbeOrder} from '../../failover/types.ts';

@@ -5,7 +5,7 @@
 
 import type {ClusterConfig} from '../../config/types.ts';
 import type {Authenticator} from '../../heartbeat/types.ts';
-import type {Answer} from '../../state/types.ts';
+import type {Answer} from '../../state/commands.ts';
 import type {Chance} from '../../base/common/chance.ts';
 import type {LinkId, NodeName, ServiceName} from '../../base/common/ids.ts';
 import {plansParallelMax} from '../../base/common/limits.ts';

@@ -1,6 +1,8 @@
 /** Events of the simulation, for the rules and the transcript. */
 
-import type {Command, Effect, Input} from '../../state/types.ts';
+import type {Command} from '../../state/commands.ts';
+import type {Effect} from '../../state/effects.ts';
+import type {Input} from '../../state/inputs.ts';
 import type {Engine} from '../../engine/index.ts';
 import type {ActionPlan, FenceReport} from '../../failover/types.ts';
 import type {GuardNews} from '../../guard/types.ts';

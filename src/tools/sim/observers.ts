@@ -1,6 +1,6 @@
 /** Combines several observers, and calls them one after the other. */
 
-import type {Effect} from '../../state/types.ts';
+import type {Effect} from '../../state/effects.ts';
 import type {Observer} from './observer.ts';
 
 type Handler = (...news: readonly unknown[]) => void;

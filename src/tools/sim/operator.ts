@@ -6,7 +6,7 @@
 import {view} from '../../engine/index.ts';
 import {exitCodes} from '../../base/common/exit-codes.ts';
 import type {Daemon} from './daemon.ts';
-import type {Answer, Command, Scope} from '../../state/types.ts';
+import type {Answer, Command, Scope} from '../../state/commands.ts';
 import {assert} from '../../base/common/assert.ts';
 import {nodeName, serviceName, type NodeName} from '../../base/common/ids.ts';
 import type {Selection} from '../../base/common/selection.ts';

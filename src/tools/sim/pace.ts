@@ -4,7 +4,7 @@
  */
 
 import {nextDueMs} from '../../engine/index.ts';
-import type {Input} from '../../state/types.ts';
+import type {Input} from '../../state/inputs.ts';
 import type {NodeName} from '../../base/common/ids.ts';
 import type {Turn} from './observer.ts';
 

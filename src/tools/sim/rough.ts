@@ -3,7 +3,7 @@
  * refused starts, failing triggers, and lost packets.
  */
 
-import type {Input} from '../../state/types.ts';
+import type {Input} from '../../state/inputs.ts';
 import type {Chance} from '../../base/common/chance.ts';
 
 /**

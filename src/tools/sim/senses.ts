@@ -5,7 +5,7 @@
 
 import {isPlacedByLoad} from '../../config/options/placement.ts';
 import type {ClusterConfig, PingConfig} from '../../config/types.ts';
-import type {Input} from '../../state/types.ts';
+import type {Input} from '../../state/inputs.ts';
 import {interfaceLookMs} from '../../base/common/reach.ts';
 import type {Machine} from './machine.ts';
 import type {Life} from './life.ts';

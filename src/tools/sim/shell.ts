@@ -3,7 +3,7 @@
 import type {ArbiterQuestion} from '../../arbitration/arbiter.ts';
 import type {ServiceConfig} from '../../config/types.ts';
 import type {ServiceName} from '../../base/common/ids.ts';
-import type {Input} from '../../state/types.ts';
+import type {Input} from '../../state/inputs.ts';
 import type {OutwardEffect} from '../../engine/executor.ts';
 import {unrecordedAnswer} from '../../engine/commands/unrecorded.ts';
 import type {ActionPlan} from '../../failover/types.ts';

@@ -9,7 +9,7 @@ import type {DurableEffect} from '../../engine/executor.ts';
 import {frozenFacts, traceServices} from '../../engine/service/lost-facts.ts';
 import type {DurableFacts, NodeFacts, ServiceFacts} from '../../state/saved-state.ts';
 import {noNodeFacts} from '../../state/saved-state.ts';
-import type {RecordEntry} from '../../state/types.ts';
+import type {RecordEntry} from '../../state/effects.ts';
 import {nextIncarnation} from '../../heartbeat/next-incarnation.ts';
 import type {ServiceName} from '../../base/common/ids.ts';
 import type {Files} from './files.ts';

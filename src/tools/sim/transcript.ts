@@ -2,7 +2,7 @@
  * The output of a scenario: state changes with their reasons, verdicts, and responses to commands.
  */
 
-import type {Effect, RecordEntry} from '../../state/types.ts';
+import type {Effect, RecordEntry} from '../../state/effects.ts';
 import type {GuardNews} from '../../guard/types.ts';
 import {nodeName, type NodeName} from '../../base/common/ids.ts';
 import type {DaemonEvent, Observer, Turn} from './observer.ts';

@@ -2,7 +2,7 @@
 
 import type {DaemonView} from '../../../src/operator/control/daemon-view.ts';
 import {expect, test} from 'vitest';
-import type {ServiceView} from '../../../src/state/view.ts';
+import type {ServiceView} from '../../../src/state/view-services.ts';
 import {healthy, node, other, own, peerNode, service} from '../../status/views.ts';
 import {Place, serve} from '../cli.ts';
 

@@ -1,7 +1,7 @@
 /** What the tests of the guard share: a pair for each kind of lease, and looks at the guard. */
 
 import {expect} from 'vitest';
-import type {HoldView} from '../../../src/state/view.ts';
+import type {HoldView} from '../../../src/state/view-local-instance.ts';
 import {arbitratorSection, EtcdMembers} from './etcd.ts';
 import type {Pair, PairOptions} from './pair.ts';
 import {askView} from './status.ts';

@@ -5,7 +5,7 @@
  */
 
 import {randomBytes} from 'node:crypto';
-import type {NodeState} from '../../../src/state/view.ts';
+import type {NodeState} from '../../../src/state/view-nodes.ts';
 import type {JournalRecord} from '../../../src/journal/types.ts';
 import type {ReasonCode} from '../../../src/base/common/reasons.ts';
 import type {CommandResult} from '../harness/command.ts';

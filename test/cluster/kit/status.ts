@@ -1,7 +1,7 @@
 /** `ha status --json` of one node, as far as tests look at it. */
 
 import {viewOf} from '../../../src/cli/ask-daemon/ask.ts';
-import type {MediumView} from '../../../src/state/view.ts';
+import type {MediumView} from '../../../src/state/view-nodes.ts';
 import type {DaemonView} from '../../../src/operator/control/daemon-view.ts';
 import {call} from '../../../src/operator/control/io/client.ts';
 import {controlSocketPath} from '../../../src/operator/control/paths.ts';

@@ -7,7 +7,7 @@ import type {
   DurableEffect,
   Storage,
 } from '../../../src/daemon/saved-state/storage.ts';
-import type {Effect} from '../../../src/state/types.ts';
+import type {Effect} from '../../../src/state/effects.ts';
 import type {HaError} from '../../../src/base/common/result.ts';
 import {eventually} from '../../eventually.ts';
 import {naming} from '../../naming.ts';

@@ -5,7 +5,8 @@ import {afterEach, describe, expect, onTestFinished, test, vi} from 'vitest';
 import {LagMeter} from '../../../src/daemon/loop/lag.ts';
 import {Loop} from '../../../src/daemon/loop/loop.ts';
 import {linkId, serviceName} from '../../../src/base/common/ids.ts';
-import type {Effect, Input} from '../../../src/state/types.ts';
+import type {Effect} from '../../../src/state/effects.ts';
+import type {Input} from '../../../src/state/inputs.ts';
 import {eventually} from '../../eventually.ts';
 
 const packet = (byte: number): Input => ({

@@ -7,7 +7,7 @@ import {serviceName} from '../../../src/base/common/ids.ts';
 import {Leftovers} from '../../../src/daemon/node/leftovers.ts';
 import type {FoundAction} from '../../../src/base/host/action-lines.ts';
 import type {ProcessSeen} from '../../../src/base/host/process-table.ts';
-import type {Input} from '../../../src/state/types.ts';
+import type {Input} from '../../../src/state/inputs.ts';
 import {eventually} from '../../eventually.ts';
 import {Site} from '../harness.ts';
 

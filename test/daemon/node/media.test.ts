@@ -2,7 +2,7 @@ import {afterEach, expect, onTestFinished, test, vi} from 'vitest';
 import type {LinkConfig} from '../../../src/config/types.ts';
 import {createLog} from '../../../src/daemon/log/log.ts';
 import {Media} from '../../../src/daemon/node/media.ts';
-import type {Input} from '../../../src/state/types.ts';
+import type {Input} from '../../../src/state/inputs.ts';
 import {UdpLink} from '../../../src/heartbeat/io/udp-link.ts';
 import {linkId} from '../../../src/base/common/ids.ts';
 import {clusterConfig, node1, node2} from '../../engine/rig.ts';

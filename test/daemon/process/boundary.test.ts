@@ -8,7 +8,7 @@ import type {AddressInfo} from 'node:net';
 import {join} from 'node:path';
 import {setTimeout as sleep} from 'node:timers/promises';
 import {afterEach, beforeEach, describe, expect, test} from 'vitest';
-import type {Command} from '../../../src/state/types.ts';
+import type {Command} from '../../../src/state/commands.ts';
 import {nodeName, resourceId, serviceName} from '../../../src/base/common/ids.ts';
 import {eventually} from '../../eventually.ts';
 import {patient, Site, type TestDaemon} from '../harness.ts';

@@ -1,8 +1,9 @@
 import {describe, expect, test} from 'vitest';
 import {fanOutOf, mergeAnswers} from '../../../src/daemon/rounds/fan-out.ts';
 import {nodeName, serviceName} from '../../../src/base/common/ids.ts';
-import type {Command} from '../../../src/state/types.ts';
-import type {EngineView, NodeState} from '../../../src/state/view.ts';
+import type {Command} from '../../../src/state/commands.ts';
+import type {EngineView} from '../../../src/state/view.ts';
+import type {NodeState} from '../../../src/state/view-nodes.ts';
 
 const web = serviceName('web');
 const freeze = {by: '', why: '', since: '', untilMs: null, until: null};

@@ -2,7 +2,7 @@
 
 import {readFileSync, writeFileSync} from 'node:fs';
 import {afterAll, beforeAll, describe, expect, test} from 'vitest';
-import type {Command} from '../../../src/state/types.ts';
+import type {Command} from '../../../src/state/commands.ts';
 import {exitCodes} from '../../../src/base/common/exit-codes.ts';
 import {nodeName, serviceName} from '../../../src/base/common/ids.ts';
 import {part} from '../../engine/resources/bench.ts';

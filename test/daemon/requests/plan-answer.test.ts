@@ -8,7 +8,7 @@ import type {FenceConfig} from '../../../src/config/types.ts';
 import type {ActionPlan, Driver} from '../../../src/failover/types.ts';
 import {appResource, serviceOf} from '../../drivers/scripts.ts';
 import {local, other, own, service} from '../../status/views.ts';
-import type {Command} from '../../../src/state/types.ts';
+import type {Command} from '../../../src/state/commands.ts';
 import {nodeName, resourceId, serviceName} from '../../../src/base/common/ids.ts';
 import type {NodeName} from '../../../src/base/common/ids.ts';
 import {naming} from '../../naming.ts';

@@ -6,7 +6,7 @@ import {
   whyNotBack,
   whyNotDrainable,
 } from '../../../src/engine/orders/patch-obstacles.ts';
-import type {ServiceView} from '../../../src/state/view.ts';
+import type {ServiceView} from '../../../src/state/view-services.ts';
 import {sceneOf, type Given} from '../orders/patch-scene.ts';
 
 function scene(

@@ -1,7 +1,8 @@
 /** The status of a cluster, as far as `ha patch` reads it. */
 
 import type {PatchClusterStatus} from '../../../src/engine/orders/patch-obstacles.ts';
-import type {InstanceView, NodeView, ServiceView} from '../../../src/state/view.ts';
+import type {InstanceView, ServiceView} from '../../../src/state/view-services.ts';
+import type {NodeView} from '../../../src/state/view-nodes.ts';
 import {nodeName, serviceName} from '../../../src/base/common/ids.ts';
 import type {ReadyWord} from '../../../src/base/common/readiness.ts';
 import type {ServiceState} from '../../../src/base/common/words.ts';

@@ -2,7 +2,7 @@
 
 import {describe, expect, test} from 'vitest';
 import {view} from '../../../src/engine/index.ts';
-import type {FenceView} from '../../../src/state/view.ts';
+import type {FenceView} from '../../../src/state/view-nodes.ts';
 import {nodeName} from '../../../src/base/common/ids.ts';
 import {bothFences, fences, lost, met, service, talk} from '../fenced-pair.ts';
 import {clusterConfig, Desk, exchange, node1, node2, serviceConfig, web} from '../rig.ts';

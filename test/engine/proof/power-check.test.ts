@@ -2,7 +2,7 @@
 
 import {describe, expect, test} from 'vitest';
 import {view} from '../../../src/engine/index.ts';
-import type {Effect} from '../../../src/state/types.ts';
+import type {Effect} from '../../../src/state/effects.ts';
 import type {PowerState} from '../../../src/failover/types.ts';
 import {nodeName} from '../../../src/base/common/ids.ts';
 import {agent, bothFences, lost, talk} from '../fenced-pair.ts';

@@ -2,7 +2,7 @@
 
 import {describe, expect, it} from 'vitest';
 import type {ClusterConfig} from '../../../src/config/types.ts';
-import type {Effect, RecordEntry} from '../../../src/state/types.ts';
+import type {Effect, RecordEntry} from '../../../src/state/effects.ts';
 import {replayVerdict} from '../../../src/operator/forecast/replay.ts';
 import {judgedBurst, judgedEveryMs} from '../../../src/base/common/limits.ts';
 import {serviceName} from '../../../src/base/common/ids.ts';

@@ -4,7 +4,7 @@ import {expect} from 'vitest';
 import {baseDefaults} from '../../../src/config/declare/base.ts';
 import type {ResourceConfig} from '../../../src/config/types.ts';
 import type {ServiceFacts} from '../../../src/state/saved-state.ts';
-import type {Effect} from '../../../src/state/types.ts';
+import type {Effect} from '../../../src/state/effects.ts';
 import type {ActionPlan, ResourceProbe} from '../../../src/failover/types.ts';
 import {mergeProbes} from '../../../src/failover/merge-probes.ts';
 import {resourceId, type ServiceName} from '../../../src/base/common/ids.ts';

@@ -1,6 +1,6 @@
 import {describe, expect, it} from 'vitest';
 import {afterFailure, afterRestart, pauseAfter} from '../../../src/engine/service/retry-pace.ts';
-import type {Failures} from '../../../src/state/service.ts';
+import type {Failures} from '../../../src/state/retries.ts';
 
 const retry = {startRetries: 1, retryDelayMs: 10_000, retryDelayMaxMs: 60_000};
 const pace = {retry, failureMemoryMs: 0};

@@ -29,8 +29,8 @@ export const healthSlips: readonly Defect[] = [
   {
     name: 'a service on a read-only file system is stopped though nobody could go on',
     file: 'engine/resources/repair.ts',
-    find: 'failoverTargetOf(engine, service) === undefined\n    ) {',
-    replace: 'failoverTargetOf(engine, service) === null\n    ) {',
+    find: 'areAllStillUp && failoverTargetOf(engine, service) === undefined',
+    replace: 'areAllStillUp && failoverTargetOf(engine, service) === null',
     by: health,
   },
   {

@@ -61,7 +61,7 @@ export const programs: readonly Defect[] = [
   },
   {
     name: 'a frame of a link that was taken out ends the daemon',
-    file: 'engine/turn/peers.ts',
+    file: 'engine/turn/peer-heartbeats.ts',
     find: 'if (!isConfigured(engine, packet.link)) return;',
     replace: '',
     by: {test: 'test/fuzz/core.test.ts'},

@@ -5,7 +5,7 @@
  */
 
 import {afterAll, expect, test} from 'vitest';
-import type {InstanceView} from '../../../src/state/view.ts';
+import type {InstanceView} from '../../../src/state/view-services.ts';
 import {equipment, faultsOf, setUp, untilWell} from '../../chaos/postgresql/database.ts';
 import type {Database, Roles} from '../../chaos/postgresql/database.ts';
 import {hurried, type Blocks} from '../../chaos/postgresql/set-up.ts';

@@ -1,7 +1,7 @@
 /** Clusters of every size and in every state, as the daemon of node1 sees them. */
 
 import type {DaemonView} from '../../../src/operator/control/daemon-view.ts';
-import type {NodeView} from '../../../src/state/view.ts';
+import type {NodeView} from '../../../src/state/view-nodes.ts';
 import type {EventRecord} from '../../../src/operator/status/events.ts';
 import {nodeName} from '../../../src/base/common/ids.ts';
 import {serviceStates} from '../../../src/base/common/words.ts';

@@ -1,6 +1,21 @@
 /**
- * Holds what the daemon remembers about one database between driver calls. None of it is saved,
- * because a new daemon can find it all out again.
+ * Holds what the daemon remembers about one PostgreSQL database between calls of its driver. None
+ * of it is saved, because a new daemon can find it all out again.
+ *
+ * The driver is called for each start, stop and *probe* (the periodic health check). A probe can
+ * leave work running in the background, whose results a later probe reports. There are two
+ * lifetimes:
+ * - The fields of `Memory` survive starts and stops. For example, a probe of the standby on node2
+ *   finds that it needs a rewind, and sets `pendingRepair`. The next start performs the rewind.
+ * - The fields of `Memory.run` are discarded at each start, stop or change of primary, when the
+ *   background work is cancelled too. For example, node2's lag behind node1 means nothing once
+ *   node1 is no longer the primary.
+ *
+ * A `look` is the result of a full status query, and a `glance` is that of a cheap query that shows
+ * whether the status has changed. The `leader` is the other node that is the primary. The
+ * *replication record* resembles Patroni's `/sync` key. Its *quorum* lists some standbys, and says
+ * how many of them have every commit. The *managed files* are the PostgreSQL files that ha installs
+ * from its own configuration.
  */
 
 import type {Quorum} from '../../../base/common/copy-record.ts';
@@ -70,7 +85,7 @@ export class Memory {
   /** The state that is discarded at the next start, stop or change of primary. */
   run: Run = {};
   /** The state of the installation of the managed files (see managed-files.ts). */
-  readonly managedFiles: Carrying = {
+  readonly managedFiles: ManagedFilesState = {
     key: '',
     dueMs: 0,
     work: Promise.resolve(),
@@ -126,7 +141,8 @@ export class Memory {
   }
 }
 
-interface Carrying {
+/** The state of the installation of the managed files. */
+interface ManagedFilesState {
   /** The inputs of the last installation (`texts` and `key`), and when to retry it (`dueMs`). */
   texts?: Carried | undefined;
   key: string;
@@ -154,19 +170,18 @@ interface Run {
   ignoresConnections?: boolean;
   /** The start time of the oldest waiting commit, and when a probe first saw it. */
   waiting?: {readonly since: string; readonly seenMs: number} | null;
-  /**
-   * This and the next three fields belong to the upkeep of slots and the archive (see upkeep.ts).
-   */
+
+  // The upkeep of the replication slots and the WAL archive (see upkeep.ts).
   warning?: string | null;
   slotNames?: string;
   backlog?: Backlog;
   archive?: {readonly lagBytes: number; readonly hasGap: boolean} | null;
-  /**
-   * On a standby, the background work that follows the primary. The next two fields hold its
-   * results.
-   */
+
+  /** On a standby, the background work that follows the primary. */
   following?: Promise<unknown> | null;
+  /** How far this standby is behind the primary. Null if the last comparison failed. */
   lagBytes?: number | null;
+  /** The WAL position at which this standby has stayed although it is behind, and since when. */
   stuck?: {readonly position: number; readonly sinceMs: number} | null;
   /** On the primary, true while a probe is adjusting the synchronous standbys. */
   isLeading?: boolean;

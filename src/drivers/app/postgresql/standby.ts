@@ -1,23 +1,36 @@
-/** Keeps a standby following the primary, and checks whether it is ready to take over. */
+/**
+ * Keeps the PostgreSQL standby on this node following the current primary.
+ *
+ * The primary can move to another node at any time, so the periodic health check (the *probe*) of a
+ * standby runs `follow` in the background. It takes these steps:
+ * 1. It queries the primary, and gives up for now if that server accepts no writes or does not
+ *    match the local data (`identityMismatch`).
+ * 2. It checks whether the standby needs a rewind or a new clone. If so, it only notes that in
+ *    `memory.pendingRepair`, and the next start performs it.
+ * 3. It removes the *primary marker* (`own.mark`), which shows that the local data was last used by
+ *    a primary.
+ * 4. It creates this node's replication slot on the primary, if the slot is missing.
+ * 5. It writes the settings that point to the primary, and reloads the server if they have changed
+ *    or no WAL is being received.
+ * 6. It records the replication lag, and runs the standby's periodic upkeep.
+ *
+ * For example, after a switchover from node1 to node2, node1 restarts as a standby. Its next probe
+ * finds that node2 accepts writes, makes sure that node1 has a slot there, and points
+ * `primary_conninfo` at node2.
+ *
+ * `own` is the status of the local server, and `here` is its postmaster process. `leader` is the
+ * primary's node. A *look* is the result of one status query, a *copy* is a replica, and to *fetch*
+ * means to clone. `server.memory` holds what the daemon remembers between calls.
+ */
 
-import {copyReadiness} from '../../../base/common/copy-readiness.ts';
-import {allOf, isComplete} from '../../../base/common/copy-record.ts';
-import {notReady, printable, ready, unknown, type Readiness} from '../../kit.ts';
-import {admit, remotePrimaryStatus} from './admit.ts';
+import {allOf} from '../../../base/common/copy-record.ts';
 import {endAdoption} from './adopt.ts';
-import {candidateOf} from './candidate.ts';
-import {localReplicaStatus, staysShutDown, replicaStatusFromFiles} from './disk.ts';
-import {whyDiskUnwritable, writePgpass, readSettings, removeMark, writeSettings} from './files.ts';
-import {localPgStatus} from './health.ts';
-import {checkedSettings} from './loading.ts';
-import {whyClientsWouldFail} from './client-environment.ts';
-import {findPostmaster, reload, type Postmaster} from './postmaster.ts';
-import {slowReplay} from './replay.ts';
+import {writePgpass, removeMark, writeSettings} from './files.ts';
+import {reload, type Postmaster} from './postmaster.ts';
 import {renewSlots} from './replication.ts';
 import {
   isQueriedStatus,
   replicaRepairFor,
-  streamErrorIn,
   type PgReplicaStatus,
   type ReplicaRepair,
 } from './rules/following.ts';
@@ -28,20 +41,13 @@ import {
   streamsTo,
   type PgStatus,
 } from './rules/status.ts';
-import {promotionObstacle, scoreOf, type Candidate} from './rules/promotion.ts';
-import {slotOf, sourceIn} from './rules/settings.ts';
-import {states} from './rules/sqlstates.ts';
-import {asPgFailure, PgFailure, type Server} from './server.ts';
-import {lostSlots} from './slots.ts';
-import {foreignText} from './start.ts';
+import {slotOf} from './rules/settings.ts';
+import {asPgFailure, type Server} from './server.ts';
 import {streamAddress} from './stream.ts';
-import {logOf} from './surroundings.ts';
 import {maintainStandby, noteSenderTimeout} from './upkeep.ts';
 
 /** How long a check waits for a promotion, for a connection, or for the last bytes of WAL. */
 const briefWaitMs = 1_000;
-/** How long a former primary may take to come back as a standby. */
-const rejoinMs = 15_000;
 /** A standby that can reach the primary but does not advance for this long counts as damaged. */
 const stuckMs = 60_000;
 
@@ -117,7 +123,7 @@ function repairIfStuck(
  * Records the replication lag. Returns true if this standby has caught up and is synchronous. A
  * standby that is configured as asynchronous only needs to have caught up.
  */
-async function recordLagAndCheckSync(
+export async function recordLagAndCheckSync(
   server: Server,
   own: PgReplicaStatus,
   primary: PgStatus,
@@ -135,166 +141,4 @@ async function recordLagAndCheckSync(
   memory.run.lagBytes = isInSync ? 0 : Math.max(0, primary.position - position);
   if (isInSync) await endAdoption(server);
   return isInSync;
-}
-
-/**
- * Reports whether this node could be promoted. While there is a primary, the local replica is
- * compared with it. Otherwise it is compared with the other replicas, and gets a promotion score.
- * `bars` in the result forbids a promotion, and is more than a warning.
- */
-export async function readiness(server: Server): Promise<Readiness> {
-  const here = await findPostmaster(server);
-  // The server is not running, and has not been left shut down on purpose as the next primary.
-  if (here === null && !staysShutDown(server)) {
-    await admit(server);
-    return {
-      ...unknown('PostgreSQL does not run there yet'),
-      bars: true,
-      ...(await scoreAfterShutdown(server)),
-    };
-  }
-  if (here?.isOurs === false) return {...notReady(foreignText), bars: true};
-  if (here !== null && server.remotePrimary !== null)
-    return readinessWithPrimary(server.forBackground(server.remainingMs), here);
-  const candidate = await collectCandidate(server, here);
-  const {own, record} = candidate;
-  const obstacle = own.writes ? null : promotionObstacle(candidate);
-  const mayGetMoreWal = own.isSettled ? mayStillGrow(server, candidate) : !own.writes;
-  // Without a replication record no score is reported, because the right node to promote may run
-  // release 0.3, which has no score.
-  const score = record !== undefined && !mayGetMoreWal && {score: scoreOf(candidate)};
-  // `reach` says how far this replica has come: its timeline, WAL position and last commit's age.
-  const reach = {era: own.timeline, bytes: own.position, ms: own.replayedAgeMs};
-  const measured = {...score, ...(own.isSettled && {reach})};
-  if (obstacle !== null) return {...notReady(obstacle.detail), bars: true, ...measured};
-  const found = mayGetMoreWal
-    ? unknown('its copy may still get WAL')
-    : ready('no copy that counts is further');
-  // There is no primary to compare with now, so the last warning is repeated. Another standby may
-  // be able to serve more of the clients.
-  const warning = own.mark === null && !mayGetMoreWal ? server.memory.warning : null;
-  return {...((await localObstacle(server, own)) ?? warning ?? found), ...measured};
-}
-
-/**
- * Returns the score of the last primary after a clean shutdown. Its final WAL position is read from
- * its files, because the standbys cannot query a server that is stopped.
- */
-async function scoreAfterShutdown(server: Server): Promise<Pick<Readiness, 'score'>> {
-  if (server.remotePrimary !== null || server.context.roles?.record?.writer !== server.node)
-    return {};
-  const {isClean, position} = await replicaStatusFromFiles(server);
-  return isClean ? {score: position} : {};
-}
-
-/**
- * Collects the status of all replicas. In a switchover to an asynchronous site, the former primary
- * may be the only one that can show that nothing is lost, so this waits for it to return.
- */
-async function collectCandidate(server: Server, here: Postmaster | null): Promise<Candidate> {
-  let candidate: Candidate | undefined;
-  await server.until(Math.min(rejoinMs, server.remainingMs / 2), async () => {
-    candidate = await candidateOf(server, here);
-    const writer = candidate.record?.writer;
-    if (writer === undefined || server.allowsSyncWith(writer)) return true;
-    return !server.context.roles?.living.includes(writer) || promotionObstacle(candidate) === null;
-  });
-  return candidate!;
-}
-
-/**
- * Returns true if this standby may still receive WAL, so its position is not final. A primary that
- * is merely unreachable keeps running, and may commit with the help of a different standby.
- */
-function mayStillGrow(server: Server, {node, own, others, record}: Candidate): boolean {
-  if (record === undefined || isComplete(record, node) || !own.receives) return false;
-  const {writer} = record;
-  if (others.has(writer) || server.context.roles?.out.includes(writer) === true) return false;
-  return sourceIn(readSettings(server), server, writer) !== null;
-}
-
-/** Returns "not ready" if the disk is full or read-only, or if replay is paused. */
-async function localObstacle(server: Server, own: PgReplicaStatus): Promise<Readiness | null> {
-  const full = await whyDiskUnwritable(server, own.segmentBytes);
-  if (full !== null) return notReady(full);
-  if (!own.isPaused) return null;
-  const {user, port} = server.resource;
-  return notReady(
-    'its replay is paused',
-    `runuser -u ${user} -- psql -p ${port} -c 'select pg_wal_replay_resume()'`,
-  );
-}
-
-/** Checks the readiness of a standby while another node is the primary. */
-async function readinessWithPrimary(server: Server, here: Postmaster): Promise<Readiness> {
-  const leader = server.remotePrimary!;
-  await server.memory.run.following;
-  const own = await localReplicaStatus(server, here, localPgStatus);
-  const primary = await remotePrimaryStatus(server).catch(asPgFailure);
-  if (primary instanceof PgFailure) {
-    // If the failed connection makes this standby miss commits, the primary reports that.
-    return unknown(whyUncompared(server, primary));
-  }
-  const mismatch = identityMismatch(own, primary, leader);
-  if (mismatch !== null) return notReady(`its copy ${mismatch}`);
-  const repair = replicaRepairFor(own, primary);
-  if (repair !== null) return notReady(repair.why);
-  const isInSync = await recordLagAndCheckSync(server, own, primary);
-  const localFault = await localObstacle(server, own);
-  if (localFault !== null) return localFault;
-  const bytes = isInSync ? 0 : (server.memory.run.lagBytes ?? 0);
-  // The replica can follow the primary. The remaining checks are whether it is connected, has
-  // caught up, is synchronous, would serve all clients, and has all replication slots.
-  const copy = {writer: leader, isWhole: true, lacks: {bytes}};
-  if (standbyOf(primary, server.node) === undefined) {
-    // A faulty settings file may have kept the server from loading its new `primary_conninfo`.
-    const checked = await checkedSettings(server, here).catch(asPgFailure);
-    const fault = checked instanceof PgFailure ? null : checked.fault;
-    return copyReadiness(copy, 'cut', {why: fault ?? (await whyNotStreaming(server))});
-  }
-  if (bytes > 0) return copyReadiness(copy, 'flowing');
-  if (!isInSync)
-    return {word: 'behind', detail: `commits on ${leader} do not wait for its copy yet`, copy};
-  const clientFault = await clientObstacle(server, here).catch(asPgFailure);
-  if (clientFault instanceof PgFailure)
-    return {...unknown(`it is not known whom it would serve: ${clientFault.message}`), copy};
-  if (clientFault !== null) return {...clientFault, copy};
-  const found = server.allowsSyncWith(leader)
-    ? copyReadiness(copy, 'flowing')
-    : {...ready(`its copy follows ${leader}, whose commits do not wait for it`), copy};
-  const loses = await lostSlots(server, here, primary).catch(asPgFailure);
-  if (loses instanceof PgFailure)
-    return {...unknown(`it is not known which slots it lacks: ${loses.message}`), copy};
-  return loses === null ? found : {...found, loses, detail: `${found.detail}; it lacks ${loses}`};
-}
-
-/** Explains why the primary's status could not be queried, with a remedy for a wrong password. */
-function whyUncompared({remotePrimary, resource}: Server, {state, message}: PgFailure): string {
-  if (state !== states.wrongPassword)
-    return `its copy can not be compared with that of ${remotePrimary}: ${message}`;
-  const {replicationUser, passwordFile} = resource;
-  const remedy = `Make ${passwordFile} the same on both nodes`;
-  return `${remotePrimary} refuses the password of ${replicationUser}. ${remedy}`;
-}
-
-/** Returns the reason why the standby is not streaming, which only its log reveals. */
-async function whyNotStreaming(server: Server): Promise<string> {
-  const logFile = await logOf(server);
-  const error = streamErrorIn(await server.run(['tail', '-n', '30', logFile]).catch(() => ''));
-  return error === null ? `see ${logFile}` : printable(error, 300);
-}
-
-/**
- * Checks whether this standby would serve all of the primary's clients, and do so promptly. A
- * database that serves most clients is better than none, so such a fault blocks a switchover but is
- * otherwise only a warning. A failover to this node remains possible, and read-only clients stay
- * here.
- */
-async function clientObstacle(server: Server, here: Postmaster): Promise<Readiness | null> {
-  const lack = await whyClientsWouldFail(server, here);
-  const found = lack === null ? await slowReplay(server, here) : notReady(lack);
-  const warning = found?.word === 'not-ready' ? {...found, isMendedByMove: true as const} : null;
-  server.memory.warning = warning;
-  // `isMendedByMove` makes the fault a mere warning, so a check for a switchover omits that flag.
-  return server.context.isForMove === true ? found : (warning ?? found);
 }

@@ -45,7 +45,7 @@ import {ReplicaStatus} from './replica-status.ts';
 import {isDataCopy} from '../../traits.ts';
 import {askPeer} from '../../../daemon/peers/ask-peer.ts';
 import {Deadline} from '../../../base/os/deadline.ts';
-import type {Input} from '../../../state/types.ts';
+import type {Input} from '../../../state/inputs.ts';
 
 export interface DataPorts extends SyncPorts, WorkPorts, MovePorts {
   readonly copierOf: (resource: DataCopyResource) => Copier;

@@ -5,7 +5,8 @@
 
 import {mainNodes} from '../../../config/times/sites.ts';
 import {settled} from '../../../base/host/faults.ts';
-import type {Effect, Input} from '../../../state/types.ts';
+import type {Effect} from '../../../state/effects.ts';
+import type {Input} from '../../../state/inputs.ts';
 import type {CopyLag} from '../../../base/common/copy-view.ts';
 import {nodeName} from '../../../base/common/ids.ts';
 import type {Progress} from '../../../base/common/progress.ts';

@@ -5,15 +5,13 @@ import {readyWords, type AgedCheck} from '../../../base/common/readiness.ts';
 import {serviceStates} from '../../../base/common/words.ts';
 import {monitorActionWords} from '../../../config/types.ts';
 import type {FreezeInfo} from '../../../state/saved-state.ts';
+import type {CopyState, ReadinessView, RoleView} from '../../../state/view-services.ts';
 import type {
-  CopyState,
   HoldView,
   OlderView,
-  ReadinessView,
   RepairView,
   ResourceFaultView,
-  RoleView,
-} from '../../../state/view.ts';
+} from '../../../state/view-local-instance.ts';
 import type {StatusJson} from '../../status/json.ts';
 import {
   anything,

@@ -3,12 +3,11 @@
 import {z} from 'zod';
 import type {
   ArbiterView,
-  FenceView,
   GuardView,
-  MediumView,
   PingView,
   WatchdogView,
-} from '../../../state/view.ts';
+} from '../../../state/view-protection.ts';
+import type {FenceView, MediumView} from '../../../state/view-nodes.ts';
 import type {StatusJson} from '../../status/json.ts';
 import {count, flag, instant, keys, ms, of, text, texts, withKeysOf} from '../schema-of.ts';
 

@@ -3,7 +3,7 @@
 import {z} from 'zod';
 import type {CopyView} from '../../../base/common/copy-view.ts';
 import type {ServiceProcesses} from '../../../base/common/process-view.ts';
-import type {FlexView} from '../../../state/view.ts';
+import type {FlexView} from '../../../state/view-services.ts';
 import type {StatusJson} from '../../status/json.ts';
 import {treeStates} from '../../status/merge.ts';
 import {count, flag, keys, ms, of, onlyTrue, text, texts, withKeysOf} from '../schema-of.ts';

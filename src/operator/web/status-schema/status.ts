@@ -6,7 +6,8 @@
 
 import {z} from 'zod';
 import {proofClasses} from '../../../base/common/proof.ts';
-import type {AlarmView, OrderView, TakeoverView} from '../../../state/view.ts';
+import type {AlarmView, TakeoverView} from '../../../state/view.ts';
+import type {OrderView} from '../../../state/view-services.ts';
 import {levels} from '../../status/headline.ts';
 import type {StatusJson} from '../../status/json.ts';
 import {count, flag, instant, keys, ms, of, text, texts, withKeysOf} from '../schema-of.ts';

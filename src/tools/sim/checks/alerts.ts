@@ -10,7 +10,7 @@ import {Teller} from '../../../operator/alerts/teller.ts';
 import type {AlertConfig} from '../../../config/options/alert.ts';
 import type {DaemonView} from '../../../operator/control/daemon-view.ts';
 import {view, type Engine} from '../../../engine/index.ts';
-import type {ServiceView} from '../../../state/view.ts';
+import type {ServiceView} from '../../../state/view-services.ts';
 import type {NodeName} from '../../../base/common/ids.ts';
 import {isOfAbsence} from '../../../base/common/outage.ts';
 import {aged, isPresent, runsTwice} from '../../../operator/status/model.ts';

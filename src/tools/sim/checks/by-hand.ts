@@ -1,6 +1,6 @@
 /** Follows the copies that somebody has started by hand, for the excuses of rule S1. */
 
-import type {Effect} from '../../../state/types.ts';
+import type {Effect} from '../../../state/effects.ts';
 import type {ServiceConfig} from '../../../config/types.ts';
 import type {NodeName, ServiceName} from '../../../base/common/ids.ts';
 import {hasRoles} from '../../../base/common/roles.ts';

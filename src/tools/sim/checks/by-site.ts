@@ -4,7 +4,7 @@
  * starting it at the main site needs a command too.
  */
 
-import type {Command} from '../../../state/types.ts';
+import type {Command} from '../../../state/commands.ts';
 import {exitCodes} from '../../../base/common/exit-codes.ts';
 import type {NodeName, ServiceName} from '../../../base/common/ids.ts';
 import type {Observer, ScriptCall, Turn} from '../observer.ts';

@@ -4,7 +4,8 @@
  */
 
 import type {ServiceClass} from '../../../config/types.ts';
-import type {Command, Effect} from '../../../state/types.ts';
+import type {Command} from '../../../state/commands.ts';
+import type {Effect} from '../../../state/effects.ts';
 import {nodeName, type NodeName, type ServiceName} from '../../../base/common/ids.ts';
 import type {Action} from '../actions.ts';
 import type {Machine} from '../machine.ts';

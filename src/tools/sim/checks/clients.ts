@@ -5,7 +5,7 @@
  * - L11: if another node is reachable for clients, the service moves there soon.
  */
 
-import type {RecordEntry} from '../../../state/types.ts';
+import type {RecordEntry} from '../../../state/effects.ts';
 import {siteNodes} from '../../../config/times/sites.ts';
 import type {ServiceConfig} from '../../../config/types.ts';
 import type {NodeName, ServiceName} from '../../../base/common/ids.ts';

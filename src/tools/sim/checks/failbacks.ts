@@ -4,7 +4,8 @@
  * twice as long, and there are at most three.
  */
 
-import type {Command, RecordEntry} from '../../../state/types.ts';
+import type {Command} from '../../../state/commands.ts';
+import type {RecordEntry} from '../../../state/effects.ts';
 import type {NodeName, ServiceName} from '../../../base/common/ids.ts';
 import type {Observer, Turn} from '../observer.ts';
 import type {DurableEffect} from '../storage.ts';

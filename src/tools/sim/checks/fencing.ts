@@ -8,7 +8,7 @@
  * it.
  */
 
-import type {RecordEntry} from '../../../state/types.ts';
+import type {RecordEntry} from '../../../state/effects.ts';
 import type {FenceReport} from '../../../failover/types.ts';
 import type {NodeName} from '../../../base/common/ids.ts';
 import type {DaemonEvent, Observer, Turn} from '../observer.ts';

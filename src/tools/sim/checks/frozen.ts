@@ -4,7 +4,8 @@
  * freeze. And a node that has heard of a freeze does not take the service over.
  */
 
-import type {Command, RecordEntry} from '../../../state/types.ts';
+import type {Command} from '../../../state/commands.ts';
+import type {RecordEntry} from '../../../state/effects.ts';
 import type {ActionPlan} from '../../../failover/types.ts';
 import type {GuardNews} from '../../../guard/types.ts';
 import type {NodeName} from '../../../base/common/ids.ts';

@@ -11,7 +11,8 @@
 
 import {proofNeeded, proofRank, type ProofClass} from '../../../judge/types.ts';
 import type {ServiceConfig} from '../../../config/types.ts';
-import type {Command, Effect, RecordEntry} from '../../../state/types.ts';
+import type {Command} from '../../../state/commands.ts';
+import type {Effect, RecordEntry} from '../../../state/effects.ts';
 import type {ActionPlan} from '../../../failover/types.ts';
 import type {NodeName, ServiceName} from '../../../base/common/ids.ts';
 import type {Observer, ScriptCall, Turn} from '../observer.ts';

@@ -6,7 +6,7 @@
 
 import type {ServiceConfig} from '../../../config/types.ts';
 import type {ServiceFacts} from '../../../state/saved-state.ts';
-import type {RecordEntry} from '../../../state/types.ts';
+import type {RecordEntry} from '../../../state/effects.ts';
 import type {FenceReport} from '../../../failover/types.ts';
 import type {NodeName, ServiceName} from '../../../base/common/ids.ts';
 import type {ServiceState} from '../../../base/common/words.ts';

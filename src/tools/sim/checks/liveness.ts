@@ -5,7 +5,8 @@
  */
 
 import {view} from '../../../engine/index.ts';
-import type {EngineView, InstanceView} from '../../../state/view.ts';
+import type {EngineView} from '../../../state/view.ts';
+import type {InstanceView} from '../../../state/view-services.ts';
 import type {ServiceConfig} from '../../../config/types.ts';
 import type {NodeName} from '../../../base/common/ids.ts';
 import type {Holdings} from '../holdings.ts';

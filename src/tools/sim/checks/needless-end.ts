@@ -7,7 +7,7 @@
  */
 
 import {leasesOf} from '../../../config/times/inequalities.ts';
-import type {Command} from '../../../state/types.ts';
+import type {Command} from '../../../state/commands.ts';
 import type {GuardNews} from '../../../guard/types.ts';
 import type {NodeName, ServiceName} from '../../../base/common/ids.ts';
 import type {Action} from '../actions.ts';

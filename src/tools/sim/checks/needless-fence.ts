@@ -4,7 +4,7 @@
  * goes, not at the decision.
  */
 
-import type {Command} from '../../../state/types.ts';
+import type {Command} from '../../../state/commands.ts';
 import type {GuardNews} from '../../../guard/types.ts';
 import type {NodeName} from '../../../base/common/ids.ts';
 import type {OffOrder} from '../bmc.ts';

@@ -7,7 +7,7 @@ import type {ReasonCode} from '../../../base/common/reasons.ts';
 import type {ServiceConfig} from '../../../config/types.ts';
 import {sectionOf} from '../../../engine/proof/fence-test.ts';
 import {isUntilCleared} from '../../../state/facts.ts';
-import type {InstanceView, OrderView} from '../../../state/view.ts';
+import type {InstanceView, OrderView} from '../../../state/view-services.ts';
 import type {Problem} from '../../../operator/status/problems.ts';
 import type {World} from '../world.ts';
 

@@ -7,7 +7,7 @@ import type {NodeName, ServiceName} from '../../../base/common/ids.ts';
 import {parentOf} from '../../../config/options/placement.ts';
 import type {ServiceConfig} from '../../../config/types.ts';
 import {isDown} from '../../../state/claims.ts';
-import type {Command} from '../../../state/types.ts';
+import type {Command} from '../../../state/commands.ts';
 import type {Observer} from '../observer.ts';
 import type {Contact} from './contact.ts';
 import {areInStep, drained, hasFaultyStart, notAutomatic, unclearProbe} from './duties.ts';

@@ -1,6 +1,6 @@
 /** L5: if the daemon stays alive, every command gets exactly one answer. */
 
-import type {Command} from '../../../state/types.ts';
+import type {Command} from '../../../state/commands.ts';
 import type {NodeName} from '../../../base/common/ids.ts';
 import type {DaemonEvent, Observer} from '../observer.ts';
 import {noteJudged} from './coverage.ts';

@@ -5,7 +5,7 @@
  */
 
 import type {ServiceConfig} from '../../../config/types.ts';
-import type {Command} from '../../../state/types.ts';
+import type {Command} from '../../../state/commands.ts';
 import type {NodeName, ServiceName} from '../../../base/common/ids.ts';
 import type {DaemonEvent, Observer} from '../observer.ts';
 import type {Ledger} from './ledger.ts';

@@ -7,7 +7,7 @@
  */
 
 import type {ServiceConfig} from '../../../config/types.ts';
-import type {Effect, RecordEntry} from '../../../state/types.ts';
+import type {Effect, RecordEntry} from '../../../state/effects.ts';
 import type {NodeName, ServiceName} from '../../../base/common/ids.ts';
 import type {DaemonEvent, Observer, Turn} from '../observer.ts';
 import {noteJudged} from './coverage.ts';

@@ -4,7 +4,7 @@
  * and hears no node that has.
  */
 
-import type {Command} from '../../../state/types.ts';
+import type {Command} from '../../../state/commands.ts';
 import type {NodeName, ServiceName} from '../../../base/common/ids.ts';
 import type {Observer, Turn} from '../observer.ts';
 import {view} from '../../../engine/index.ts';

@@ -7,7 +7,7 @@
 
 import {isNewer, type CopyRecord} from '../../../base/common/copy-record.ts';
 import type {NodeName} from '../../../base/common/ids.ts';
-import type {Command} from '../../../state/types.ts';
+import type {Command} from '../../../state/commands.ts';
 import type {Action} from '../actions.ts';
 import type {Copy} from '../copies/copy.ts';
 import {commonOf, lackOf, origin, type Point} from '../copies/history.ts';

@@ -1,0 +1,133 @@
+/**
+ * Creates the initial state of the other nodes (the *peers*), and of the links and disks (the
+ * *media*) that carry their heartbeats. This happens when the daemon starts, and again at a reload
+ * that changes them. `engine.facts` holds what the previous daemon saved.
+ */
+
+import {PeerView, type PeerViewOptions} from '../heartbeat/peer-view.ts';
+import {hashName} from '../base/common/hash.ts';
+import type {NodeName} from '../base/common/ids.ts';
+import {planTests} from './proof/fence-test.ts';
+import {createFence} from './proof/fence-state.ts';
+import {keptUntilMs} from './turn/peer-memory.ts';
+import type {EngineOptions} from '../state/ports.ts';
+import type {Engine, MediumRuntime} from '../state/state.ts';
+import type {PeerRuntime} from '../state/peer.ts';
+import {savedEnding} from '../ownership/endings.ts';
+import {savedSlots} from '../ownership/slot-trust.ts';
+import {savedStanding} from '../ownership/left-out.ts';
+
+/** Adds another node to the engine, with whatever the previous daemon saved about it. */
+export function addPeer(engine: Engine, name: NodeName): void {
+  const peer: PeerRuntime = {
+    name,
+    hash: hashName(name),
+    stateSinceMs: engine.nowMs,
+    incarnation: 0,
+    left: false,
+    keepingUntilMs: keptUntilMs(engine, name, 0),
+    graceAfterReturn: null,
+    leaseSeenMs: null,
+    slots: savedSlots(engine, name),
+    fence: createFence(
+      engine.facts.fences.find(({node}) => node === name),
+      engine.nowMs,
+    ),
+    frozen: false,
+    drained: false,
+    unfit: false,
+    leaving: false,
+    decisionAgeMs: 0,
+    configDigest: '',
+    configReport: null,
+    ...savedStanding(engine, name),
+    isSkewed: engine.facts.skewed?.includes(name) ?? false,
+    tooOldIncarnation: 0,
+    leaseMs: 0,
+    watchdogMs: 0,
+    guard: null,
+    storesClaims: false,
+    sendsReceipts: false,
+    passedMs: -Infinity,
+    lease: null,
+    askedOn: new Set(),
+    checkedMs: -Infinity,
+    reportedMs: -Infinity,
+    guarded: new Set(),
+    peerPort: 0,
+    load: null,
+    addresses: new Map(),
+    ackSequence: 0,
+    lacksClaims: true,
+    appliedSequence: 0,
+    lastSignOfLifeMs: engine.nowMs,
+    proven: false,
+    wasEverConnected: false,
+    claimsTotal: 0,
+    claimsDigest: 0,
+    thirdNodeReports: new Map(),
+    daemonSinceMs: engine.nowMs,
+    isYoung: false,
+    claims: new Map(),
+    judged: new Map(),
+    knownDigest: 0,
+    complete: false,
+    ...savedEnding(engine, name),
+  };
+  engine.peers.set(name, peer);
+  planTests(engine, peer);
+  engine.peersByHash.set(peer.hash, peer);
+}
+
+/** Creates the object that verifies heartbeats and tracks when each peer last sent one. */
+export function createPeerView(
+  options: Pick<EngineOptions, 'config' | 'node' | 'incarnation' | 'nonce' | 'auth' | 'nowMs'> &
+    Pick<PeerViewOptions, 'known'>,
+): PeerView {
+  const {config} = options;
+  return new PeerView({
+    self: options.node,
+    incarnation: options.incarnation,
+    nonce: options.nonce,
+    nodes: config.nodes,
+    media: [
+      ...config.links.map((link) => ({
+        id: link.id,
+        kind: 'link' as const,
+        deadMs: link.deadMs,
+        beatMs: config.timing.beatMs,
+      })),
+      ...config.disks.map((disk) => ({
+        id: disk.id,
+        kind: 'disk' as const,
+        deadMs: disk.deadMs,
+        beatMs: disk.renewMs,
+      })),
+    ],
+    holdDownMsMax: config.timing.holdDownMsMax,
+    auth: options.auth,
+    known: options.known ?? new Map(),
+    nowMs: options.nowMs,
+  });
+}
+
+/** Creates the initial state of each network link and heartbeat disk. */
+export function createMedia(config: EngineOptions['config'], nowMs: number): MediumRuntime[] {
+  const medium = (id: MediumRuntime['id'], kind: 'link' | 'disk'): MediumRuntime => ({
+    id,
+    kind,
+    hash: hashName(id),
+    fault: null,
+    faults: {write: null, read: null},
+    sentMs: null,
+    bornMs: nowMs,
+    writeMs: null,
+    readMs: null,
+    watchedSinceMs: nowMs,
+    nextWriteMs: nowMs,
+  });
+  return [
+    ...config.links.map((link) => medium(link.id, 'link')),
+    ...config.disks.map((disk) => medium(disk.id, 'disk')),
+  ];
+}

@@ -1,0 +1,58 @@
+/**
+ * Computes the alarms about the witness, the etcd server that stores the nodes' leases. The code
+ * calls it the *arbiter*.
+ */
+
+import {alarmOf, type Alarm} from '../../base/common/problem-codes.ts';
+import {holdsWitnessLease} from '../../ownership/arbiter.ts';
+import type {Engine} from '../../state/state.ts';
+
+/**
+ * Returns the alarm for the witness (`arbiter`), or null. If it does not respond, the alarm is
+ * raised after half of the lease time, so that a single lost response does not cause one. Any other
+ * fault raises the alarm at once.
+ */
+export function arbiterAlarm(engine: Engine): Alarm | null {
+  const {arbiter, config, nowMs} = engine;
+  if (config.arbiter === null) return null;
+  const {ttlMs} = config.arbiter;
+  // `bornMs` is when this daemon began to use the witness, and `holdsWitnessLease` is true while
+  // this node has a lease there.
+  const {fault, answeredMs, bornMs} = arbiter;
+  const isLasting = nowMs - (answeredMs ?? bornMs) > ttlMs / 2;
+  const isLeaseAlarmDue =
+    fault === null ? !holdsWitnessLease(engine) && nowMs - bornMs > ttlMs : isLasting;
+  const failed = (text: string) =>
+    alarmOf('ARBITER_FAILED', text, ['ha witness check', 'ha check']);
+  const mayRecover = fault === null || fault.kind === 'unreachable';
+  // The lease gives no reason for an alarm yet, but the witness may be refusing writes.
+  if (!isLeaseAlarmDue && mayRecover) {
+    if (arbiter.write.fault === null) return null;
+    const text = 'the witness takes no writes, so it permits no takeover';
+    return failed(`${text}: ${arbiter.write.fault.detail}`);
+  }
+  // `markedUs` is set if another node has written a takeover claim against this node.
+  const dead =
+    arbiter.markedUs === null
+      ? 'the lease of this node on the witness has ended, and it has no new one yet'
+      : 'another node has told the witness that it takes over, so this node can not get a ' +
+        'lease for its services';
+  const text =
+    fault === null
+      ? dead
+      : `the witness can not be used for leases or takeovers (${fault.kind}): ${fault.detail}`;
+  const alarm = failed(text);
+  return mayRecover ? alarm : {...alarm, severity: 'critical'};
+}
+
+/** Adds the witness's warnings about its disk space, its certificate and its version. */
+export function addWitnessWarnings(current: Map<string, Alarm>, {arbiter}: Engine): void {
+  const {space, certificate, version} = arbiter.warnings;
+  const remedies = ['ha witness check'];
+  const add = (alarm: Alarm): void => {
+    current.set(alarm.code, {...alarm, text: `the witness reports: ${alarm.text}`});
+  };
+  if (space !== undefined) add(alarmOf('WITNESS_SPACE', space, remedies));
+  if (certificate !== undefined) add(alarmOf('WITNESS_CERTIFICATE', certificate, remedies));
+  if (version !== undefined) add(alarmOf('WITNESS_VERSION', version, remedies));
+}

@@ -1,0 +1,194 @@
+/**
+ * Stores what a peer's newest heartbeat (a *frame*) says about that node and its services.
+ *
+ * A heartbeat may have room for only some of the peer's reports on its services (its *claims*). It
+ * therefore also carries their total number and a checksum of all of them. The content is applied
+ * in these steps:
+ * 1. `applyNodeFlags` stores what concerns the whole node, such as a freeze, a drain, a shutdown
+ *    and its configuration digest.
+ * 2. For each claim, `applyServiceReports` updates the list of nodes on which the service may still
+ *    run (`holders`), and passes the claim's optional parts to the modules that use them.
+ * 3. If the claim differs from the previous one, it is stored, and the service is queued for
+ *    evaluation (`markDirty`).
+ * 4. The checksum of the stored claims is compared with the peer's. If they match, this node knows
+ *    the state of every service on the peer (`peer.complete`).
+ *
+ * For example, node2 has taken `web` over and reports it as STARTED in epoch 8, while node1 knows
+ * only epoch 7. The *epoch* grows with each start of a service, so in step 3 node1 stops regarding
+ * itself as the owner, and saves the new epoch.
+ *
+ * A heartbeat is *current* if it was certainly sent after this daemon started. The *guard* is the
+ * process that suspends or stops a node's services when its lease expires.
+ */
+
+import type {Frame} from '../../heartbeat/types.ts';
+import {activeStates} from '../../base/common/words.ts';
+import {digestPart, forgetClaim, isSameReport, storePeerClaim} from '../../state/claims.ts';
+import {onPeerReplicaReport} from '../proof/adopt-records.ts';
+import {persistChanged} from '../../state/emit.ts';
+import {hearProbeRequests} from '../service/probe-freshness.ts';
+import {keepingMsMax} from './peer-memory.ts';
+import {storePeerReach} from '../placement/client-reach.ts';
+import {wakeRelated} from '../placement/relations.ts';
+import {digestOf} from '../../state/peer-release.ts';
+import type {PeerRuntime} from '../../state/peer.ts';
+import {unguardedOn} from '../../state/guard.ts';
+import {hearKeeps} from '../placement/parents-down.ts';
+import {markAllDirty, markDirty, type Engine} from '../../state/state.ts';
+import {cedeOwnership} from '../../ownership/epoch.ts';
+import {noteCleanShutdown} from '../../ownership/endings.ts';
+import {hearConfig} from '../change/change.ts';
+import {hearReady} from '../readiness/report.ts';
+import {storePeerBid} from '../readiness/bid.ts';
+import {type ReceivedFrame, isCurrentFrame} from './received-frame.ts';
+
+/** Stores what a heartbeat says about the peer as a whole, such as a freeze or a shutdown. */
+export function applyNodeFlags(engine: Engine, peer: PeerRuntime, received: ReceivedFrame): void {
+  const {frame} = received;
+  const {flags} = frame;
+  const leaving = flags.leaving || flags.keeping;
+  const isUnchanged =
+    peer.frozen === flags.frozen &&
+    peer.drained === flags.drained &&
+    peer.unfit === flags.unfit &&
+    peer.leaving === leaving &&
+    peer.configDigest === digestOf(peer, frame);
+  if (!isUnchanged) markAllDirty(engine);
+  const hasFreezeChanged = peer.frozen !== flags.frozen;
+  peer.frozen = flags.frozen;
+  peer.drained = flags.drained;
+  peer.unfit = flags.unfit;
+  peer.leaving = leaving;
+  // `wantAll` asks us to send the states of all our services at once.
+  engine.isResendRequested ||= flags.wantAll;
+  const hasNowAllOurStates = peer.lacksClaims && !flags.wantAll;
+  if (hasNowAllOurStates && engine.isPartial) markAllDirty(engine);
+  peer.lacksClaims = flags.wantAll;
+  peer.decisionAgeMs = frame.decisionAgeMs;
+  peer.configDigest = digestOf(peer, frame);
+  hearConfig(engine, peer, frame);
+  // With `keeping` (`ha daemon stop --keep`), `leaseMs` carries the length of the maintenance
+  // instead.
+  if (!flags.keeping) peer.leaseMs = frame.leaseMs;
+  peer.watchdogMs = frame.watchdogMs;
+  peer.guard = frame.guard ?? null;
+  peer.storesClaims = frame.storesClaims === true;
+  peer.lease = frame.lease ?? null;
+  if (peer.guard !== 'partial') peer.guarded.clear();
+  // Apply a changed freeze to all services now, because this heartbeat may not list them all.
+  for (const service of hasFreezeChanged ? engine.services : []) {
+    const outlives = unguardedOn(peer, service.config.name);
+    if (service.holders.hearOutlives(peer.name, outlives, isCurrentFrame(received)))
+      persistChanged(engine, service);
+  }
+  peer.peerPort = frame.peerPort;
+  peer.load = frame.load;
+  if (flags.leaving && isCurrentFrame(received)) noteCleanShutdown(engine, peer);
+  if (flags.keeping && peer.keepingUntilMs === null) {
+    peer.keepingUntilMs = engine.nowMs + Math.min(frame.leaseMs, keepingMsMax);
+    markAllDirty(engine);
+  }
+}
+
+/** Stores the peer's reports on its services, and queues those that changed for re-evaluation. */
+export function applyServiceReports(
+  engine: Engine,
+  peer: PeerRuntime,
+  received: ReceivedFrame,
+): void {
+  const {frame, heard} = received;
+  const node = peer.name;
+  const isCurrent = isCurrentFrame(received);
+  for (const claim of frame.claims) {
+    const service = engine.byHash.get(claim.service);
+    if (service === undefined) continue;
+    // Update `holders`, which remembers where the service may still be running. That is the peer
+    // that last ran it, and any peer that has it frozen or failed to stop it (a *latch*). Each
+    // method returns true if it has changed something that must be saved.
+    const {holders, config} = service;
+    const report = {node, isCurrent, state: claim.state, isClone: config.flex !== undefined};
+    if (holders.hearLatch(report)) persistChanged(engine, service);
+    const isNewHolder = holders.hearHolder(report);
+    // Pass on the other parts of the report: probe requests, replication, dependent services,
+    // client reachability, readiness, and the peer's candidacy for primary.
+    hearProbeRequests(engine, service, {peer, claim, heard});
+    onPeerReplicaReport(engine, service, {peer, claim, isCurrent});
+    if (isCurrent) hearKeeps(engine, service, {peer, claim});
+    storePeerReach(engine, service, {peer, word: claim.reach});
+    hearReady(engine, service, {node: peer.name, claim: claim.ready});
+    if (claim.bid !== undefined) storePeerBid(engine, service, peer.name, claim.bid);
+    // Track whether the service would keep running on the peer after the peer's lease has expired
+    // (`outlives`), because it is frozen there or the peer's guard process cannot end it.
+    if (claim.unguarded === true) peer.guarded.delete(service.config.name);
+    else if (peer.guard === 'partial') peer.guarded.add(service.config.name);
+    const outlives = unguardedOn(peer, config.name);
+    const hasOutlastingChanged = holders.hearOutlasting(report, outlives);
+    // `isUnseen` means that this node began without saved state, and has not seen the service run.
+    const isSeen = service.isUnseen && isCurrent && activeStates.includes(claim.state);
+    service.isUnseen &&= !isSeen;
+    const mustSave =
+      holders.hearOutlives(node, outlives, isCurrent) ||
+      isNewHolder ||
+      hasOutlastingChanged ||
+      isSeen;
+    // The remaining steps are needed only if the report differs from the peer's previous one.
+    const known = peer.claims.get(service.config.name);
+    engine.areHoldsStale ||= isNewHolder && engine.holds.length > 0;
+    const hasSameFlags = known?.unable === claim.unable && known.unseen === claim.unseen;
+    if (hasSameFlags && isSameReport(known, claim)) {
+      if (mustSave) persistChanged(engine, service);
+      continue;
+    }
+    const {state, epoch, owner, handTo, unable, unseen} = claim;
+    const sinceMs = known?.state === state ? known.sinceMs : engine.nowMs;
+    storePeerClaim(peer, service, {
+      state,
+      epoch,
+      owner,
+      handTo,
+      unable,
+      sinceMs,
+      ...(unseen && {unseen}),
+    });
+    engine.guard.followsLeases = true;
+    // A higher epoch means that the service was started elsewhere, so this node is not its owner.
+    const isNewEpoch = epoch > service.epoch;
+    if (isNewEpoch) {
+      cedeOwnership(service, epoch);
+      engine.claimsDigest = null;
+    }
+    if (isNewEpoch || mustSave) persistChanged(engine, service);
+    // A node that is about to start a service waits for our acknowledgement, so send a heartbeat at
+    // once.
+    if (state === 'START_READY') engine.announce = true;
+    if (known?.state !== state) wakeRelated(engine, service.config.name);
+    markDirty(engine, service);
+  }
+  if (peer.claims.size > frame.claimsTotal) forgetRemovedServices(engine, peer, frame);
+  peer.claimsTotal = frame.claimsTotal;
+  peer.claimsDigest = frame.claimsDigest;
+  // We have all of the peer's reports if our checksum of them matches the one that it sent.
+  peer.complete = peer.knownDigest === frame.claimsDigest;
+}
+
+/**
+ * Forgets a peer's reports on removed services that it no longer has. A node stops reporting a
+ * removed service once it has stopped it, so if we missed that stop, its last report would remain
+ * forever. The reports are dropped only if the peer's checksum confirms that they are gone.
+ */
+function forgetRemovedServices(engine: Engine, peer: PeerRuntime, frame: Frame): void {
+  if (peer.configDigest !== engine.config.digest) return;
+  const dropped = engine.services.filter(
+    ({config, hash}) =>
+      config.removed === true &&
+      peer.claims.has(config.name) &&
+      !frame.claims.some(({service}) => service === hash),
+  );
+  const parts = dropped.map(({config, hash}) => digestPart(hash, peer.claims.get(config.name)!));
+  const rest = parts.reduce((sum, part) => (sum - part) >>> 0, peer.knownDigest);
+  if (rest !== frame.claimsDigest) return;
+  for (const service of dropped) {
+    forgetClaim(peer, service.config.name, service.hash);
+    markDirty(engine, service);
+  }
+}
