@@ -10,7 +10,7 @@ import {isDown} from '../../../state/claims.ts';
 import type {Command} from '../../../state/commands.ts';
 import type {Observer} from '../observer.ts';
 import type {Contact} from './contact.ts';
-import {areInStep, drained, hasFaultyStart, notAutomatic, unclearProbe} from './duties.ts';
+import {areInStep, drained, notAutomatic, unclearProbe} from './duties.ts';
 import type {AtService, Duty} from './duties.ts';
 import type {Ledger} from './ledger.ts';
 import {isExcused, type Excuse} from './rule.ts';
@@ -19,7 +19,6 @@ export const uncounted = [notAutomatic, unclearProbe];
 
 export const noPlace: readonly Excuse<AtService>[] = [
   drained,
-  {when: "One of the service's start scripts is faulty on the node.", covers: hasFaultyStart},
   {
     when:
       'Parents or hard affinities prevent an instance from running on the node, or the instance ' +

@@ -1,0 +1,4 @@
+import {afterRepair} from './after-repair.ts';
+import {testNeeds} from './need.ts';
+
+testNeeds(afterRepair);

@@ -1,0 +1,4 @@
+import {testNeeds} from './need.ts';
+import {starts} from './starts.ts';
+
+testNeeds(starts);

@@ -1,0 +1,4 @@
+import {testNeeds} from './need.ts';
+import {transientFaults} from './transient-faults.ts';
+
+testNeeds(transientFaults);
