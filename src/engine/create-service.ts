@@ -54,7 +54,7 @@ const nothingSeen = {
  * Initial values for the fields that mark an exceptional condition of a service, such as a split
  * brain.
  */
-const nothingAdrift = {
+const nothingExceptional = {
   stopAll: false,
   replicaBackoff: null,
   replicaDisconnectedMs: null,
@@ -137,7 +137,7 @@ export function addService(
     dueMs: engine.nowMs,
     announceLeft: 0,
     autostarted: false,
-    ...nothingAdrift,
+    ...nothingExceptional,
     ...nothingSeen,
     ...nothingPending,
   };
@@ -190,7 +190,11 @@ function frozenSecondary(
   };
 }
 
-/** Restores a service's lease state. A suspension survives a daemon restart, but not a reboot. */
+/**
+ * Restores a service's lease state. A suspension, in which the service's processes are paused
+ * because the lease has expired, survives a daemon restart, but not a reboot. `isSpared` means that
+ * the service may run without a lease, because the other nodes know that this node is frozen.
+ */
 function savedLease({bootId, nowMs}: Engine, facts: ServiceFacts): LeaseHold {
   const isSuspended = facts.suspended === true && facts.bootId === bootId;
   const suspension = isSuspended ? {endMs: nowMs, endedBy: null} : null;

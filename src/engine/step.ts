@@ -247,17 +247,17 @@ function decideAndSend(engine: Engine): readonly ServiceRuntime[] {
   noteLongLeaseRequestDelivery(engine);
   updateLastNodeLease(engine);
   checkForLongLeaseRequests(engine);
-  const reading = new TurnEvidence(engine);
-  if (beat) doubtRecordsIfLeaseLost(engine, reading.nodeLease);
+  const evidence = new TurnEvidence(engine);
+  if (beat) doubtRecordsIfLeaseLost(engine, evidence.nodeLease);
   // Decide about the services, and advance the commands, moves and fencing that are in progress.
   if (beat || nowMs >= engine.serviceDueMs) {
-    markDueServices(engine, reading.nodeLease, {all: beat});
+    markDueServices(engine, evidence.nodeLease, {all: beat});
   }
   dropEndedHolds(engine);
   if (!isRecoveringFromStall(engine)) transferHeldResources(engine);
   if (!isRecoveringFromStall(engine)) tendPlannedMoves(engine);
   if (beat && !isRecoveringFromStall(engine)) beginFailbacks(engine);
-  const reviewed = reviewDirty(engine, reading);
+  const reviewed = reviewDirty(engine, evidence);
   if (!isRecoveringFromStall(engine)) processOrders(engine);
   continueMoves(engine);
   if (engine.config.fences.length > 0) driveFencing(engine, () => new TurnEvidence(engine));
@@ -271,9 +271,9 @@ function decideAndSend(engine: Engine): readonly ServiceRuntime[] {
   }
   // Pass the outcome on to the lease, the guard process that enforces it, and the watchdog.
   chooseLeaseLength(engine, beat);
-  sendGuardDeadlines(engine, reading, beat);
+  sendGuardDeadlines(engine, evidence, beat);
   if (!isRecoveringFromStall(engine)) continueLeave(engine);
-  driveWatchdog(engine, reading, beat);
+  driveWatchdog(engine, evidence, beat);
   if (engine.selfFenceCause !== null) return [];
   // Finally advance a configuration change, talk to the witness (`arbiter`), and send the
   // heartbeats.
@@ -313,7 +313,7 @@ function markDueServices(
  * Evaluates the dirty services, up to a limit per step. The rest are evaluated in the next step,
  * which follows at once.
  */
-function reviewDirty(engine: Engine, reading: TurnEvidence): readonly ServiceRuntime[] {
+function reviewDirty(engine: Engine, evidence: TurnEvidence): readonly ServiceRuntime[] {
   if (engine.dirty.length === 0) return [];
   // Do not sort during the recovery from a stall: the first `reviewLeft` entries are the services
   // that still have to be checked, and they must stay in front.
@@ -321,13 +321,13 @@ function reviewDirty(engine: Engine, reading: TurnEvidence): readonly ServiceRun
   const reviewed = engine.dirty.splice(0, servicesPerTurnMax);
   engine.reviewLeft = Math.max(0, engine.reviewLeft - reviewed.length);
   for (const service of reviewed) service.dirty = false;
-  for (const service of reviewed) reviewUntilStable(engine, service, reading);
+  for (const service of reviewed) reviewUntilStable(engine, service, evidence);
   for (const service of reviewed) updateReadiness(engine, service);
   // Move the engine's next wake-up earlier if one of these services is due before it. The wake-up
   // is never moved later here, so the engine can wake when no service is due. That is harmless:
   // `markDueServices` then recomputes the time.
   for (const service of reviewed) {
-    service.dueMs = serviceDueMs(engine, service, reading.nodeLease);
+    service.dueMs = serviceDueMs(engine, service, evidence.nodeLease);
     engine.serviceDueMs = Math.min(engine.serviceDueMs, service.dueMs);
   }
   return reviewed;
@@ -342,11 +342,11 @@ function byPriority(one: ServiceRuntime, other: ServiceRuntime): number {
  * Evaluates a service repeatedly until its state stops changing. A few rounds are enough, because
  * the state machine has no cycles without new input.
  */
-function reviewUntilStable(engine: Engine, service: ServiceRuntime, reading: TurnEvidence): void {
+function reviewUntilStable(engine: Engine, service: ServiceRuntime, evidence: TurnEvidence): void {
   const passesMax = 6;
   for (let pass = 0; pass < passesMax; pass += 1) {
     const before = service.state;
-    reviewService(engine, service, reading);
+    reviewService(engine, service, evidence);
     if (engine.internal.length > 0) {
       for (const {service: target, event} of engine.internal.splice(0)) {
         sendEvent(engine, target, event);

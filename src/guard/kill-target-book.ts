@@ -78,8 +78,9 @@ export class KillTargetBook {
   }
 
   /**
-   * Tracks the services to which an order gives a deadline, and returns those whose
-   * deadline it releases. Call this before the guard receives the order.
+   * Tracks the services to which an order gives a deadline (`terms`), and stops tracking those that
+   * it releases, which are returned. The value `others` releases every service that `terms` does
+   * not name. Call this before the guard receives the order.
    */
   trackOrder({terms, released}: GuardOrder): readonly ServiceName[] {
     for (const term of terms) for (const name of term.services) this.#track(name, term);
@@ -126,11 +127,15 @@ export class KillTargetBook {
   step({service, rid, action, phase}: PlanProgress): void {
     const entry = this.#entries.get(service);
     if (entry === undefined || phase === 'settling') return;
-    // After a start, the resource has new processes and is measured. When a start begins, the
-    // resource is listed again, and when a stop has succeeded, it is no longer listed.
-    if (action === 'start' && phase !== 'begin') this.#measure(entry);
-    else if (action === 'start' ? entry.down.delete(rid) : phase === 'done') {
-      if (action !== 'start') entry.down.add(rid);
+    if (action === 'start' && phase === 'begin') {
+      // A resource that was stopped needs its kill target again.
+      if (entry.down.delete(rid)) this.#publish(entry, false);
+    } else if (action === 'start') {
+      // The start has ended, so the resource may have new processes.
+      this.#measure(entry);
+    } else if (phase === 'done') {
+      // The resource has stopped, so there is nothing left to kill.
+      entry.down.add(rid);
       this.#publish(entry, false);
     }
   }
@@ -171,9 +176,9 @@ export class KillTargetBook {
     const killTargets = Object.fromEntries(
       left.map(({rid}) => [rid, entry.killTargets.get(rid) ?? noKillTarget]),
     );
-    const told = `${isMeasured} ${JSON.stringify(killTargets)}`;
-    if (told === entry.publishedText) return;
-    entry.publishedText = told;
+    const text = `${isMeasured} ${JSON.stringify(killTargets)}`;
+    if (text === entry.publishedText) return;
+    entry.publishedText = text;
     this.#ports.changed(entry.config.name, killTargets, isMeasured);
   }
 }

@@ -2,6 +2,9 @@
  * Declares what the guard process needs from the operating system, and how long it waits before it
  * restarts one of its helper processes. The guard suspends or stops services when the node's lease
  * expires, even if the daemon hangs.
+ *
+ * The guard has two helper processes. The *stop helper* runs the normal stop of a service. The
+ * *lease watcher* postpones the guard's deadlines while all other nodes are off.
  */
 
 import type {GuardHost} from './host.ts';
@@ -28,7 +31,10 @@ export interface ProcessPorts {
   /** Runs `work`, and resets the machine if that takes longer than `ms`. */
   deadMan<Value>(ms: number, work: () => Value): Value;
   startStopHelper(listener: ChildListener<FromStopHelper>): Child<ToStopHelper>;
-  /** Starts the lease watcher. The same program also writes a request for the long lease. */
+  /**
+   * Starts the lease watcher. The same program also writes the request for the full-length ("long")
+   * lease, which the guard makes if the daemon fails while the node has a short lease.
+   */
   startLeaseWatcher(listener: ChildListener<FromLeaseWatcher>): Child<PackedInstructions>;
   /** Announces a lease extension to the HTTP server, which keeps running without the daemon. */
   publish?(grant: LeaseExtension): void;

@@ -5,16 +5,12 @@
  * Each replicated service has a replication record. It names the last primary (`writer`) and the
  * replicas (`copies`) that have its confirmed writes, and so decides which replica may be promoted.
  * A primary can drop a standby by storing a new record on a medium: the heartbeat disks and the
- * witness (`arbiter`), or a majority of the nodes. A `Doubt` says since when that may have happened
- * unnoticed.
+ * witness (`arbiter`, an etcd server), or a majority of the nodes. A `Doubt` says since when that
+ * may have happened unnoticed.
  *
- * For example, the primary node1 becomes unreachable, and node2 wants to promote its standby:
- * 1. node2 refuses if a reload has set up the media since the doubt arose, because the record may
- *    be on an earlier medium.
- * 2. It passes the check if it has read node1's record after node1 became unreachable, on a medium
- *    that has not been replaced or restored since the doubt arose.
- * 3. Failing that, it refuses if a medium was replaced or restored.
- * 4. Otherwise it waits for the read for one dead time (the heartbeat timeout), and then refuses.
+ * For example, the primary node1 loses its network, drops its standby node2 by writing a new record
+ * to the disk, accepts more writes, and then fails. node2 must read that record before a promotion,
+ * because only the record tells it that its replica is outdated.
  */
 
 import {isLeasedByMajority} from '../config/times/inequalities.ts';
@@ -43,6 +39,7 @@ export function refuseIfRecordUnread(
   if (Math.max(viewSinceMs, arbiter.bornMs) > sinceMs)
     return bringBackRefusal(name, `${detail} was not read before the cluster was changed`);
   if (hasReadLastRecord(question, peer, sinceMs)) return null;
+  // If a medium was replaced or restored since the doubt arose, the record may be lost.
   const broken = [...question.engine.trust.keys()].find(
     (id) => !isUnbrokenSince(question.engine, id, sinceMs),
   );
@@ -70,12 +67,14 @@ function hasReadLastRecord(question: PromotionCheck, peer: PeerRuntime, sinceMs:
   const isRead = ({id, readMs}: MediumRuntime): boolean =>
     (readMs ?? -Infinity) >= peer.stateSinceMs && isUnbrokenSince(engine, id, sinceMs);
   if (readsSlotOf(engine, peer, isRead)) return true;
-  // The disks were not enough. A read of the witness is recent enough if we have written a takeover
-  // claim (`takeoverClaimAgainst`) against the peer, or if it happened after the peer was known to
-  // be off.
+  // The disks were not enough. The witness can stand in only if it is trusted, has an entry for the
+  // peer (`member`), and is neither a different etcd server than before nor has conflicting
+  // entries (`foreign`).
   if (!witnessVouches(engine, peer, sinceMs)) return false;
   if (arbiter.rows.get(peer.name)?.member == null || arbiter.fault?.kind === 'foreign')
     return false;
+  // A read of the witness is recent enough if we have announced our takeover there (a takeover
+  // claim), or if it happened after the peer was known to be off.
   const isAnswered = arbiter.fault === null && arbiter.answeredMs! >= peer.stateSinceMs;
   return takeoverClaimAgainst(engine, peer.name) !== null || (peer.state === 'dead' && isAnswered);
 }
@@ -86,6 +85,7 @@ function hasReadLastRecord(question: PromotionCheck, peer: PeerRuntime, sinceMs:
  */
 function hasHeardMajority({engine: {peers}, service}: PromotionCheck, peer: PeerRuntime): boolean {
   const knowing = [...peers.values()].filter((one) => {
+    // A reachable node counts, unless it has lost its saved state (`isUnsure`).
     if (isAlive(one)) return service.copies.heard.get(one.name)?.isUnsure !== true;
     // A node that was already off when the peer's last heartbeat arrived has stored nothing since,
     // so it counts too.

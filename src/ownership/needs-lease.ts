@@ -2,8 +2,9 @@
  * Decides whether a service may run on this node only while the node holds a lease.
  *
  * A service needs a lease if another node could take it over on the evidence that our lease has
- * expired. That depends on the service's class, on whether another node can run it, and on what the
- * cluster uses as a lease: heartbeat disks, a witness or quorum.
+ * expired. That depends on the service's class (the setting that says which proof a takeover
+ * needs), on whether another node can run it, and on what the cluster uses as a lease: heartbeat
+ * disks, a witness (an etcd server on a third machine) or quorum.
  *
  * For example, node1 and node2 share a heartbeat disk. A service of class `exclusive` needs the
  * lease on node1, because node2 takes over when that lease expires. A service of class `address`

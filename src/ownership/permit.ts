@@ -5,6 +5,10 @@
  *
  * A permit for the whole service also makes this node the owner under a new epoch, which is a
  * number that grows with each start, like a term in Raft.
+ *
+ * The `scope` of a permit says what it may start, for example the whole service, or only the
+ * standby resources, which run on every node. A *verdict* is the decision that an absent peer no
+ * longer runs the service, together with the proof for that.
  */
 
 import type {ActionPlan} from '../failover/types.ts';
@@ -72,7 +76,9 @@ export function issuePermit(request: StartRequest, scope: PermitScope): Permit {
  */
 function takeOver({engine, service, stoppedPeers}: StartRequest): void {
   // The new epoch must be higher than any that an unreachable node has used. That node may have
-  // started the service once more after its last heartbeat, so add 2 instead of 1.
+  // started the service once more after its last heartbeat, so add 2 instead of 1. A peer that
+  // has shut down cleanly (`left`) has reported its last epoch. `epochsUnheard` adds more for a
+  // takeover from the other site of a disaster recovery set-up.
   const unheard = stoppedPeers.some(({peer}) => !peer.left);
   const mayBeBehind = mayLackLatestWrites(engine, service);
   const leap = epochsUnheard(engine, service, stoppedPeers) + (unheard ? 2 : 1);
@@ -81,6 +87,7 @@ function takeOver({engine, service, stoppedPeers}: StartRequest): void {
   // Tell the resource drivers on which proof the start rests, and whether the data may be behind.
   const behind = mayBeBehind ? {behind: true} : {};
   service.startGrounds = {...groundsFor(stoppedPeers), ...behind};
+  // Stop waiting for a flapping lease to become stable.
   service.lease.trust();
   for (const {peer, verdict, question} of stoppedPeers) {
     peer.passedMs = engine.nowMs;
@@ -108,10 +115,10 @@ function takeOver({engine, service, stoppedPeers}: StartRequest): void {
  * `stoppedPeers` is empty, the peers themselves have reported that they do not run the service.
  * That counts as P4, the strongest proof.
  */
-function groundsFor(over: readonly StoppedPeer[]): Grounds {
-  const gone = over.map(({peer}) => peer.name);
-  const left = over.filter(({peer}) => peer.left).map(({peer}) => peer.name);
-  return {proof: weakest(over)?.proof ?? 'P4', gone, left};
+function groundsFor(stoppedPeers: readonly StoppedPeer[]): Grounds {
+  const gone = stoppedPeers.map(({peer}) => peer.name);
+  const left = stoppedPeers.filter(({peer}) => peer.left).map(({peer}) => peer.name);
+  return {proof: weakest(stoppedPeers)?.proof ?? 'P4', gone, left};
 }
 
 /**
@@ -122,13 +129,15 @@ const epochMax = 0xffff_fff0;
 
 /**
  * Returns a lower bound for the service's new epoch after a takeover. If the cluster has a witness
- * (an etcd server), this node first writes a takeover claim (`mark`) there against each unreachable
- * node in `stoppedPeers`. The bound is the highest etcd revision of these claims, because that
- * revision is higher than the epoch of every earlier start on those nodes. Returns 0 if there is no
- * claim.
+ * (an etcd server), this node first announces the takeover there, by writing a *takeover claim*
+ * against each unreachable node in `stoppedPeers`. The bound is the highest etcd revision of these
+ * claims, because that revision is higher than the epoch of every earlier start on those nodes.
+ * Returns 0 if there is no claim.
  */
-function claimRevisionOf(engine: Engine, over: readonly StoppedPeer[]): number {
-  const revisions = over.map(({peer}) => takeoverClaimAgainst(engine, peer.name)?.revision ?? 0);
+function claimRevisionOf(engine: Engine, stoppedPeers: readonly StoppedPeer[]): number {
+  const revisions = stoppedPeers.map(
+    ({peer}) => takeoverClaimAgainst(engine, peer.name)?.revision ?? 0,
+  );
   return Math.max(0, ...revisions.filter((revision) => revision <= epochMax));
 }
 
@@ -147,9 +156,9 @@ function mayLackLatestWrites(engine: Engine, service: ServiceRuntime): boolean {
  * Returns the verdict with the weakest proof among the nodes in `stoppedPeers`, or null if there
  * are none. A takeover from several nodes is recorded with that proof.
  */
-export function weakest(over: readonly StoppedPeer[]): Verdict | null {
+export function weakest(stoppedPeers: readonly StoppedPeer[]): Verdict | null {
   let least: Verdict | null = null;
-  for (const {verdict} of over) {
+  for (const {verdict} of stoppedPeers) {
     if (least === null || proofRank(verdict.proof) < proofRank(least.proof)) least = verdict;
   }
   return least;

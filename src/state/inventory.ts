@@ -99,6 +99,7 @@ export function itemsText(items: readonly Item[]): string {
 export function readItems(text: string | undefined): readonly Item[] | null {
   try {
     const items = fromText(text ?? '') as readonly Item[];
+    // Reading `things.length` throws if `things` is missing, which also rejects the text.
     const isValid = ({resource, things}: Item): boolean =>
       typeof resource.rid === 'string' && typeof resource.type === 'string' && things.length >= 0;
     return items.every(isValid) ? items : null;

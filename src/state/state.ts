@@ -177,7 +177,7 @@ export interface Engine {
   readonly peersByHash: Map<number, PeerRuntime>;
   /** The network links and shared disks that carry heartbeats. */
   media: MediumRuntime[];
-  /** How far each shared disk, each bucket and the witness can be trusted, by its section. */
+  /** How far each shared disk, each bucket and the witness can be trusted, by its id. */
   readonly trust: Map<string, MediumTrust>;
   services: ServiceRuntime[];
   readonly byName: Map<ServiceName, ServiceRuntime>;
@@ -318,7 +318,7 @@ export interface Engine {
   readyNewsCount: number;
   /** True while another machine sends heartbeats under this node's name. */
   duplicateNode: boolean;
-  /** True if a verdict was computed in this turn. */
+  /** True if this turn has computed a verdict, the decision whether a takeover is allowed. */
   judgedAny: boolean;
   /** The problems that are currently raised. */
   readonly alarms: Map<string, Alarm & {readonly sinceMs: number}>;

@@ -27,7 +27,8 @@ import {setInventory, probeAnew} from './update-items.ts';
  * - The second uses the current definition as a trial. If it finds the resource up, the inventory
  *   adopts that definition.
  *
- * Returns false if this probe was a trial and did not find all tried resources up.
+ * Returns whether the probe's result may be used. It may not if this probe was a trial and did not
+ * find all tried resources up.
  */
 export function tryMovedScripts(
   engine: Engine,
@@ -53,7 +54,7 @@ export function tryMovedScripts(
     return moved.length === tried.length;
   }
   // This was an ordinary probe, so look for missing scripts. No trial begins while another service
-  // is waiting for one of this service's things.
+  // is waiting for an address, a disk or the like that this service still holds.
   const isGone = (item: Item): boolean =>
     item.resource.older !== undefined &&
     seen(item.resource.rid)?.missing === true &&
@@ -80,11 +81,12 @@ export function prepareItems(engine: Engine, service: ServiceRuntime): void {
   }
   if (service.state !== 'STOP_FAILED' || items.every(({resource}) => !resource.older)) return;
   const corrected = items.map((item) => {
-    const today = written.find(
+    const configured = written.find(
       ({rid, type}) => rid === item.resource.rid && type === item.resource.type,
     );
-    if (today === undefined || !('stop' in today) || !isKin(item, today)) return item;
-    const resource = {...item.resource, stop: today.stop} as ResourceConfig;
+    if (configured === undefined || !('stop' in configured) || !isKin(item, configured))
+      return item;
+    const resource = {...item.resource, stop: configured.stop} as ResourceConfig;
     return {...item, resource: asStarted({...item, resource}, written, engine.config)};
   });
   setInventory(engine, service, {items: corrected});

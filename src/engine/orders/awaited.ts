@@ -49,7 +49,7 @@ export function sendAwaitedReplies(engine: Engine): void {
 }
 
 /**
- * Returns how long to wait for a peer's confirmation. It is long enough for a peer that has just
+ * Returns how long to wait for a peer to store an order. It is long enough for a peer that has just
  * failed to be declared unreachable.
  */
 export function patienceMs({config}: Engine): number {
@@ -103,6 +103,8 @@ function stopReply(
   const notDown = [{node: engine.node, state: service.state}, ...states].find(
     ({state}) => state !== undefined && !isDown(state),
   );
+  // The service is down everywhere. If it runs on several nodes at once (`flex`), `here` describes
+  // only the local instance, so the command's own reply is sent instead.
   if (notDown === undefined)
     return service.config.flex === undefined ? here : here && awaited.answer;
   // A node that still reports FROZEN_START after this long has frozen the service but refused to

@@ -1,10 +1,12 @@
 /**
  * Issues and lifts orders, which are the operator directives that all nodes store: freezes, stops,
- * drains and confirmations. Every change of the record is saved BEFORE anything acts on it.
+ * drains and confirmations such as `ha confirm-dead`. Each node keeps them in its *record*
+ * (`engine.standing.record`), with one *row* for each order, and the nodes merge each other's rows.
+ * Every change of the record is saved BEFORE anything acts on it.
  *
  * To "lift" an order is to cancel it. Its row is then replaced by one with only an id and a
- * version, so that the cancellation is replicated too. The record's `mark` increases with every
- * change.
+ * version, so that the cancellation is replicated too. The record's `mark` is a local counter that
+ * increases with every change.
  */
 
 import {hex32, mix32} from '../../base/common/hash.ts';
@@ -31,6 +33,7 @@ export type Subject = Pick<StandingOrder, 'kind' | 'service' | 'node'>;
 export function giveOrder(engine: Engine, order: Omit<StandingOrder, 'id' | 'version'>): void {
   const {standing, hash, nonce, incarnation} = engine;
   standing.count += 1;
+  // The id is unique in the cluster: it identifies this node, this run of its daemon and the order.
   const id = `${hex32(mix32(hash, nonce))}.${incarnation.toString(36)}.${standing.count}`;
   const version = standing.record.version + 1;
   const {name, removed} = (order.service && engine.byName.get(order.service)?.config) ?? {};

@@ -33,6 +33,7 @@ export function updateLastNodeLease(engine: Engine): void {
     if (engine.lastLease === null) return;
     // Keep the extension while a running service has no ordinary lease. This happens if a peer
     // returns during an outage of the disk or witness, and has not acknowledged our heartbeats yet.
+    // With `proven`, only a lease that was really obtained counts.
     const ordinary = new NodeLease({...engine, lastLease: null}, 'proven');
     if (!services.some((one) => !isDown(one.state) && ordinary.mustBeginStop(one)))
       endLastLease(engine);
@@ -40,6 +41,7 @@ export function updateLastNodeLease(engine: Engine): void {
   }
   if (engine.lastLease !== null || (config.arbiter === null && config.disks.length === 0)) return;
   engine.lastLease = {sequence: engine.sequence + 1, disksMs: new Map(), arbiterMs: -Infinity};
+  // Without heartbeat disks the disk lease is 0, and the witness's lease is logged instead.
   const leaseMs = announcedLeaseMs(engine) || config.arbiter!.ttlMs + arbiterExtraMs(engine);
   const detail = `the lease of this node now lasts ${formatDuration(leaseMs)}`;
   notify(engine, `all other nodes have shut down, so ${detail}`);
@@ -78,6 +80,8 @@ function needsExtendedLease(engine: Engine): boolean {
  */
 function hasShutDown(engine: Engine, peer: PeerRuntime): boolean {
   if (isAlive(peer)) return false;
+  // The peer's announcement (`leaving`) counts only if it comes from its newest run of the daemon
+  // (incarnation), and if that daemon did not leave its services running with `--keep`.
   const isLastReport = peer.incarnation >= peer.latestIncarnation && peer.keepingUntilMs === null;
   return (peer.leaving && isLastReport) || hasLeftArbiter(engine, peer);
 }
@@ -90,7 +94,7 @@ function hasLeftArbiter({arbiter}: Engine, {name, latestIncarnation}: PeerRuntim
 
 /**
  * Returns the duration of the disk lease that our heartbeats announce. Peers of every release wait
- * for the announced duration before they take over (rule I5).
+ * for the announced duration before they take over (rule I5 in docs/reference/rules.md).
  */
 export function announcedLeaseMs({config, lastLease}: Engine): number {
   const leaseMs = config.disks.reduce((most, disk) => Math.max(most, disk.leaseMs), 0);
@@ -99,14 +103,16 @@ export function announcedLeaseMs({config, lastLease}: Engine): number {
 
 /**
  * Returns how many additional ms our witness entry asks a peer to wait after its takeover claim.
+ * That claim is the entry which a peer writes to the witness, once our ordinary lease has expired,
+ * to announce that it will take over.
  */
 export function arbiterExtraMs({config, lastLease}: Engine): number {
   return lastLease === null ? 0 : extraLeaseMs(config.arbiter?.ttlMs ?? 0);
 }
 
 /**
- * Extends the lease on a disk after a successful write of our slot. `sequence` is the number of the
- * heartbeat that was written.
+ * Renews the extended lease on a disk after a successful write of our slot, the area to which this
+ * node writes its heartbeats. `sequence` is the number of the heartbeat that was written.
  */
 export function noteSlotWritten(
   engine: Engine,
@@ -114,6 +120,7 @@ export function noteSlotWritten(
 ): void {
   const {lastLease, config, nowMs} = engine;
   const {disk, issuedMs, sequence = 0} = write;
+  // A heartbeat before `lastLease.sequence` did not announce the extension yet.
   if (lastLease === null || sequence < lastLease.sequence) return;
   const {leaseMs = 0} = config.disks.find(({id}) => id === disk) ?? {};
   // Ignore a write that took too long, because it may have reached the disk after another node had
@@ -123,8 +130,9 @@ export function noteSlotWritten(
 }
 
 /**
- * Extends the lease after the witness has granted or renewed it. The extension counts from the end
- * of the ordinary lease, because no peer can write a takeover claim before that.
+ * Renews the extended lease after the witness has granted or renewed the ordinary one. The
+ * extension counts from the end of the ordinary lease, because no peer can write a takeover claim
+ * before that.
  */
 export function noteLeaseHeld(engine: Engine): void {
   const {lastLease, arbiter, config, node} = engine;

@@ -3,9 +3,9 @@
  * fence devices.
  *
  * The readings begin when the peer has missed one heartbeat on every link and disk, and continue
- * for as long as it is unreachable. A reading is harmless, so it needs no delay, quorum or damping.
- * The answer "off" is as good a proof as fencing, and it ends the dead time early, unless a
- * heartbeat has arrived since the request.
+ * for as long as it is unreachable. A reading is harmless, so it needs no delay, quorum or rate
+ * limit. The answer "off" is as good a proof as fencing, and it ends the dead time (the heartbeat
+ * timeout) early, unless a heartbeat has arrived since the request.
  *
  * Only a device that has reported "on" while the peer was alive is asked, because any other might
  * control a different machine. fence-test.ts establishes that trust.
@@ -60,13 +60,14 @@ export function createPowerCheck(known: string | null): PowerCheck {
 
 /**
  * Starts a reading of the peer's power state if one is due. The trusted devices are asked in
- * rotation, and a running device test is abandoned. The engine calls this once per step.
+ * rotation, and a running device test is abandoned. After a missed heartbeat, this function also
+ * has the heartbeat disks read again. The engine calls it once per step.
  */
 export function checkPower(engine: Engine, peer: PeerRuntime): void {
   const {power} = peer.fence;
-  // Read the heartbeat disks as soon as a network heartbeat is missed. A change of the peer's slot
-  // is noticed only by a read, so an early read also shows sooner that the slot has stopped
-  // changing.
+  // Read the heartbeat disks as soon as a network heartbeat is missed. The peer's heartbeat on a
+  // disk is noticed only by a read, so an early read also shows sooner that it has stopped
+  // changing. The disks are read once more when the heartbeat counts as missed on them too.
   const rereadMs = Math.max(
     ...[missedMs(engine, peer, 'link'), missedMs(engine, peer)].filter((ms) => ms <= engine.nowMs),
   );
@@ -183,7 +184,8 @@ export function onPower(
  * Returns true if this node's configuration may be missing some nodes, so that "off" is not enough
  * for a takeover. A node that was off may have missed a change of `nodes`. If it receives
  * heartbeats from an unknown member of its cluster, that member may be running the services even
- * though all known nodes are off.
+ * though all known nodes are off. Each call saves the count of such heartbeats in `unknownCount`,
+ * so only those since the previous call matter.
  */
 function mayLackNodes(
   {peerView}: Engine,
@@ -222,9 +224,11 @@ export function lacksProof(engine: Engine, peer: PeerRuntime): boolean {
  */
 function acceptsReading(engine: Engine, peer: PeerRuntime): boolean {
   const {state, fence} = peer;
-  const isOpen =
+  // A peer that is unreachable is `silent`, and one that is known to be off is `dead`.
+  const mayBeRunning =
     isAlive(peer) || state === 'silent' || (state === 'dead' && !isExcludedAsDead(engine, peer));
-  return isOpen && !fence.lied && (fence.state === 'none' || fence.state === 'failed');
+  // `lied` means that a heartbeat has arrived after the device had reported the peer as off.
+  return mayBeRunning && !fence.lied && (fence.state === 'none' || fence.state === 'failed');
 }
 
 /** Returns the devices whose answer "off" is a proof by itself, without an `off` command. */

@@ -97,6 +97,7 @@ export function forecastTakeover(
     ...nodes,
   ].join(' ');
   if (!known.has(key)) {
+    // `weak` lists the nodes whose watchdog must not be relied on.
     const weak = new Set(unwatched ? nodes : []);
     known.set(
       key,
@@ -118,6 +119,8 @@ function ownerToTakeOverFrom(engine: Engine, service: ServiceRuntime): PeerRunti
   const peer = [...engine.peers.values()].find((one) => claimsToRun(service, one));
   // There is no automatic takeover between the primary site and the disaster recovery site.
   if (peer === undefined || isAcross(config, engine.node, peer.name)) return null;
+  // Only the configuration matters here. So a guard that cannot stop the service counts only if the
+  // configuration also forbids it to reset the node (`resetBarrier`).
   const unguarded = isUnguarded(peer, service) && resetBarrier(engine.config, peer.name) !== null;
   return forecastTakeover(engine, config, {means: allMeans, unguarded}) === null ? null : peer;
 }
@@ -213,8 +216,8 @@ function watchdogChecks(engine: Engine, service: ServiceRuntime, peer: PeerRunti
 }
 
 /**
- * Re-evaluates the readiness of the affected services when a means of proof has become available or
- * unavailable. Called at each beat.
+ * Caches each peer's means of proof in `lastMeans`, and re-evaluates the readiness of the affected
+ * services if one has become available or unavailable. Called at each heartbeat.
  */
 export function refreshMeansOfProof(engine: Engine): void {
   let isChanged = false;

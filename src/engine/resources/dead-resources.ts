@@ -10,7 +10,11 @@ import {itemOf} from '../inventory/items.ts';
 import {isRunning} from '../service/check-times.ts';
 import {isRetired} from '../../config/service/as-started.ts';
 
-/** True if the resource must be repaired: it is down, or it reports that it is broken. */
+/**
+ * True if the resource must be repaired: it is down, or it reports that it is broken. This applies
+ * only to a resource that affects the service's state (`countsAtAll`) and can be probed
+ * (`verifiable`).
+ */
 export function isDead(probe: ResourceProbe): boolean {
   return (
     countsAtAll(probe) && probe.verifiable && (probe.state === 'down' || probe.broken === true)

@@ -35,8 +35,10 @@ interface NeededStop {
 }
 
 /**
- * Reconnects a local replica, or marks it as outdated, if the last probe shows that this is needed.
- * Called for a service that does not run here and is not frozen. Retries with growing pauses.
+ * Demotes a local replica that is wrongly promoted, reconnects it, or marks it as outdated, if the
+ * last probe shows that this is needed. The action runs as a *side plan*, which acts on some
+ * resources without changing the service's state, and is retried with growing pauses. Called for a
+ * service that does not run here and is not frozen.
  */
 export function maintainPassiveReplicas(engine: Engine, service: ServiceRuntime): void {
   const {probe, plan, sidePlan, probes} = service;

@@ -94,6 +94,7 @@ export function setFailureMark({retry}: ServiceRuntime, mark: RetryRuntime['fail
  */
 function failedStop({config, handTo, pendingStart}: ServiceRuntime): FailedStop {
   const goal = {
+    // `handTo` is the target's position in `nodes`, counted from 1, or 0 without a switchover.
     successor: config.nodes[handTo - 1] ?? null,
     isRestart: pendingStart.kind === 'restart',
   };
@@ -114,7 +115,7 @@ function noteFailedStart(engine: Engine, service: ServiceRuntime, from: ServiceS
     const refusals = isRepeated ? obstacle.refusals + 1 : 1;
     const {detail} = service.cause;
     // No check for the obstacle has run yet, so none has found it (`wasDetected`), found it
-    // gone (`isGone`) or is in progress (`isAsked`).
+    // gone (`isGone`) or is in progress (`isCheckPending`).
     const checks = {
       wasDetected: false,
       isGone: false,
@@ -135,20 +136,20 @@ function noteFailedStart(engine: Engine, service: ServiceRuntime, from: ServiceS
     // - if the service was being moved here, so that the previous node can take it back.
     const mayStay =
       from === 'STARTING' && pendingStart.kind === null && handedBy(engine, service) === null;
-    // The mark's `isDetectedByChecks` says that the regular checks can detect this fault, so a
+    // `isDetectedByChecks` says that the regular checks can detect this fault, so a
     // later successful check may clear the mark. That is true for a crashed primary, because it is
     // restarted as a standby and its program is still checked.
-    const isSeen = hasRoles(config) && service.cause.reason === 'resource-failed';
-    // The mark's `isHardFailure` is true for a hard failure, such as a crash. It is false if a
+    const isDetectedByChecks = hasRoles(config) && service.cause.reason === 'resource-failed';
+    // `isHardFailure` is true for a hard failure, such as a crash. It is false if a
     // program kept running and only failed its health check (ailing.ts), which may not be this
     // node's fault.
-    const hasEnded = service.ailing.size === 0;
+    const isHardFailure = service.ailing.size === 0;
     if (!retry.hasLostDisks)
       retry.failureMark = {
         detail: service.cause.detail,
         sinceMs: nowMs,
-        isDetectedByChecks: isSeen,
-        isHardFailure: hasEnded,
+        isDetectedByChecks,
+        isHardFailure,
       };
     const sinceMs = lastActionResult?.beganMs ?? nowMs;
     const counted = afterFailure(failures, {nowMs, sinceMs, mayStay}, config);

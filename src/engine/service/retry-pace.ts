@@ -1,7 +1,8 @@
 /**
- * Decides when a failed start is retried on this node. The first retry is immediate. After that,
- * the pause doubles with each retry, and the number of retries has no limit. So the service is soon
- * up again after a temporary fault, and a permanent fault causes only a few retries per hour.
+ * Decides when a failed start is retried on this node. The first retries, up to `start_retries`,
+ * can be immediate. After that, the pause doubles with each retry, and the number of retries has no
+ * limit. So the service is soon up again after a temporary fault, and a permanent fault causes only
+ * a few retries per hour.
  *
  * A service without `retry` settings uses the older option `failure_memory` instead, which is one
  * fixed pause. In `Failures`, `nextMs` is the time of the next retry, or null if an operator must

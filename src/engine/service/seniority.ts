@@ -6,6 +6,8 @@
  * epoch and would normally win. If the original owner has served clients all along, it is *senior*,
  * and takes an even higher epoch. Deciding by epoch means that nodes of every release agree on the
  * winner.
+ *
+ * The epoch is a number that grows with each start of the service, like a term in Raft.
  */
 
 import {familyOf} from '../../base/common/families.ts';
@@ -33,6 +35,8 @@ export function noteAbsence(engine: Engine, service: ServiceRuntime, reading: Tu
  */
 export function endAbsence(engine: Engine, service: ServiceRuntime, reading: TurnEvidence): void {
   const {peers, stall} = engine;
+  // A peer's reports are current if none is missing (`complete`), and the peer has acknowledged a
+  // heartbeat that we sent after the last stall of this daemon.
   const isCurrent = (peer: PeerRuntime): boolean =>
     isAlive(peer) && peer.complete && stall.isBefore(peer.ackSequence);
   service.wasAway &&=
@@ -50,6 +54,7 @@ function mayHaveLostClients(
 ): boolean {
   const {config, nowMs, peers} = engine;
   const {sinceMs, lastMs} = engine.stall.history;
+  // A stall is a pause of this daemon. It counts if it lasted for half the heartbeat timeout.
   const wasPaused = own.stalled && (lastMs ?? 0) - sinceMs >= config.timing.deadMs / 2;
   const silent = [...peers.values()].filter(({state}) => state === 'silent');
   const isOutnumbered = 2 * silent.length > peers.size + 1;
@@ -59,8 +64,9 @@ function mayHaveLostClients(
 }
 
 /**
- * Exempts from damping a takeover that this node has given back, so that damping does not delay a
- * later takeover that is really needed. The exemption is granted only once per damping time, so a
+ * Exempts from damping a takeover that this node has given back. Damping is the minimum time
+ * between two takeovers of a service by the same node, and it would otherwise delay a later
+ * takeover that is really needed. The exemption is granted only once within that time, so a
  * flapping link is still damped.
  */
 export function forgiveTakeover({nowMs, config}: Engine, service: ServiceRuntime): void {

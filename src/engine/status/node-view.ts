@@ -61,6 +61,7 @@ function peerNodeView(engine: Engine, peer: PeerRuntime): NodeView {
     ...modesOf(engine, peer),
     leaving: peer.leaving,
     keeping: peer.keepingUntilMs !== null,
+    // A node that was added to the cluster counts as off until it joins, and is shown as new.
     ...(peer.confirmedDead?.by === byAddition && {isNew: true}),
     configSkew: peer.configDigest !== '' && !agreesOnFiles(engine, peer),
     decisionAgeMs: peer.decisionAgeMs,
@@ -80,6 +81,8 @@ function peerNodeView(engine: Engine, peer: PeerRuntime): NodeView {
  */
 function modesOf(engine: Engine, peer: PeerRuntime): Pick<NodeView, 'frozen' | 'drained'> {
   const {standing} = engine;
+  // The stored directives count only if a daemon of the peer is known (`incarnation` is not 0), and
+  // this node has every directive that the peer has announced.
   const isKnown = peer.incarnation !== 0 && hasOrdersOf(standing, peer.name);
   if (isAlive(peer) || !isKnown) return {frozen: peer.frozen, drained: peer.drained};
   const drained = nodeOrders(standing.record, 'drain', peer.name).length > 0;

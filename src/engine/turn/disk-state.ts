@@ -1,6 +1,10 @@
 /**
  * Handles the result of a read or write of a heartbeat disk or bucket. A successful write renews
  * this node's lease, and a successful read may show that a peer's lease has expired.
+ *
+ * With `lease = short`, a healthy node has a *short lease*, which expires within the dead time (the
+ * heartbeat timeout). If its daemon fails, the guard process, which enforces the lease, writes a
+ * request for the full-length or *long lease* to the disk.
  */
 
 import {noteSlotsRead} from '../../ownership/slot-trust.ts';
@@ -54,8 +58,9 @@ export function onDiskState(engine: Engine, input: DiskAccess): void {
 }
 
 /**
- * Called after a shared disk was read. Queues the services that wait for a takeover, because the
- * new data may show that the peer's lease has expired.
+ * Updates the peers' states after a read of a heartbeat disk, and queues the services that wait for
+ * a takeover or are suspended (paused because our lease has expired). The new data may show that a
+ * peer's lease has expired.
  */
 function wakeServicesAwaitingDisk(engine: Engine): void {
   for (const peer of engine.peers.values()) {

@@ -21,7 +21,11 @@ const settlesMs = 500;
 /** How long one call waits for the standby to catch up. The next check continues from there. */
 const fetchMs = 3_000;
 
-/** Returns the facts for a promotion decision. `here` is null if the local server is resting. */
+/**
+ * Returns the facts for a promotion decision. If another replica has more WAL, the local standby is
+ * first made to stream from it. `here` is the local postmaster, or null if the local server was
+ * left shut down.
+ */
 export async function candidateOf(server: Server, here: Postmaster | null): Promise<Candidate> {
   const {node, context, lastRun} = server;
   const living = (context.roles?.living ?? []).filter((one) => one !== node);
@@ -35,8 +39,11 @@ export async function candidateOf(server: Server, here: Postmaster | null): Prom
     nodes: context.service.nodes,
     own,
     others: new Map(others.flat()),
+    // The replication record names the last primary and its synchronous standbys. A blank one
+    // remains from a failed first start, which wrote nothing, so it is ignored.
     record: context.roles?.record?.isBlank === true ? undefined : context.roles?.record,
     hasRun: lastRun !== null,
+    // Only a standby can be adopted from outside of ha. `mark` is set on a former primary.
     isAdopted: own.mark === null && (await isAdoptionPending(server)),
   };
   const source = catchUpSource(found);
@@ -74,6 +81,7 @@ async function catchUpFrom(
     return own.position >= position && own.timeline >= timeline;
   };
   if (await server.until(arrivesMs, hasCaughtUp)) return;
+  // Make sure that `source` has a replication slot for this node, and then follow `source`.
   await server.sql(source, renewSlots([server.node]));
   writeSettings(server, {awaited: allOf(server.others), follows: source});
   reload(here);

@@ -34,7 +34,10 @@ export function localPgStatus(server: Server, here: Postmaster): Promise<PgStatu
   return run.look.seen;
 }
 
-/** Queries the status. While the server is not accepting connections, it tracks the recovery. */
+/**
+ * Queries the status, and throws if that fails. While the server is starting, recovering or
+ * shutting down, `run.closed` records since when, and when its recovery last made progress.
+ */
 async function queryStatus(server: Server, here: Postmaster): Promise<PgStatus> {
   const {run} = server.memory;
   // A smart shutdown would wait for ha's idle connections.
@@ -70,6 +73,7 @@ async function recoveryProgress(server: Server, here: Postmaster): Promise<strin
   });
   const workers = (await Promise.all(found)).flat();
   const recovers = workers.some(({kind}) => kind === 'startup');
+  // The process state `D` means that a process is waiting for the disk.
   if (!recovers || workers.some(({state}) => state === 'D')) return null;
   return workers.map((one) => `${one.pid} ${one.title} ${one.cpuMs}`).join();
 }
@@ -96,8 +100,9 @@ export async function checkNewConnections(
   const nowMs = performance.now();
   const entry = (memory.connectionTest ??= {dueMs: nowMs + connectionTestMs, rules: own.rules});
   const isDue = nowMs >= entry.dueMs;
+  // A login is needed if the authentication rules have changed, or to see if a rejection is over.
   let needsLogin = hasNewRules(entry.rules, own.rules) || (isDue && memory.loginRejection !== null);
-  let isDeaf = false;
+  let wasIgnored = false;
   // The cheap test opens a TCP connection without logging in. If the postmaster ignores it, a real
   // login decides.
   if (isDue && !needsLogin && here.address !== null) {
@@ -106,12 +111,13 @@ export async function checkNewConnections(
       memory.loginRejection = 'PostgreSQL can start no process for a new client: see its log';
       return;
     }
-    needsLogin = isDeaf = reaction === 'silent';
+    needsLogin = wasIgnored = reaction === 'silent';
   }
   if (needsLogin) {
-    const how = {isFresh: true, ...(isDeaf && {withinMs: loginMs})} as const;
+    const how = {isFresh: true, ...(wasIgnored && {withinMs: loginMs})} as const;
     const end = await server.sql(here, [], how).catch(asPgFailure);
-    memory.run.ignoresConnections = isDeaf && end instanceof PgFailure && end.code === 'timed-out';
+    memory.run.ignoresConnections =
+      wasIgnored && end instanceof PgFailure && end.code === 'timed-out';
     if (end instanceof PgFailure && !isRefusal(end.state)) throw end;
     memory.loginRejection = end instanceof PgFailure ? end.message : null;
   }
@@ -146,6 +152,7 @@ export async function trackUnresponsiveness(
   run.silence = {sinceMs, probes: probes + 1};
   if (trouble.code === 'timed-out' && run.ignoresConnections !== true)
     run.ignoresConnections = await ignoresConnections(server);
+  // A server that still accepts connections may only be overloaded, so it gets twice the time.
   const limitMs = (run.ignoresConnections === true ? 1 : 2) * postgresqlHangMs;
   if (probes + 1 >= silentProbesMin && performance.now() - sinceMs >= limitMs) return 'hangs';
   return run.ignoresConnections === true ? 'silent' : 'brief';

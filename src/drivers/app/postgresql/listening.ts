@@ -44,6 +44,8 @@ export async function listeningFault(
   setting: string,
 ): Promise<string | null> {
   if (listIn(setting).includes('*')) return null;
+  // Collect the addresses on which the server's port is bound, in hexadecimal. An address of all
+  // zeros is the wildcard.
   const bound = new Set<string>();
   const fault = await system.network.connections?.listeners((one) => {
     if (Number.parseInt(ownPort(one), 16) === here.port) bound.add(ownAddress(one));
@@ -58,16 +60,21 @@ export async function listeningFault(
     const address = parseAddress(text) ?? (await resolved(text));
     if (address !== null && !listensOn(address)) unbound.push(text);
   }
-  // If the service also has a pooler or an application, clients may connect to that instead.
-  const isAlone = server.context.service.resources.every(
+  // An address that `listen_addresses` names must be bound.
+  const namedButUnbound = unbound.find((text) => listIn(setting).includes(text));
+  // At least one service address must be bound, unless the service also has a pooler or an
+  // application, to which clients may connect instead.
+  const isOnlyApplication = server.context.service.resources.every(
     ({type}) => type === 'app.postgresql' || !['app', 'container'].includes(familyOf(type)),
   );
+  const isClosedToClients = isOnlyApplication && unbound.length === wanted.length;
+  // The standbys on the other nodes cannot connect to a loopback address.
+  const isClosedToStandbys =
+    server.others.length > 0 && [...bound].every((one) => loopbacks.has(one));
   const missed =
-    unbound.find((text) => listIn(setting).includes(text)) ??
-    (isAlone && unbound.length === wanted.length ? unbound[0] : undefined) ??
-    (server.others.length > 0 && [...bound].every((one) => loopbacks.has(one))
-      ? 'the network'
-      : undefined);
+    namedButUnbound ??
+    (isClosedToClients ? unbound[0] : undefined) ??
+    (isClosedToStandbys ? 'the network' : undefined);
   if (missed === undefined) return null;
   return (
     `PostgreSQL does not listen on ${missed}: set listen_addresses = '*', ` +

@@ -3,6 +3,10 @@
  * The database user cannot read ha's configuration directory, so the server gets copies in its
  * runtime directory. Only contents that PostgreSQL has validated are installed. The last valid
  * contents are saved across reboots, so a mistake in a file never prevents a server from starting.
+ *
+ * The contents of the files have the type `Carried`, and `resource.carried` is undefined if the
+ * service has no managed files. In `memory.managedFiles`, `good` holds the installed contents,
+ * `accepted` those that `ha apply` has already validated, and `work` the latest installation.
  */
 
 import {lookup} from 'node:dns/promises';
@@ -24,7 +28,11 @@ const againMs = 30_000;
 const activeContents = ({host, resource}: Server): Carried | undefined =>
   host.inForce?.().databases?.get(resource.data)?.carried;
 
-/** Returns the hosts from which the nodes connect. A configured `address` may be a host name. */
+/**
+ * Returns the hosts from which the nodes connect: each node's addresses on the heartbeat networks,
+ * and its `address` setting, which may be a host name. That setting defaults to the node's name,
+ * which counts only if it was set explicitly (`byName`).
+ */
 function hostsOf({host, resource}: Server): readonly string[] {
   return [...resource.addresses].flatMap(([node, address]) => [
     ...(host.addressesOf?.(nodeName(node)) ?? []),
@@ -86,34 +94,36 @@ export async function installFilesForStart(server: Server): Promise<void> {
  */
 async function installIfValid(server: Server, texts: Carried | undefined): Promise<string | null> {
   const state = server.memory.managedFiles;
-  const sources = await nodeIpsOf(server);
+  const nodeIps = await nodeIpsOf(server);
   const former = await lastValidContents(server);
+  // There is nothing new to validate, but the copies may be missing or have old node addresses.
   if (texts === undefined || isDeepStrictEqual(texts, former)) {
-    if (former !== null) await install(server, former, sources);
+    if (former !== null) await install(server, former, nodeIps);
     return null;
   }
   const faults = isDeepStrictEqual(texts, state.accepted)
     ? []
-    : await faultsOf(server, texts, sources).catch(asPgFailure);
+    : await faultsOf(server, texts, nodeIps).catch(asPgFailure);
   if (faults instanceof PgFailure || faults.length > 0) {
-    if (former !== null) await install(server, former, sources);
+    if (former !== null) await install(server, former, nodeIps);
     if (faults instanceof PgFailure) throw faults;
     return `${faults[0]}${former === null ? '' : '; PostgreSQL keeps the former files'}`;
   }
-  await install(server, texts, sources);
+  await install(server, texts, nodeIps);
   await saveValidContents(server, texts);
   return null;
 }
 
 /** Writes the server's copies of the files, and reloads the server if anything has changed. */
-async function install(server: Server, texts: Carried, sources: readonly string[]): Promise<void> {
+async function install(server: Server, texts: Carried, nodeIps: readonly string[]): Promise<void> {
   const {resource, folder, memory} = server;
   const {user, replicationUser: role, configFile} = resource;
   const path = (name: keyof typeof copyNames): string => `${folder}/${copyNames[name]}`;
   const copies = {
     ...texts,
     settings: texts.settings ?? '',
-    ...(texts.hba !== undefined && {hba: withOwnRules(texts.hba, {user, role, sources})}),
+    ...(texts.hba !== undefined && {hba: withOwnRules(texts.hba, {user, role, sources: nodeIps})}),
+    // This file includes the server's own `config_file`, and then the copy of `settings_file`.
     both: `include_if_exists '${configFile}'\ninclude '${path('settings')}'\n`,
   };
   const changed = ([...carriedKinds, 'both'] as const).filter(

@@ -1,8 +1,11 @@
 /**
  * Manages the parts of a data directory that are stored outside of it, namely tablespaces and a
- * `pg_wal` that is a symbolic link. Only the active data directory occupies their real locations. A
- * directory next to it, `DATA.ENDING`, keeps its tablespaces in `LOCATION/ha.ENDING` and its WAL
- * inside itself.
+ * `pg_wal` that is a symbolic link. Only the active data directory, `DATA`, occupies their real
+ * locations.
+ *
+ * Other data directories can exist next to it, named `DATA.ENDING`. `DATA.new` is about to become
+ * the active one, and `DATA.old` and `DATA.kept-DATE` are former ones that were set aside. Each of
+ * them keeps its tablespaces in `LOCATION/ha.ENDING` and its WAL inside itself.
  *
  * Every step can be interrupted and repeated. Only files to which one of these directories has a
  * link are ever moved or deleted.
@@ -74,7 +77,11 @@ export async function discardOld(server: Server): Promise<void> {
   await server.run(['rm', '-rf', ...apart, old], {action: 'start'});
 }
 
-/** Deletes the leftovers of an earlier clone. Returns the tablespace options for pg_basebackup. */
+/**
+ * Prepares for pg_basebackup to clone the primary into `DATA.new`, by deleting the leftovers of an
+ * earlier attempt. `locations` are the primary's tablespace locations. Returns the tablespace
+ * options for pg_basebackup.
+ */
 export async function makeRoom(
   server: Server,
   locations: readonly string[],
@@ -83,18 +90,20 @@ export async function makeRoom(
   const fresh = `${server.resource.data}.new`;
   const used = await usedLocations(server);
   const placed = [...(await tablespacesOf(fresh)).values()];
-  const left = [];
+  const leftovers = [];
   for (const location of locations) {
+    // Files that no other data directory uses are leftovers only if `DATA.new` links to them.
+    // Otherwise they belong to somebody else, and must not be deleted.
     const folders = used.includes(location) ? [] : await foldersIn(location, major);
     if (folders.length > 0 && !placed.includes(location)) {
       const why = 'is in the place of a tablespace, but belongs to no copy here';
       throw new PgFailure('mismatch', `${folders[0]} ${why}: move it away`);
     }
-    left.push(`${location}/ha.new`, ...folders);
+    leftovers.push(`${location}/ha.new`, ...folders);
   }
   if ((await targetOf(`${fresh}/pg_wal`)) !== null)
     await shell(server, `find "$1/" ${contents} -exec rm -rf {} +`, `${fresh}/pg_wal`);
-  await server.run(['rm', '-rf', ...left, fresh], {action: 'start'});
+  await server.run(['rm', '-rf', ...leftovers, fresh], {action: 'start'});
   const escaped = locations.map((one) => one.replaceAll('=', String.raw`\=`));
   return escaped.map((one) => `--tablespace-mapping=${one}=${one}/ha.new`);
 }
@@ -117,10 +126,12 @@ export async function noteWalPlace(server: Server): Promise<void> {
 export async function moveIntoRealLocations(server: Server, major: number): Promise<void> {
   const {data} = server.resource;
   for (const ending of await endingsOf(server)) await vacate(server, ending, major);
+  // Point each tablespace link at the real location, and move the files there from `ha.new`.
   for (const [link, target] of await tablespacesOf(`${data}.new`)) {
     const script = 'ln -sfn "$3" "$1"; sync "${1%/*}"; mv "$2"/* "$3"; rmdir "$2"; sync "$3"';
     if (target.endsWith('/ha.new')) await shell(server, script, link, target, dirname(target));
   }
+  // If `noteWalPlace` has recorded a location for the WAL, link `pg_wal` to it and move the WAL.
   const place = `${data}.wal`;
   const found = await onDisk(`list ${place}`, () => readdir(place));
   if (found === null) return;
@@ -144,6 +155,8 @@ async function vacate(server: Server, ending: string, major: number): Promise<vo
     const folders = await foldersIn(location, major);
     await shell(server, script, link, `${location}/ha.${ending}`, ...folders);
   }
+  // Replace the link `pg_wal` with a copy of the WAL, which is built in `pg_wal.own`. The link is
+  // kept as `pg_wal.left` until its target has been emptied, so that a repeated run can finish.
   const links = await Promise.all(
     ['pg_wal', 'pg_wal.left'].map((one) => targetOf(`${copy}/${one}`)),
   );

@@ -95,7 +95,8 @@ function startOf(name: string, {segmentBytes}: PgStatus): number | null {
 
 /**
  * Selects the files that a new primary must archive, from those that it received as a standby.
- * These are the complete segments and history files of its own timeline history from `from` on.
+ * These are the complete segments and history files of its own timeline history, from the WAL
+ * position `from` on.
  */
 export function inherited(
   received: readonly string[],
@@ -105,7 +106,9 @@ export function inherited(
   return received.filter((name) => {
     const at = own.history.findIndex(({timeline}) => timeline === timelineOf(name));
     if (at < 0) return false;
+    // A history file belongs to the position at which the previous timeline ends.
     if (name.endsWith('.history')) return at > 0 && own.history[at - 1]!.end >= from;
+    // Only a complete segment has a name of 24 characters. It must end within its own timeline.
     const end = (name.length === 24 ? startOf(name, own)! : Infinity) + own.segmentBytes;
     return end > from && end <= own.history[at]!.end;
   });
@@ -153,8 +156,9 @@ function warningOf({ready, lastRefused}: Archiver, stalledMs: number): string | 
 }
 
 /**
- * Returns the position from which WAL may still be missing from the archive. `own` must have been
- * read before `pending`.
+ * Returns the position from which WAL may still be missing from the archive. `pending` lists the
+ * files that are not archived yet. `own` must have been read before that list, or a segment that
+ * was completed in between would be overlooked.
  */
 export function unarchivedFrom(pending: readonly string[], own: PgStatus): number {
   const starts = pending.map((name) =>

@@ -42,14 +42,18 @@ export function socketsIn(setting: string, data: string): readonly string[] {
 
 /**
  * Returns the directories that must exist before the server starts, with their modes. Relative
- * paths are omitted, because they are inside the data directory and already exist.
+ * paths are omitted, because they are inside the data directory and already exist. `common` is
+ * /run/postgresql, `statistics` is `stats_temp_directory`, and `pidFile` is `external_pid_file`.
  */
 export function foldersOf(
   named: Readonly<Record<'common' | 'statistics' | 'pidFile', string>>,
   sockets: readonly string[],
 ): readonly (readonly [path: string, mode: number])[] {
-  const open = [named.common, ...sockets, named.pidFile.replace(/[^/]*$/, '')];
-  return [...open.map((path) => [path, 0o2775] as const), [named.statistics, 0o750] as const]
+  const groupWritable = [named.common, ...sockets, named.pidFile.replace(/[^/]*$/, '')];
+  return [
+    ...groupWritable.map((path) => [path, 0o2775] as const),
+    [named.statistics, 0o750] as const,
+  ]
     .filter(([path]) => /^\/./.test(path))
     .map(([path, mode]) => [path.replace(/^\/var\/run\//, '/run/').replace(/\/+$/, ''), mode]);
 }

@@ -6,7 +6,8 @@
  * Two more inputs are used. The replication record (base/common/copy-record.ts) names the last
  * primary (`writer`) and its synchronous standbys (`copies`), of which at least `acks` have each
  * commit. The primary marker (`mark`) is a file that a replica has from its promotion until it
- * follows another primary, so a non-null `mark` identifies a former primary.
+ * follows another primary, so a non-null `mark` identifies a former primary. The marker holds the
+ * timeline and the epoch of that promotion. The epoch grows with each start, like a term in Raft.
  */
 
 import {isCoveredBy, type CopyRecord} from '../../../../base/common/copy-record.ts';

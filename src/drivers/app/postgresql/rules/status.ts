@@ -153,6 +153,7 @@ export function pgStatusQueries(role: string | null): readonly string[] {
   // PostgreSQL leaves `pending_restart` set if a setting's line was added and then removed again.
   const isStillConfigured = `and (source <> 'default'
     or name in (select lower(name) from pg_file_settings))`;
+  // In this query, `reads` is true on a standby, and subtracting '0/0' turns an LSN into a number.
   const facts = `select jsonb_build_object(
     'rules', ${role === null ? 'null' : rules},
     'inserted', case when reads then 0 else pg_current_wal_insert_lsn() - '0/0' end,
@@ -205,6 +206,7 @@ type Texts = Readonly<Record<'history' | 'oldest' | 'mark', string | null>>;
 
 /** Parses the output of the status queries. Returns null if it is incomplete or malformed. */
 export function parsePgStatus(output: string): PgStatus | null {
+  // The first line is the JSON object, and the second begins with SYSTEM|TIMELINE|POSITION.
   const found = /^(\{.*\})\n(\d+)\|(\d+)\|([0-9A-F]+\/[0-9A-F]+)\|/.exec(output);
   if (found === null) return null;
   try {
