@@ -38,11 +38,9 @@ function copyingOf(config: ServiceConfig): Copying | null {
     );
     const kind = strictestFirst.find((one) => feeds.some((feed) => feed.kind === one));
     // `isSynchronous` means that an up-to-date replica has every confirmed write.
-    const isWhole = kind === 'awaited' || kind === 'mirror';
-    copying =
-      kind === undefined || config.flex !== undefined
-        ? null
-        : {kind, isSynchronous: isWhole, feeds};
+    const isSynchronous = kind === 'awaited' || kind === 'mirror';
+    // A clone (`flex`) runs on several nodes at once, so it has no single primary.
+    copying = kind === undefined || config.flex !== undefined ? null : {kind, isSynchronous, feeds};
     copyingCache.set(config, copying);
   }
   return copying;
@@ -55,6 +53,7 @@ function feedOf(config: ServiceConfig, resource: ResourceConfig): Feed | null {
   const traits = traitsOf(resource);
   const toAll = {rid: resource.rid, reaches: () => true};
   if (traits.mirrors === true) return {...toAll, kind: 'mirror'};
+  // The resource keeps a synchronous replica on the other nodes.
   if (traits.keepsCopy?.(resource) === true) {
     // `isDoubted` makes the replicas of a resource without roles, such as a script, count as
     // outdated until it reports otherwise.
@@ -66,12 +65,14 @@ function feedOf(config: ServiceConfig, resource: ResourceConfig): Feed | null {
       ...(resource.part === undefined && {isDoubted: true}),
     };
   }
+  // The resource is the primary role (`part`) of a promotable resource agent.
   if (traits.hasStandbys === true && resource.part === 'primary')
     return {
       ...toAll,
       kind: 'agent',
       ...(traits.losesInCrash?.(resource) === true && {losesInCrash: true}),
     };
+  // The resource starts on data that periodic transfers deliver, if `startsOn` describes any.
   const copy = traits.startsOn?.(resource);
   if (copy === undefined) return null;
   const reaches = (from: NodeName, to: NodeName): boolean =>

@@ -4,7 +4,8 @@
  * batches.
  *
  * Heartbeats have no record and never wait for the disk, so a hung disk does not make the node look
- * dead.
+ * dead. More generally, an engine step that writes nothing may overtake the waiting ones
+ * (`#mayPass`), and a few effects never wait at all (`isUrgent`).
  *
  * If a journal write fails or times out, the decisions that depend on it are dropped, and this is
  * reported. The write is retried until it succeeds.
@@ -149,12 +150,15 @@ export class WriteAheadExecutor {
    * decisions in their original order.
    */
   #passDirectly(effects: readonly Effect[]): readonly Effect[] {
+    // If this step writes anything itself, everything except a request to read packets is queued.
     if (effects.some(isDurable)) return this.#withoutDrain(effects);
     if (this.#waiting.length === 0) {
       for (const effect of effects) this.#perform(effect);
       return [];
     }
     const left: Effect[] = [];
+    // Earlier steps are waiting for the disk. Nothing may overtake a start, stop or exit of this
+    // step.
     let isBlocked = false;
     for (const effect of effects) {
       if (!isBlocked && this.#mayPass(effect)) {
@@ -185,6 +189,7 @@ export class WriteAheadExecutor {
    */
   #mayPass(effect: Effect): boolean {
     if (keptInOrder.has(effect.type)) return false;
+    // A probe's `record` is not a journal record, but says which replicas are up to date.
     if (effect.type === 'probe' && effect.record !== undefined) {
       // A replication record must be on disk BEFORE a probe passes it to the driver, which may then
       // confirm commits without waiting for a replica.

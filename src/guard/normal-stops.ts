@@ -46,8 +46,10 @@ export class NormalStops {
   }
 
   /**
-   * Implements `EnforcerPorts.stop`. No stop is queued while the helper is loading, so a daemon
-   * that returns in that time keeps its services.
+   * Begins the stop of the service, and returns true if the helper has been told to run it. Returns
+   * false if there are no instructions for the service or the helper is not ready, and starts the
+   * helper if necessary. No stop is queued while the helper is loading, so a daemon that returns in
+   * that time keeps its services.
    */
   stop(service: ServiceName): boolean {
     const stop = this.#stopInstructions.get(service);
@@ -92,7 +94,7 @@ export class NormalStops {
 
   /**
    * Handles the death of the helper. Its stops count as failed, and the guard still enforces the
-   * deadlines.
+   * deadlines. A new helper can be started after `pauseMs`.
    */
   #helperDied(): void {
     this.#helper = null;

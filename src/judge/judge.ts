@@ -89,6 +89,7 @@ function judgeAnnouncements(peer: PeerEvidence): RuleDecision | null {
   }
   // A confirmation counts once this node has listened long enough to notice a sign of life.
   if (peer.confirmedDead !== null && peer.outdated !== true) {
+    // A node that was just added to the cluster is confirmed as off automatically (`byAddition`).
     const {by} = peer.confirmedDead;
     const detail =
       by === byAddition

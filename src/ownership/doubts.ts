@@ -39,13 +39,13 @@ import {refuseIfRecordUnread} from './last-record.ts';
  * otherwise. `gone` lists the unreachable nodes that are proven to have stopped the service.
  */
 export function refuseIfNewerDataMayExist(
-  question: PromotionCheck,
+  check: PromotionCheck,
   gone: readonly PeerRuntime[],
 ): Refusal | null {
-  const {engine, service} = question;
-  if (needsNoOtherNode(question)) return null;
+  const {engine, service} = check;
+  if (needsNoOtherNode(check)) return null;
   const doubted = [...service.replica.doubts.keys()].filter(
-    (name) => replicatesToUs(question, name) && doubtAbout(question, name) !== null,
+    (name) => replicatesToUs(check, name) && doubtAbout(check, name) !== null,
   );
   // First, a node that has lost its saved state cannot resolve our doubt about it.
   const lost = doubted.find(
@@ -61,9 +61,9 @@ export function refuseIfNewerDataMayExist(
   );
   if (removed !== undefined) return bringBackRefusal(removed, `${removed} was removed unheard`);
   // Third, each unreachable node may have accepted writes before it stopped the service.
-  const unreachable = gone.filter(({name}) => replicatesToUs(question, name));
+  const unreachable = gone.filter(({name}) => replicatesToUs(check, name));
   return (
-    unreachable.map((peer) => refuseIfPeerMayBeAhead(question, peer)).find((one) => one !== null) ??
+    unreachable.map((peer) => refuseIfPeerMayBeAhead(check, peer)).find((one) => one !== null) ??
     null
   );
 }
@@ -74,14 +74,11 @@ export function refuseIfNewerDataMayExist(
  */
 export function settleDoubts(engine: Engine, service: ServiceRuntime): void {
   const {replica, config} = service;
-  const question = {engine, service, copying: replica.copyingOf(config)!};
+  const check = {engine, service, copying: replica.copyingOf(config)!};
   for (const name of replica.doubts.keys()) {
     const peer = engine.peers.get(name);
     if (peer?.state !== 'dead' && peer?.state !== 'left') continue;
-    if (
-      !hasLostSavedState(engine, service, name) &&
-      refuseIfPeerMayBeAhead(question, peer) === null
-    )
+    if (!hasLostSavedState(engine, service, name) && refuseIfPeerMayBeAhead(check, peer) === null)
       replica.settle(name);
   }
 }
@@ -170,18 +167,18 @@ function doubtAbout({service: {replica}, copying}: PromotionCheck, name: NodeNam
  * Returns a refusal if a peer that no longer runs the service may have accepted writes without this
  * node's knowledge, and null otherwise.
  */
-function refuseIfPeerMayBeAhead(question: PromotionCheck, peer: PeerRuntime): Refusal | null {
+function refuseIfPeerMayBeAhead(check: PromotionCheck, peer: PeerRuntime): Refusal | null {
   const {name} = peer;
-  const doubt = doubtAbout(question, name);
+  const doubt = doubtAbout(check, name);
   if (doubt?.cause === 'unheard')
     return bringBackRefusal(name, `${name} has not been heard since this daemon started`);
   if (peer.left) return null;
   const wasWithoutLease = doubt?.cause === 'lapsed';
-  if (mayHaveStartedAlone(question, peer, wasWithoutLease))
+  if (mayHaveStartedAlone(check, peer, wasWithoutLease))
     return bringBackRefusal(name, `${name} was about to start the service`);
-  if (wasWithoutLease && !storesRecords(question, name))
+  if (wasWithoutLease && !storesRecords(check, name))
     return bringBackRefusal(name, `${name} may have taken over while this node had no lease`);
-  return doubt === null ? null : refuseIfRecordUnread(question, peer, doubt);
+  return doubt === null ? null : refuseIfRecordUnread(check, peer, doubt);
 }
 
 /**
@@ -190,17 +187,17 @@ function refuseIfPeerMayBeAhead(question: PromotionCheck, peer: PeerRuntime): Re
  * without a lease since then.
  */
 function mayHaveStartedAlone(
-  question: PromotionCheck,
+  check: PromotionCheck,
   peer: PeerRuntime,
   wasWithoutLease: boolean,
 ): boolean {
-  const {engine, service} = question;
+  const {engine, service} = check;
   const {record} = service.replica;
   const state = claimOf(service, peer)?.state;
   const wasStarting =
     state === 'START_READY' ||
     state === 'STARTING' ||
-    witnessEntryOf(question, peer.name)?.starts === true;
+    witnessEntryOf(check, peer.name)?.starts === true;
   if (!wasStarting) return false;
   // While this node had no lease, the peer may have started and run the service unnoticed.
   if (wasWithoutLease) return true;
@@ -215,8 +212,8 @@ function witnessEntryOf({engine, service}: PromotionCheck, name: NodeName) {
 }
 
 /** Returns true if the node is known to store its records where this node can read them. */
-function storesRecords(question: PromotionCheck, name: NodeName): boolean {
-  const {config} = question.engine;
-  const hasEntry = config.arbiter === null || witnessEntryOf(question, name) !== undefined;
-  return isLeasedByMajority(config) || (question.service.copies.heard.has(name) && hasEntry);
+function storesRecords(check: PromotionCheck, name: NodeName): boolean {
+  const {config} = check.engine;
+  const hasEntry = config.arbiter === null || witnessEntryOf(check, name) !== undefined;
+  return isLeasedByMajority(config) || (check.service.copies.heard.has(name) && hasEntry);
 }

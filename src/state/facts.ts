@@ -1,4 +1,7 @@
-/** Converts the state of a service to the data that is saved for the next daemon. */
+/**
+ * Converts the state of a service to the data (the *facts*) that is saved for the next daemon. The
+ * saved fields keep their short names for compatibility, and saved-state.ts explains all of them.
+ */
 
 import {asText} from '../config/as-text.ts';
 import type {ServiceConfig} from '../config/types.ts';
@@ -13,11 +16,10 @@ import {itemsText} from './inventory.ts';
  */
 export function factsOf(service: ServiceRuntime, bootId: string): ServiceFacts {
   const {items} = service.inventory;
-  // `stoppedByOperator` lists the resources that an operator has stopped. `unlooked` means that
-  // this node is still waiting for its peers to probe the service again. saved-state.ts explains
-  // all fields.
+  // `held` lists the resources that an operator has stopped.
   const held =
     service.stoppedByOperator.size === 0 ? {} : {held: [...service.stoppedByOperator].toSorted()};
+  // `unlooked` means that this node is still waiting for its peers to probe the service again.
   const unlooked = service.reprobe.request.isOpen ? {unlooked: true as const} : {};
   // A start that was only refused because of an obstacle is not saved as a failure. So a restarted
   // daemon tries it again.
@@ -29,14 +31,21 @@ export function factsOf(service: ServiceRuntime, bootId: string): ServiceFacts {
     ...unlooked,
     ...triesOf(service),
     ...failbackFacts(service.failback),
+    // The service has failed here, and the readiness checks have not detected the cause.
     ...(service.retry.failureMark?.isDetectedByChecks === false && {marked: true as const}),
+    // The service was paused for lack of a lease, and its addresses have not been restored yet.
     ...((service.lease.suspension !== null || service.sidePlan?.purpose === 'resume') && {
       suspended: true as const,
     }),
+    // The service may run without a lease, because the peers know that this node is frozen.
     ...(service.lease.isSpared && {spared: true as const}),
+    // This node began without a saved state, and has not seen the service run since.
     ...(service.isUnseen && {unseen: true as const}),
+    // The service was once managed by release 0.3.
     ...(service.isOf03 && {of03: true as const}),
+    // The inventory lists the resources in use here, with the settings that they were started with.
     ...(items.length > 0 && {inventory: itemsText(items), inventoryBoot: bootId}),
+    // A service that was renamed or removed may still run under its former settings.
     ...(service.startedAs !== null && {startedAs: asText(service.startedAs)}),
     ...(isLeftRunning(service) && {removed: asText(service.config)}),
     epoch: service.epoch,
@@ -51,8 +60,9 @@ export function factsOf(service: ServiceRuntime, bootId: string): ServiceFacts {
 }
 
 /**
- * Returns the data to save about the service's replicas: the replication record with its flags and,
- * if a synchronous local replica is behind, the node that has the newer data (`ahead`).
+ * Returns the data to save about the service's replicas. That is the replication record, which says
+ * which replicas are up to date, with its flags. If a synchronous local replica is behind, it also
+ * includes the node that has the newer data (`ahead`).
  */
 function copiesOf({replica, copies, config}: ServiceRuntime): Partial<ServiceFacts> {
   const {record, isUnsure, ahead} = replica;

@@ -69,6 +69,7 @@ export class Stall {
     this.#graceEndsMs = nowMs;
   }
 
+  /** Asserts that the recorded heartbeat number is not beyond the last one that was sent. */
   check(sentSequence: number): void {
     assert(this.#sequence <= sentSequence, 'a stall has ended after a heartbeat that was not sent');
   }

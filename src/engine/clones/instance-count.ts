@@ -6,6 +6,8 @@
  *
  * In a node's reported state, `handTo` is the node to which its instance is moving, as a position
  * in `nodes` counted from 1, or 0 if it is not moving.
+ *
+ * `claimOf` returns the state that a peer has reported. The *dead time* is the heartbeat timeout.
  */
 
 import type {NodeName} from '../../base/common/ids.ts';
@@ -50,8 +52,10 @@ export function proposeHere(
 ): Refusal | null {
   const {flex} = service.config;
   if (flex === undefined) return proposeStart(engine, service, reading);
+  // `orchestrate = start` allows one automatic start, which is used up once the target is met.
   service.autostarted ||= countInstances(engine, service).up.length >= flex.target;
   const refusal = proposeStart(engine, service, reading, clonePreferences);
+  // Reset the clock of `refuseIfOutranked` unless this node is still waiting for a better one.
   if (refusal?.cause.reason !== 'better-placed-peer') service.deferredMs = null;
   return refusal;
 }
@@ -111,7 +115,9 @@ function nodesWithInstance(engine: Engine, service: ServiceRuntime): readonly No
   const {nodes} = service.config;
   const places = peersOf(engine, service).flatMap((peer) => {
     const {state = 'UNKNOWN', handTo = 0} = claimOf(service, peer) ?? {};
+    // An instance on an unreachable peer counts only if it must not be replaced.
     if (!isAlive(peer)) return isLeftAlone(engine, service, peer) ? peer.name : [];
+    // An instance that is moving counts for its destination.
     if (handTo !== 0) return nodes[handTo - 1] ?? [];
     // If several nodes announce a start at once, those that come later in `nodes` give way.
     const isLater = nodes.indexOf(peer.name) > nodes.indexOf(engine.node);
@@ -128,6 +134,7 @@ function nodesWithInstance(engine: Engine, service: ServiceRuntime): readonly No
 function isLeftAlone(engine: Engine, service: ServiceRuntime, peer: PeerRuntime): boolean {
   const state = claimOf(service, peer)?.state ?? 'UNKNOWN';
   if (!isUpState(state) || isOff(peer) || service.pendingStart.kind !== null) return false;
+  // The peer has announced maintenance, and has left its services running.
   const isKept = (peer.keepingUntilMs ?? 0) > engine.nowMs;
   return isKept || state === 'FROZEN_START' || peer.frozen || engine.config.takeover === 'manual';
 }
@@ -160,7 +167,10 @@ function refuseIfOutranked({engine, service}: StartRequest): Refusal | null {
   };
 }
 
-/** Returns the other nodes whose instance is running and is not about to move or stop. */
+/**
+ * Returns the other nodes whose instance is running and is not about to move or stop. A node counts
+ * only if heartbeats pass in both directions between it and this node (`proven`).
+ */
 export function stayingOthers(engine: Engine, service: ServiceRuntime): readonly NodeName[] {
   const stays = (peer: PeerRuntime): boolean =>
     isUpState(instanceOn(engine, service, peer.name)) &&

@@ -38,6 +38,8 @@ export function advanceInstanceRemoval(
   reading: TurnEvidence,
 ): void {
   if (service.config.flex === undefined || service.state !== 'STARTED') return;
+  // `service.waiting` is shown in the status. Clear the reasons that this file sets, because they
+  // are determined again below.
   const ownReasons = ['hand-over-pending', 'too-few-instances', 'node-drained'];
   if (ownReasons.includes(service.waiting?.reason ?? '')) service.waiting = null;
   const why = advanceRemoval(engine, service, reading);
@@ -98,9 +100,11 @@ function continueMove(
     endHandOver(engine, service);
     return advanceRemoval(engine, service, reading);
   }
+  // These are the peers, other than the successor, that may run an instance.
   const otherInstances = [...censusOf({engine, service, reading}).holders.keys()].filter(
     (one) => one !== peer,
   );
+  // The 2 stands for the local instance and its replacement.
   const hasRoom = state !== 'STOPPED' || otherInstances.length + 2 <= service.config.flex!.max;
   if (!isUp && hasRoom && !isDryRun(engine))
     return leavingCause(`it stops when ${successor} runs it`);
@@ -137,12 +141,13 @@ function nextDrainStep(engine: Engine, service: ServiceRuntime): 'stop' | number
   const {name, nodes, flex} = service.config;
   const peers = peersOf(engine, service).filter((peer) => isAlive(peer) && peer.proven);
   // Two nodes that are drained at once must know of each other's drain. Otherwise each would rely
-  // on the other's instance. `peersLackingOrders` returns the peers that have not stored all our
-  // directives.
+  // on the other's instance. So wait for a peer that has not yet stored all operator instructions
+  // (*orders*) that this node has, and for a peer whose own instance is moving.
   const unaware = peersLackingOrders(engine, engine.standing.record.mark);
   const busy = peers.find(
     (peer) => unaware.includes(peer) || (claimOf(service, peer)?.handTo ?? 0) !== 0,
   );
+  // Wait for the readiness checks that this node has requested from its peers.
   if (service.ready.asks) return leavingCause('the other nodes check whether they are ready');
   if (busy !== undefined && !isDryRun(engine)) return leavingCause(`it waits for ${busy.name}`);
   // Look for a successor only if the other instances fall short of `flex_target`. If two drained
@@ -181,12 +186,14 @@ export function whyDependentNeedsInstance(
       `${config.name} needs it on this node, and can not move`,
     );
     if (state !== 'STARTED') return mustStay;
+    // A dependent clone is no obstacle if there is a successor. Otherwise it has to leave first.
     if (config.flex !== undefined) {
       if (successor !== null) continue;
       return whyInstanceStays(engine, one) === null
         ? leavingCause(`${config.name} leaves first`)
         : mustStay;
     }
+    // Any other dependent needs a node that is ready now, or must be able to follow to `successor`.
     if (typeof chooseTarget(engine, one, null, 'ready') === 'number') continue;
     if (peer === undefined || firstObstacle(engine, [service, one], peer) !== null) return mustStay;
   }

@@ -7,6 +7,9 @@
  * `engine.leaving` is `no` in normal operation, `stopping` while the services are being stopped,
  * and `gone` once that has ended. With `keep`, it is `keeping` throughout. `engine.pendingShutdown`
  * is the shutdown command that is waiting for its reply.
+ *
+ * The *witness* is the etcd server that stores the nodes' leases. The *guard* is the separate
+ * process that ends services when this node's lease expires.
  */
 
 import {longestChildrenWaitMs} from '../../config/service/order.ts';
@@ -31,6 +34,7 @@ import type {Command, CommandSender} from '../../state/commands.ts';
  * nodes would have to wait for the dead time.
  */
 const goodbyeCount = 3;
+/** The margin that is added to each time limit of the shutdown. */
 const slackMs = 10_000;
 
 /**
@@ -69,8 +73,8 @@ export function beginLeave(
 }
 
 /**
- * Stores the maintenance as an order, so that a node that is unreachable now can learn of it from
- * any other node later.
+ * Stores the maintenance as an *order*, an instruction that all nodes store and pass on. A node
+ * that is unreachable now can therefore learn of it from any other node later.
  */
 function orderKeep(engine: Engine, by: string): void {
   const {node, incarnation, nowMs, keepMs} = engine;
@@ -98,17 +102,17 @@ function stopForLeave(engine: Engine, service: ServiceRuntime): void {
  * heartbeats. Each of the waits below ends when the shutdown is overdue.
  */
 export function continueLeave(engine: Engine): void {
-  const order = engine.pendingShutdown;
-  if (engine.leaving === 'no' || engine.leaving === 'gone' || order === null) return;
+  const shutdown = engine.pendingShutdown;
+  if (engine.leaving === 'no' || engine.leaving === 'gone' || shutdown === null) return;
   // A service is busy during a start or stop (`plan`), an action on some of its resources
   // (`sidePlan`), or a hook.
   const busy = engine.services.filter(
     (service) =>
       service.plan !== null || service.sidePlan !== null || runsRoleCommand(engine, service),
   );
-  order.idleSinceMs = busy.length > 0 ? null : (order.idleSinceMs ?? engine.nowMs);
-  const idleMs = order.idleSinceMs === null ? 0 : engine.nowMs - order.idleSinceMs;
-  const isOverdue = engine.nowMs >= order.deadlineMs || idleMs >= order.idleMsMax;
+  shutdown.idleSinceMs = busy.length > 0 ? null : (shutdown.idleSinceMs ?? engine.nowMs);
+  const idleMs = shutdown.idleSinceMs === null ? 0 : engine.nowMs - shutdown.idleSinceMs;
+  const isOverdue = engine.nowMs >= shutdown.deadlineMs || idleMs >= shutdown.idleMsMax;
   // Delay the exit until the starts and stops in progress have ended. This applies even with
   // `keep`, which leaves the services running: if the exit interrupted a start, the next daemon
   // would roll that start back, and so stop the service.
@@ -136,7 +140,7 @@ export function continueLeave(engine: Engine): void {
   const text = `${outcome}${watchdogExitWarning(engine)}${guardExitWarning(engine)}`;
   // Send the normal reply even if the shutdown cannot be recorded on disk. The record is not
   // essential, because the daemon probes every service when it starts again.
-  reply(engine, order.id, answer(exit, text), {unrecorded: 'same'});
+  reply(engine, shutdown.id, answer(exit, text), {unrecorded: 'same'});
   engine.pendingShutdown = null;
   engine.finalHeartbeats = {
     sequence: engine.sequence + 1,
@@ -145,7 +149,11 @@ export function continueLeave(engine: Engine): void {
   };
 }
 
-/** Counts the final heartbeats. Called after each heartbeat that was sent. */
+/**
+ * Counts down the final heartbeats, and must be called after each heartbeat that was sent. At the
+ * first one of a shutdown without `keep`, it also saves how far the peers' disk heartbeats have
+ * come, so that the next daemon can recognize an older image of the disk.
+ */
 export function countGoodbye(engine: Engine): void {
   const {finalHeartbeats} = engine;
   if (finalHeartbeats === null) return;
@@ -161,6 +169,7 @@ export function countGoodbye(engine: Engine): void {
 export function endLeave(engine: Engine): void {
   const {finalHeartbeats, config, media, nowMs} = engine;
   if (finalHeartbeats === null || finalHeartbeats.left > 0) return;
+  // A disk is waited for if it works, lacks the final heartbeat, and its write has not timed out.
   const isAwaited = ({id, faults, writeSequence = 0}: MediumRuntime): boolean =>
     faults.write === null &&
     writeSequence < finalHeartbeats.sequence &&

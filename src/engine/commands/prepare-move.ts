@@ -6,6 +6,8 @@
  * The request is the flag `asks` in our heartbeats. Each peer's heartbeats answer with a `claim`,
  * whose `word` is the result, such as `ready` or `behind`. Its flag `isFresh` shows that the check
  * began after our request. The waiting moves are in `engine.preparing`, which is null in a dry run.
+ *
+ * `claimOf` is unrelated to that `claim`, and returns the state of the service on a peer.
  */
 
 import {exitCodes} from '../../base/common/exit-codes.ts';
@@ -41,6 +43,7 @@ type Move = Pick<Preparation, 'id' | 'actor' | 'command'>;
 export function beginMovePreparation(engine: Engine, move: Move): boolean {
   const {nowMs, preparing} = engine;
   if (preparing === null) return false;
+  // Waiting is useful only if some candidate reports its readiness at all.
   const hasCheckingCandidate = (service: ServiceRuntime): boolean =>
     candidates(engine, service, move).some(({name}) => service.ready.heard.has(name));
   if (!servicesToMove(engine, move).some(hasCheckingCandidate)) return false;
@@ -97,6 +100,7 @@ export function updateReadinessRequests(engine: Engine): void {
   for (const service of engine.services) {
     if (service.ready.asks === asked.has(service)) continue;
     service.ready.asks = asked.has(service);
+    // Discard the result of a finished test transfer, but keep the progress of a running one.
     if ('faults' in (service.ready.transfers ?? {})) service.ready.transfers = null;
     markDirty(engine, service);
   }

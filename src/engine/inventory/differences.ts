@@ -20,6 +20,7 @@ import {failedStarts, itemOf} from './items.ts';
  * restart.
  */
 export function differingRids({inventory, config, probe}: ServiceRuntime): readonly ResourceId[] {
+  // `config.resources` is the very same list as `inventory.written` if nothing is outdated.
   const items = config.resources === inventory.written ? [] : inventory.items;
   const edited = items.flatMap(({resource: {rid, older}}) =>
     older === undefined || older === 'renamed' ? [] : rid,
@@ -60,6 +61,7 @@ export function commandsToRenew(
   rids: readonly ResourceId[],
 ): readonly string[] {
   const {config, inventory, listed, state} = service;
+  // Describe each resource by its inventory item, or else by one made from its definition.
   const differing = config.resources
     .filter(({rid}) => rids.includes(rid))
     .map(
@@ -72,8 +74,8 @@ export function commandsToRenew(
 }
 
 /**
- * Returns a note for the operator about the changed standby resources, which a restart of the
- * service leaves running. The note is empty if there are none.
+ * Returns a note for the operator about the changed standby resources. These run on every node, so
+ * a restart of the service leaves them running. The note is empty if there are none.
  */
 export function leftByRestart(engine: Engine, service: ServiceRuntime): string {
   const stays = (rid: ResourceId): boolean =>

@@ -7,7 +7,8 @@
  * and `ownership/held-resources.ts` keeps the other nodes from starting `api`.
  *
  * `engine.holds` lists this node's holds, and `facts.holds` those that it knows or presumes on
- * peers.
+ * peers. Our holds are computed from the *inventory*, which lists the resources in use on this
+ * node. A resource has the field `older` if it runs with a definition that is now outdated.
  */
 
 import {hashName} from '../../base/common/hash.ts';
@@ -103,6 +104,7 @@ export function heldReport(engine: Engine): Pick<Frame, 'held'> {
   const isAskedUnderOtherFiles = [...holdQuestions.heard.values()].some(
     (one) => one !== claimsDigest(config),
   );
+  // `isAsked` is set on a peer's hold if we have to ask that peer about its assignment.
   const asks = facts.holds?.some(({isAsked}) => isAsked) === true && {asks: claimsDigest(config)};
   if (pairs.length === 0 && !isAskedUnderOtherFiles && asks === false) return {};
   const isWhole = pairs.length <= heldReportsMax && !isAskedUnderOtherFiles;
@@ -129,6 +131,7 @@ export function hearHolds(
   else questions.set(peer.name, frame.held.asks);
   if (frame.held === undefined && (engine.facts.holds ?? []).length === 0) return;
   const {isWhole = true, words = []} = frame.held ?? {};
+  // Convert the hashes back to service names. `heir` is the saved name for the successor.
   const reported = words.flatMap((word): readonly HoldElsewhere[] => {
     const [successor, holder] = [word.successor, word.holder].map(
       (hash) => engine.byHash.get(hash)?.config.name,

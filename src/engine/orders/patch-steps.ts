@@ -69,18 +69,19 @@ const absentMsMin = 10_000;
 const killGraceMs = 60_000;
 
 /** Returns what this node should do next: wait, save a new record, or start the step's work. */
-export function nextPatchDecision(patch: Patch, sight: PatchInputs): PatchDecision {
+export function nextPatchDecision(patch: Patch, inputs: PatchInputs): PatchDecision {
   if (stateOf(patch) !== 'running') return wait('');
   // A daemon that is shutting down has no reliable view, so the next daemon or another node
   // decides.
-  if (sight.scene.nodes.some((node) => node.local && !isUpAndStaying(node))) return wait('');
-  if (holderOf(patch) !== sight.scene.node) return watchPatchingNode(patch, sight);
-  const move = decideOwnTurn(patch, sight);
+  if (inputs.scene.nodes.some((node) => node.local && !isUpAndStaying(node))) return wait('');
+  // `holderOf` returns the node whose turn it is.
+  if (holderOf(patch) !== inputs.scene.node) return watchPatchingNode(patch, inputs);
+  const decision = decideOwnTurn(patch, inputs);
   // Stop the patch if this node has been waiting for longer than the step may take.
   const limitMs =
-    patch.step === 'run' && sight.job.state !== 'none' ? runMs(patch) : readyMs(patch);
-  if (move.type !== 'wait' || sight.ageMs <= limitMs) return move;
-  const text = `${move.why || 'the step has not ended'} (after ${formatDuration(limitMs)})`;
+    patch.step === 'run' && inputs.job.state !== 'none' ? runMs(patch) : readyMs(patch);
+  if (decision.type !== 'wait' || inputs.ageMs <= limitMs) return decision;
+  const text = `${decision.why || 'the step has not ended'} (after ${formatDuration(limitMs)})`;
   return haltPatch(patch, {reason: 'late', text});
 }
 
@@ -119,22 +120,23 @@ function watchPatchingNode(patch: Patch, {scene, ageMs}: PatchInputs): PatchDeci
       return stopWithoutNewVersion({reason: 'node', text: absenceMessage(patchingNode)});
   }
   const ownMs = patch.step === 'run' ? runMs(patch) : readyMs(patch);
+  // Allow more time than the node allows itself, so that it can report its own timeout first.
   if (ageMs <= ownMs + killGraceMs) return wait('');
   return stopWithoutNewVersion({reason: 'late', text: `${name} does not tell how far it is`});
 }
 
-/** Returns the next move of the node whose turn it is. */
-function decideOwnTurn(patch: Patch, sight: PatchInputs): PatchDecision {
-  const {scene, job, ageMs} = sight;
+/** Returns the next decision of the node whose turn it is. */
+function decideOwnTurn(patch: Patch, inputs: PatchInputs): PatchDecision {
+  const {scene, job, ageMs} = inputs;
   const {step} = patch;
   if (job.state === 'failed') {
     const reason = step === 'run' ? 'command' : step === 'reboot' ? 'reboot' : 'drain';
     return haltPatch(patch, {reason, text: job.text}, job.lines);
   }
   // The command and the reboot may be begun only by the daemon process that wrote the step.
-  const isRebooted = step === 'reboot' && sight.bootId !== patch.bootId;
+  const isRebooted = step === 'reboot' && inputs.bootId !== patch.bootId;
   const hasNotBegun = (step === 'run' || step === 'reboot') && job.state === 'none' && !isRebooted;
-  if (hasNotBegun && sight.life !== patch.life) return haltPatch(patch, interruptedReasons[step]);
+  if (hasNotBegun && inputs.life !== patch.life) return haltPatch(patch, interruptedReasons[step]);
   if (job.state === 'running') return wait('');
   if (step === 'reboot' && job.state === 'done') return wait('the node has not gone down');
   // Stop for a condition that waiting would not resolve, such as a freeze.
@@ -149,8 +151,8 @@ function decideOwnTurn(patch: Patch, sight: PatchInputs): PatchDecision {
       ? haltPatch(patch, {reason: 'node', text: absenceMessage(absent)})
       : wait(absenceMessage(absent));
   }
-  if (sight.whyNotAgreed !== null) return wait(sight.whyNotAgreed);
-  return isRebooted ? advance(patch, {step: 'undrain'}) : decideOnceAgreed(patch, sight);
+  if (inputs.whyNotAgreed !== null) return wait(inputs.whyNotAgreed);
+  return isRebooted ? advance(patch, {step: 'undrain'}) : decideOnceAgreed(patch, inputs);
 }
 
 /**
@@ -166,11 +168,11 @@ const interruptedReasons = {
 } as const;
 
 /**
- * Returns the next move once all nodes agree on the record. The step's work has either not begun or
- * is done.
+ * Returns the next decision once all nodes agree on the record. The step's work has either not
+ * begun or is done.
  */
-function decideOnceAgreed(patch: Patch, sight: PatchInputs): PatchDecision {
-  const {scene, job, life} = sight;
+function decideOnceAgreed(patch: Patch, inputs: PatchInputs): PatchDecision {
+  const {scene, job, life} = inputs;
   const isDone = job.state === 'done';
   const toRun = {step: 'run', life, attempt: patch.attempt + 1} as const;
   const advanceUnless = (why: string | null, change: Partial<Patch>): PatchDecision =>
@@ -182,16 +184,16 @@ function decideOnceAgreed(patch: Patch, sight: PatchInputs): PatchDecision {
       if (!isDone) return {type: 'begin'};
       // A drain that is repeated after a restart does not wait for the moves of the first attempt,
       // so wait for them here.
-      return requireNoServices(patch, sight, advanceUnless(whyNotSettled(scene), toRun));
+      return requireNoServices(patch, inputs, advanceUnless(whyNotSettled(scene), toRun));
     case 'run':
-      if (isDone) return advance(patch, afterCommand(patch, sight));
-      return requireNoServices(patch, sight, {type: 'begin'});
+      if (isDone) return advance(patch, afterCommand(patch, inputs));
+      return requireNoServices(patch, inputs, {type: 'begin'});
     case 'reboot':
-      return requireNoServices(patch, sight, {type: 'begin'});
+      return requireNoServices(patch, inputs, {type: 'begin'});
     case 'undrain':
       return isDone ? advance(patch, {step: 'ready'}) : {type: 'begin'};
     case 'ready':
-      return advanceUnless(whyNotBack(scene, sight.isChecked), {
+      return advanceUnless(whyNotBack(scene, inputs.isChecked), {
         step: 'wait',
         turn: patch.turn + 1,
       });
@@ -199,12 +201,12 @@ function decideOnceAgreed(patch: Patch, sight: PatchInputs): PatchDecision {
 }
 
 /**
- * Returns `move` if no service runs on this node, and otherwise stops the patch. It waits while a
+ * Returns `next` if no service runs on this node, and otherwise stops the patch. It waits while a
  * state is UNKNOWN, because a daemon that the command has restarted must probe its services first.
  */
-function requireNoServices(patch: Patch, {scene}: PatchInputs, move: PatchDecision): PatchDecision {
+function requireNoServices(patch: Patch, {scene}: PatchInputs, next: PatchDecision): PatchDecision {
   const why = whyNotEmpty(scene);
-  if (why === null) return move;
+  if (why === null) return next;
   const isUnsure = scene.services.some(({instances}) =>
     instances.some(({node, state}) => node === scene.node && state === 'UNKNOWN'),
   );

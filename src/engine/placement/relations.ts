@@ -321,7 +321,8 @@ export function placementSummary(engine: Engine, service: ServiceRuntime): strin
  */
 export function wakeRelated(engine: Engine, name: ServiceName): void {
   const {services} = engine.config;
-  // First mark its parents and its dependents (a *tie* is one such pair), then its rivals.
+  // Marking a service queues it for evaluation. First mark the parents and dependents of `name` (a
+  // *tie* is one such pair), then its rivals, which are configured with one of its resources.
   for (const {parent, child} of [
     ...tiesToParents(services, name),
     ...tiesToChildren(services, name),

@@ -37,7 +37,10 @@ export function whyGuardCannotReset({config, node, guard}: Engine): string | nul
   return resetBarrier(config, node) ?? guard.resetFault;
 }
 
-/** Returns the heartbeat field that tells the peers whether the guard can end all our services. */
+/**
+ * Returns the heartbeat field that tells the peers whether the guard can end all our services. It
+ * is omitted if the nodes share one machine, as in `ha demo`, where a reset would end them all.
+ */
 export function guardFlags({guard, config}: Engine): Pick<Frame, 'guard'> {
   if (guard.state === 'off' || sharesMachine(config)) return {};
   return {guard: guard.unguarded.size === 0 ? 'whole' : 'partial'};
@@ -80,7 +83,8 @@ export function willSuspend(engine: Engine, service: ServiceRuntime): boolean {
 
 /**
  * Tracks whether the service could outlive its lease because the guard can neither end it nor reset
- * the node. The peers are told, so that they do not take over on an expired lease.
+ * the node. The peers are told, so that they do not take over on an expired lease. `isBound` is
+ * true if the service may run only with a lease.
  */
 export function noteWhetherUnguarded(
   engine: Engine,

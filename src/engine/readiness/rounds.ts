@@ -6,6 +6,9 @@
  *   rounds and stores their results. A round never starts or stops anything.
  * - The failure mark (`retry.failureMark`), which records that the service has failed on this node.
  *   This file clears it when it expires, or when there is evidence that the cause is gone.
+ *
+ * For a service with a primary and standbys, `ready.election.roles` says which node is the primary.
+ * The drivers need that, and their results then also help to choose the next primary.
  */
 
 import {backoff} from '../../base/common/backoff.ts';
@@ -102,8 +105,9 @@ function scheduleAfterEvents(engine: Engine, service: ServiceRuntime): void {
     ready.about = {planCount, runner, config};
     ready.dueMs = ready.faultCount = 0;
   }
-  // Begin a new round after a freeze or drain has ended, because the operator may have changed the
-  // node in the meantime. A round that is already running began too early to count.
+  // Begin a new round after a freeze or drain has ended (`lifts` counts those ends), because the
+  // operator may have changed the node in the meantime. A round that is already running began too
+  // early to count.
   if (ready.lifts !== service.reprobe.request.lifts && ready.asked === null) {
     ready.lifts = service.reprobe.request.lifts;
     ready.dueMs = 0;
@@ -118,6 +122,7 @@ function scheduleAfterEvents(engine: Engine, service: ServiceRuntime): void {
     // probe.
     if (standbyOf(service).length > 0 && mayBeginRound(service)) requestProbe(engine, service);
   }
+  // `wantedMs` is the time at which the request was first seen.
   ready.wantedMs = isRequestedByPeer ? (ready.wantedMs ?? engine.nowMs) : null;
 }
 

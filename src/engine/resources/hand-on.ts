@@ -62,6 +62,7 @@ function adopt(
 ): boolean {
   // Find the new service's resource that refers to the same thing, such as the same address.
   const own = successor.inventory.items.find(({things}) => things.some((one) => meet(one, thing)));
+  // A port cannot be adopted, because the same port number does not imply the same program.
   if (own === undefined || isPort(thing) || !isUpState(successor.state)) return false;
   const to = {service: successor.config.name, rid: own.resource.rid};
   engine.out.push({type: 'adopt', from: {service: holder.config.name, rid}, to});
@@ -69,6 +70,7 @@ function adopt(
   persistChanged(engine, holder);
   const why = cause('adopted', `${to.service} adopted ${rid}`);
   notice(engine, 'info', holder, why);
+  // Standby resources do not count, because they also run where the service is stopped.
   const isEmpty = holder.inventory.items.every(({resource}) => resource.standby);
   if (holder.config.removed === true && isEmpty) {
     sendEvent(engine, holder, {type: 'declare', running: false, cause: why});
@@ -84,15 +86,12 @@ function adopt(
 function stopForSuccessor(engine: Engine, holder: ServiceRuntime, hold: Hold): void {
   const {rid, successor, thing, stops} = hold;
   const {resource} = itemOf(holder, rid)!;
-  if (
-    engine.nowMs < (stops?.nextMs ?? 0) ||
-    thing.scope === 'node' ||
-    !isRetired(resource) ||
-    !stopsAlone(resource)
-  )
-    return;
-  const isFree = engine.leaving === 'no' && engine.storageFault === null;
-  if (holder.state !== 'STARTED' || isUnderFreeze(engine, holder) || !isFree) return;
+  const isBackingOff = engine.nowMs < (stops?.nextMs ?? 0);
+  // A thing that exists once on each node, such as a port, is no obstacle for the other nodes.
+  const isNodeLocal = thing.scope === 'node';
+  if (isBackingOff || isNodeLocal || !isRetired(resource) || !stopsAlone(resource)) return;
+  const canDaemonAct = engine.leaving === 'no' && engine.storageFault === null;
+  if (holder.state !== 'STARTED' || isUnderFreeze(engine, holder) || !canDaemonAct) return;
   const count = stops?.count ?? 0;
   const next = {count: count + 1, nextMs: engine.nowMs + pauseAfter(count, holder.config.retry)};
   engine.holds = engine.holds.map((one) =>

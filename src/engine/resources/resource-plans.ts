@@ -1,8 +1,9 @@
 /**
  * Runs *side* actions, which start or stop only some resources of a service. Examples are the
- * resources that an operator has named, the standby resources, and the replicas on a passive node.
- * A side action does not change the service's state, and an action for the whole service has
- * priority over it.
+ * resources that an operator has named, the replicas on a passive node, and the *standby
+ * resources*, which run on every node of the service. A side action does not change the service's
+ * state, and an action for the whole service has priority over it. A *plan* is the list of steps of
+ * an action.
  */
 
 import {buildPlan} from '../../failover/plan.ts';
@@ -32,7 +33,7 @@ import {withoutSharedStops} from '../inventory/shared.ts';
  * - `standby`: starting or stopping standby resources.
  * - `rest`: preparing a replica on a passive node.
  * - `claim`: adopting a CARP address.
- * - `resume`: adding the addresses again after a suspension.
+ * - `resume`: adding the addresses again after the service was paused for lack of a lease.
  * - `address`: restoring addresses that another program has removed.
  */
 export interface SideOrder extends Pick<SidePlan, 'kind' | 'purpose' | 'rids' | 'order' | 'next'> {
@@ -66,6 +67,8 @@ export function beginSidePlan(
     epoch: service.epoch,
     count: service.planCount,
     rids: new Set(side.rids),
+    // `within` leaves the service's state unchanged, and `force` lets a stop include standby
+    // resources.
     within: true,
     force: true,
     stale,
@@ -74,6 +77,7 @@ export function beginSidePlan(
     resumes: side.purpose === 'resume',
     patient: side.purpose === 'address',
     ...rolesToSend(engine, service),
+    // Some agents can stop a crashed primary only by starting it first, which needs a permission.
     ...(side.purpose === 'part' && recoveryGrounds(engine, service)),
     ranHere: side.kind === 'stop' && side.purpose === 'part' && wasStartedHere(engine, service),
     standby: side.kind === 'start' && side.purpose === 'standby',
@@ -84,6 +88,7 @@ export function beginSidePlan(
   const {id, budgetMs} = plan;
   const running = {id, startedMs: engine.nowMs, budgetMs, repair: false, aborted: false};
   service.sidePlan = {...side, ...running};
+  // Update the inventory, which lists the resources that are in use on this node.
   if (side.purpose !== 'rest') notePlan(engine, service, plan);
   persistChanged(engine, service);
   runPlan(engine, service, {plan, permit, why, data: {purpose: side.purpose}});
@@ -99,9 +104,8 @@ export function closeOrder(engine: Engine, order: SidePlan['order'], final: Answ
 }
 
 /**
- * Called when an action on individual resources of the service (a "side" plan) has ended,
- * successfully or not. Records the outcome, and requests a new probe to learn the state of the
- * resources.
+ * Records the outcome of a side action that has ended, successfully or not, and requests a new
+ * probe to learn the state of the resources.
  */
 export function endSidePlan(engine: Engine, service: ServiceRuntime, ended: SideEnd): void {
   const {side, outcome, why} = ended;

@@ -7,6 +7,9 @@
  * An instance is *senior* if it ran first and has served clients throughout a partition. It then
  * raises its epoch in order to win (seniority.ts). `service.isSplitBrain` is true while a conflict
  * that has been reported lasts.
+ *
+ * The class `data` is for services whose data two instances would corrupt. The *rival* is the other
+ * node's instance, and `service.hasOutbid` is true once this node has raised its epoch against it.
  */
 
 import {announceService} from '../../state/claims.ts';
@@ -32,6 +35,7 @@ export function resolveConflict(
   service: ServiceRuntime,
   reading: TurnEvidence,
 ): boolean {
+  // Track whether clients may have lost access to this instance, which forfeits its seniority.
   noteAbsence(engine, service, reading);
   if (service.state !== 'STARTED' && service.state !== 'STARTING') return false;
   // After a freeze, the reported states may be outdated, because somebody may have moved the
@@ -82,6 +86,7 @@ export function resolveConflict(
   notice(engine, 'alarm', service, why);
   cedeOwnership(service, claim.epoch);
   service.isSplitBrain = service.hasOutbid = false;
+  // A takeover that is given back should not delay a later one through the damping of takeovers.
   forgiveTakeover(engine, service);
   announceService(engine, service);
   abortPlan(engine, service);

@@ -35,7 +35,9 @@ const moveDelayMsMax = 3_600_000;
 /** Moves a service that runs on this node if its clients cannot reach it here. */
 export function followClients(engine: Engine, service: ServiceRuntime): void {
   const {reach} = service;
+  // `engine.moves` lists the unfinished switchovers that move several services together.
   if (service.state !== 'STARTED' || engine.moves.length > 0) return;
+  // The service still runs here, so clear the flag that an earlier `move` may have set.
   noteLeaving(service, false);
   if (reach.sinceMs === null) return;
   const busy = isBusy(engine, service) ? 'another action is running' : null;
@@ -119,12 +121,14 @@ function move(engine: Engine, service: ServiceRuntime, target: number): void {
 function betterNode(engine: Engine, service: ServiceRuntime): number | string {
   const reasons: string[] = [];
   for (const node of placedNodes(engine, service)) {
+    // Never move between the main site and the disaster recovery site.
     if (node === engine.node || isAcross(service.config, engine.node, node)) continue;
     const word = reachOn(engine, service, node);
     const unmet =
       word === 'reachable'
         ? whyParentForbidsNode(service.config.placement, node)
         : reachText(node, word);
+    // `unknown` is the worst result of its readiness check with which the node is still accepted.
     const target = unmet ?? chooseTarget(engine, service, node, 'unknown');
     if (typeof target === 'number') return target;
     reasons.push(typeof target === 'string' ? target : target.text);

@@ -92,6 +92,7 @@ export const nextVersion = ({replica}: ServiceRuntime): number =>
 export function maintainReplicationRecord(engine: Engine, service: ServiceRuntime): boolean {
   const copying = copyingOf(service);
   const {copies} = service;
+  // Stop suspecting that a node has a newer record, if it is off and evidently has none.
   if (copying !== null) settleDoubts(engine, service);
   const hadEarlierQuorums = copies.earlierQuorums.length > 0;
   const before = service.replica.record;
@@ -186,8 +187,9 @@ function updateRecord(engine: Engine, service: ServiceRuntime, copying: Copying)
       earlierQuorums,
     );
   }
-  // If this daemon started the primary and still holds its lease, no other primary can be newer. So
-  // drop any suspicion that this node has missed a start elsewhere.
+  // If this daemon started the primary, rather than finding it running (`isFound`), and still holds
+  // its lease, no other primary can be newer. So drop any suspicion that this node has missed a
+  // start elsewhere (`hearWriter`).
   const isNewestPrimary =
     owner && !service.announcement.isFound && service.lease.suspension === null;
   if (isNewestPrimary && replica.mayHaveMissed() && !new NodeLease(engine).mustBeginStop(service))

@@ -42,7 +42,10 @@ function roleWithPendingHook(engine: Engine, service: ServiceRuntime): Role | nu
   const {state, config, listed, tracking} = service;
   if (config.on === undefined || config.removed === true) return null;
   if (state !== 'STOPPED' && state !== 'START_FAILED') return null;
+  // `listed` leaves out the nodes that were removed from the service.
   if (!listed.includes(engine.node)) return null;
+  // No hook runs during a freeze, or while a peer has operator instructions (*directives*) that
+  // this node has not received, because one of them could be a freeze.
   if ((frozenBy(engine, service) ?? refuseIfDirectivesMissing(engine)) !== null) return null;
   const role = roleOf(engine, service);
   return role === tracking.role ? null : role;

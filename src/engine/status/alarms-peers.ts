@@ -92,7 +92,10 @@ export function addPeerAlarms(
 /** Adds the alarm for failed links to a peer that is still reachable. */
 function addLinkAlarm(current: Map<string, Alarm>, engine: Engine, peer: PeerRuntime): void {
   const seen = healthOf(engine, peer);
+  // Raise no alarm unless a heartbeat has arrived since a link failed, because otherwise the peer
+  // itself may be failing.
   if (!seen.some((one) => isToBlame(one, seen))) return;
+  // A `held-down` link has been flapping, but works at the moment.
   const good = seen.filter(({state}) => state === 'up' || state === 'held-down').length;
   if (engine.media.length > 1 && good === 1) {
     const text = `only one of ${engine.media.length} links to ${peer.name} still works`;
@@ -141,6 +144,7 @@ function addFenceTestAlarms(current: Map<string, Alarm>, {name, fence}: PeerRunt
   }
 }
 
+/** Builds the alarm for two machines that use the same node name. */
 export function duplicateAlarm(text: string): Alarm {
   return alarmOf('DUP_NODE', text, ['uname -n', 'ha check']);
 }

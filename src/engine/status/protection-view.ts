@@ -3,6 +3,9 @@
  *
  * The *guard* is the separate process that stops or suspends services when this node's lease
  * expires. The code's *arbiter* is the manual's witness, the etcd server that stores the leases.
+ *
+ * A `keepRisk` is the reason why the guard would end services, or the watchdog would reset the
+ * node, after `ha daemon stop --keep`. It is null if there is no such risk.
  */
 
 import {guardKeepRisk} from '../proof/guard-at-exit.ts';
@@ -60,9 +63,9 @@ export function arbiterView(engine: Engine): ArbiterView | null {
 }
 
 /**
- * Returns the state of a node's lease from its entries on the witness: `present` exists while it
- * holds a lease, `member` once it has ever joined, and `mark` is another node's takeover claim
- * against it.
+ * Returns the state of a node's lease from its entries on the witness. `present` exists while it
+ * holds a lease, and `member` once it has ever joined. `mark` is written by another node that is
+ * taking over, and keeps this one from getting a new lease too early.
  */
 function leaseOf(row: ArbiterRow | undefined): ArbiterView['nodes'][number]['lease'] {
   if (row === undefined || (row.present === null && row.member === null)) return 'never-seen';

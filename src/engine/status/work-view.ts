@@ -8,6 +8,7 @@ import type {Work} from '../../state/work.ts';
  * for their target (`preparing`).
  */
 export function workOf({commandsInProgress, preparing, node, nowMs}: Engine): readonly Work[] {
+  // If a command acts on only some resources, `typed` is the verb that the operator has used.
   const running = [...commandsInProgress.values()].map(
     ({service, verb, typed = verb, actor, startedMs}) => ({
       service,
@@ -17,6 +18,7 @@ export function workOf({commandsInProgress, preparing, node, nowMs}: Engine): re
       ageMs: nowMs - startedMs,
     }),
   );
+  // Leave out a move for which no client waits here (`id` is null), and one of the whole node.
   const waiting = (preparing ?? []).flatMap(({id, command, actor, sinceMs}) =>
     id !== null && 'service' in command
       ? {service: command.service, verb: command.verb, by: actor, node, ageMs: nowMs - sinceMs}

@@ -22,7 +22,8 @@
  *
  * A heartbeat is *current* if it acknowledges a heartbeat of this daemon, which proves that it was
  * sent after this daemon started. A *claim* is a peer's report on one service. A *takeover claim*
- * is something else: the record on the witness by which this node announces a takeover.
+ * is something else: the record by which this node announces a takeover on the *witness*, the etcd
+ * server that stores the nodes' leases.
  */
 
 import type {Frame, Heard} from '../../heartbeat/types.ts';
@@ -143,8 +144,8 @@ function isConfigured({media}: Engine, id: LinkId | DiskId): boolean {
 }
 
 /**
- * Handles a sign of life from a peer. This also cancels an operator's `ha confirm-dead`. `pathMs`
- * is the longest time that the heartbeat can have been under way.
+ * Handles a sign of life from a peer. This also cancels an operator's confirmation that the peer is
+ * dead. `pathMs` is the longest time that the heartbeat can have been under way.
  */
 function noteSignOfLife(
   engine: Engine,
@@ -164,6 +165,7 @@ function noteSignOfLife(
 function slotDelayMs(engine: Engine, disk: DiskId): number {
   const found = engine.config.disks.find((one) => one.id === disk);
   const {delayMs, stallMs} = engine.config.timing;
+  // A disk adds the interval between two writes of the slot, and the time for a write and a read.
   return delayMs + stallMs + (found === undefined ? 0 : found.renewMs + 2 * found.ioMs);
 }
 
@@ -175,6 +177,7 @@ function applyFrame(engine: Engine, peer: PeerRuntime, received: ReceivedFrame):
   peer.appliedSequence = frame.sequence;
   rememberPeer(engine, peer, {frame, isCurrent: isCurrentFrame(received)});
   hearOrders(engine, peer, {frame, isCurrent: isCurrentFrame(received)});
+  // `off` lists the third nodes that the peer knows to have been fenced.
   if (frame.off !== undefined && isCurrentFrame(received)) hearOff(engine, peer, frame);
   applyNodeFlags(engine, peer, received);
   applyServiceReports(engine, peer, received);
@@ -250,6 +253,9 @@ function noteAcknowledgement(engine: Engine, peer: PeerRuntime, frame: Frame): v
     if (heard.sequence <= peer.ackSequence) continue;
     peer.ackSequence = heard.sequence;
     for (const service of engine.services) {
+      // A service may be waiting for the acknowledgement of its announced start, for a majority's
+      // reports on the lease, or for the end of a *suspension*, in which it is paused for lack of a
+      // lease.
       const waits = service.state === 'START_READY' && service.announcement.sequence > 0;
       if (waits && heard.sequence >= service.announcement.sequence) markDirty(engine, service);
       const awaitsReport = service.waiting?.reason === 'quorum-wait' && frame.lease !== undefined;

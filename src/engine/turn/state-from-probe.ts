@@ -32,6 +32,7 @@ export function stateFromProbe(
   probe: ServiceProbe,
 ): {readonly state: ProbeState; readonly cause: Cause} {
   if (probe.state === 'up') return {state: 'up', cause: cause('adopted', 'its resources are up')};
+  // After a failed stop, "down" is not believed if a resource may still run unseen (`isUnproven`).
   if (probe.state === 'down' && service.failed === 'stop' && isUnproven(probe)) {
     const detail = 'its last stop failed, and nothing proves that it has ended';
     return {state: 'unknown', cause: cause('stop-failed', detail)};
@@ -48,6 +49,7 @@ export function stateFromProbe(
   if (probe.verifiable || probe.partial) {
     return {state: 'unknown', cause: cause('waiting-for-probe', unclearDetail(probe))};
   }
+  // From here on the service cannot be checked, so its history decides.
   if (service.lastAction === null) {
     const detail =
       'the service can not be checked; it counts as stopped, because it was never started here';
@@ -106,8 +108,9 @@ function isUninstalledAtDisasterSite(
 }
 
 /**
- * Returns true if the probe shows a failure that needs a repair. A service that cannot be probed is
- * never repaired, because it may be working.
+ * Returns true if the probe shows a failure that needs a repair. `derived` is the state that the
+ * caller has concluded from the probe. A service that cannot be probed is never repaired, because
+ * it may be working.
  */
 export function needsRepair(
   service: ServiceRuntime,
@@ -119,7 +122,8 @@ export function needsRepair(
   // resource is down, there is nothing to repair.
   if (!probe.verifiable || (dead.length === 0 && probe.resources.length > 0)) return false;
   // A repair is needed if the service is down or partly broken, or if it counts as up although a
-  // resource, such as an optional one, has failed.
+  // resource, such as an optional one, has failed. A resource is *unfit* if it is up but does not
+  // work, and cannot be restarted alone.
   const isPartlyBroken = probe.partial || dead.some((one) => one.broken === true || isUnfit(one));
   const isUpDespiteFailure = probe.state === 'up' && dead.length > 0;
   return derived === 'down' || isPartlyBroken || isUpDespiteFailure;

@@ -32,16 +32,23 @@ export interface Admitted {
   readonly leader: string | null;
 }
 
-/** Classifies the data directory, and throws if the server must not be started on it. */
+/**
+ * Classifies the data directory, and throws if the server must not be started on it. `isStart` is
+ * true for a real start, which may wait for the other nodes' reports on their data, and false for a
+ * readiness check, which does not wait.
+ */
 export async function admit(server: Server, isStart = false): Promise<Admitted> {
   const {resource} = server;
   const {data, programs} = resource;
+  // `major` is the version of the installed programs, and `stored` below is that of the data.
+  // `primary` is the remote primary's status, or a `PgFailure` if there is none.
   const [major, primary] = await Promise.all([
     majorOf(server),
     remotePrimaryStatus(server).catch(asPgFailure),
   ]);
   const leader = primary instanceof PgFailure ? null : server.remotePrimary;
   const stored = await storedMajor(server);
+  // Without local data, a primary of the same version is needed to clone from.
   if (stored === null) {
     if (primary instanceof PgFailure)
       throw new PgFailure(
@@ -55,6 +62,7 @@ export async function admit(server: Server, isStart = false): Promise<Admitted> 
     );
   }
   if (stored !== major) {
+    // An old replica may be replaced once the programs and the primary have both been upgraded.
     const isUpgraded = stored < major && !(primary instanceof PgFailure) && primary.major === major;
     if (isUpgraded && !(await isUnmanagedPrimary(server))) return {data: 'outgrown', leader};
     throw new PgFailure(
@@ -68,6 +76,8 @@ export async function admit(server: Server, isStart = false): Promise<Admitted> 
   if (mayFetch && (await isUnusedData(server, control))) return {data: 'unused', leader};
   const isNew = await isUnmanagedPrimary(server);
   const remedy = 'if it is not needed, move it away, and a copy is fetched';
+  // The data must belong to the same database as the primary. Without a primary, data that ha has
+  // never managed must be shown to be the service's real database.
   if (!(primary instanceof PgFailure)) {
     const mismatch = identityMismatch({system, major}, primary, leader!);
     if (mismatch !== null) throw new PgFailure('mismatch', `${data} ${mismatch}; ${remedy}`);
@@ -81,6 +91,7 @@ export async function admit(server: Server, isStart = false): Promise<Admitted> 
   return {data: isNew ? 'newcomer' : 'copy', leader};
 }
 
+/** Returns true if the data is set up for a recovery from a backup, and not as a standby. */
 async function awaitsRecovery(server: Server): Promise<boolean> {
   return (await hasFile(server, 'recovery.signal')) && !(await hasFile(server, 'standby.signal'));
 }
@@ -95,6 +106,7 @@ export async function remotePrimaryStatus(server: Server): Promise<PgStatus> {
   return look;
 }
 
+/** Returns the major version of the installed programs, and throws if it is too old. */
 async function majorOf(server: Server): Promise<number> {
   const major = Number(/\) (\d+)/.exec(await server.program('pg_ctl', ['--version']))?.[1]);
   if (major >= majorMin) return major;
@@ -104,7 +116,10 @@ async function majorOf(server: Server): Promise<number> {
   );
 }
 
-/** Returns the data directory's major version, or null if the directory is missing or empty. */
+/**
+ * Returns the data directory's major version, or null if the directory is missing or empty. Throws
+ * if it holds something else, or is a symbolic link or a mount point.
+ */
 async function storedMajor(server: Server): Promise<number | null> {
   const {data} = server.resource;
   const found = await onDisk(`list ${data}`, () =>

@@ -5,6 +5,9 @@
  * Before such data may become the primary, the daemons exchange reports on their data directories
  * to make sure that it is the right database. An existing standby has its former replication
  * settings commented out, and cannot be promoted without `--force` until it has caught up.
+ *
+ * The report on a data directory also says whether ha has had to raise limits such as
+ * `max_connections` on this node. That is unrelated to an adoption.
  */
 
 import {readOrNull} from '../../../base/common/fields.ts';
@@ -64,6 +67,7 @@ export async function reportDataDirectory(
  */
 async function raisedLimitsState(server: Server): Promise<'needed' | 'needless' | null> {
   const here = server.resource.carried?.settings ? await findPostmaster(server) : null;
+  // ha passes each raised limit as `name=value` on the postmaster's command line.
   const words = here?.isOurs === true ? await os.processes.wordsOf(here.pid) : null;
   const raised = (words ?? [])
     .map((word) => word.split('=')[0]!)
@@ -165,8 +169,9 @@ export async function dropFormerSettings(server: Server): Promise<void> {
   );
   const isStandby =
     (await hasFile(server, 'standby.signal')) && !(await hasFile(server, primaryMarkerFile));
-  // A standby comes from an earlier setup if it has its own upstream, or its own slot and was last
-  // started by something other than ha.
+  // A standby comes from an earlier setup if it has its own upstream (`follows`), or if it has its
+  // own slot and was last started by something other than ha. The outer condition avoids looking up
+  // the slot where it cannot matter.
   if (isStandby && (follows || wasStartedByHa !== true) && !(await isAdoptionPending(server))) {
     const slot = await settingOf(server, 'primary_slot_name', usersFile(server));
     const script = 'printf %s "$2" >"$1" && sync "$1"';

@@ -1,6 +1,10 @@
 /**
  * Tests whether the primary can still flush a commit to its disk. The test write does not wait for
  * any standby. rules/health.ts decides when a test is due, and when it has stalled.
+ *
+ * `own` is the status of the local server, and `here` is its postmaster process. Between probes,
+ * `run.flushProgress` holds the last flush position and for how long it has not changed, and
+ * `run.testWrite` holds the test that is still running.
  */
 
 import {Deadline} from '../../../base/os/deadline.ts';
@@ -21,6 +25,10 @@ const writerMs = 3_000;
  */
 const testWriteMs = 86_400_000;
 
+/**
+ * A problem with a test write. `hasFailed` is true only if the write has hung for so long that the
+ * primary counts as unable to commit. A write that is slow or returns an error is just a warning.
+ */
 export interface Stall {
   readonly why: string;
   readonly hasFailed: boolean;
@@ -54,6 +62,7 @@ export async function startTestWriteIfDue(
   own: PgStatus,
 ): Promise<void> {
   const {run} = server.memory;
+  // A test of the kind `write` only writes a file, and one of the kind `commit` also flushes WAL.
   const kind =
     run.testWrite || !run.flushProgress
       ? null

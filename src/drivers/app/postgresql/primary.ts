@@ -6,6 +6,15 @@
  *
  * A standby is added to the setting before it is reported, and is removed from the setting only
  * after the record has dropped it. rules/sync-standbys.ts decides each step.
+ *
+ * A *quorum* is a set of standbys (`copies`) and the number of them that must acknowledge a commit
+ * (`acks`). The *primary marker* (`own.mark`) is a file which shows that this data has run as the
+ * primary, and whether it may have commits that no standby has (`isAlone`).
+ *
+ * `own` is the status of the local server, and `here` is its postmaster process, which `isOurs` if
+ * ha has started it. `memory.run` holds what the daemon remembers between probes, including each
+ * standby's progress (`paces`). In `context.roles`, `living` lists the reachable nodes, and `out`
+ * those that are known to be off or shut down.
  */
 
 import {implies, isSameQuorum, type Quorum} from '../../../base/common/copy-record.ts';
@@ -57,6 +66,7 @@ import {watchPrimary} from './watch.ts';
  * continues.
  */
 const briefWaitMs = 1_000;
+/** The time limit of a checkpoint that runs in the background. */
 const checkpointMs = 3_600_000;
 const downAsStandby = answer('down', 'this copy is a standby');
 
@@ -88,6 +98,8 @@ export async function probePrimary(server: Server): Promise<ProbeOutcome> {
       quorum: noSyncStandbys,
     };
   }
+  // From here on the server is a primary that ha has promoted. `full` is why its disk cannot be
+  // written, and `stall` describes a test write that is slow or has failed. Both are normally null.
   const full = await whyDiskUnwritable(server, own.segmentBytes);
   if (!mayManageReplication(server)) return answer('up', 'this copy writes');
   const stall = trackFlushStall(server, own);
@@ -208,7 +220,8 @@ async function adjustSyncStandbys(
   // This updates `run.shown`, and the quorum to report (`run.told`).
   Object.assign(run, known, {position: first.position});
   run.proposedMs = isSameQuorum(awaited, wanted) ? null : (run.proposedMs ?? performance.now());
-  // Commits are not waiting for any standby, so `awaitSyncCheckpoint` will need a new checkpoint.
+  // Commits are not waiting for any standby, so `awaitSyncCheckpoint` will need a new checkpoint
+  // (`run.barrier`).
   if (!isApplied || before.acks === 0) run.barrier = null;
   // Each removal is counted, so that a flapping standby is not added back at once.
   for (const node of before.copies.filter((one) => !awaited.copies.includes(one))) {
@@ -277,7 +290,8 @@ async function manageReplication(
 /** Returns the quorum that commits should wait for, leaving out stuck and flapping standbys. */
 function desiredQuorum(server: Server, own: SyncRepStatus, awaited: Quorum): Quorum {
   const {service, roles} = server.context;
-  // peer 0.4: a peer may run 0.3, which takes over only if every standby has every commit.
+  // peer 0.4: this is compatibility code for a rolling upgrade. With `isMixed`, a peer may run
+  // release 0.3, which takes over only if every standby has every commit.
   const isMixed = roles?.isMixed === true;
   const others = server.others.filter((node) => isMixed || server.allowsSyncWith(node));
   // If clients cannot reach this primary, dropping a stuck standby would help nobody, and would
@@ -338,6 +352,7 @@ async function confirmQuorum(
   const shown = run.shown ?? noSyncStandbys;
   if (!implies(shown, awaited)) {
     if (shown.acks === 0 && !(await awaitSyncCheckpoint(server, here))) return;
+    // The target is the primary's position at the first query, because the primary keeps writing.
     let end: number | undefined;
     const hasAll = await server.until(briefWaitMs, async () => {
       const now = await server.look(here);

@@ -72,6 +72,7 @@ export async function readiness(server: Server): Promise<Readiness> {
   const candidate = await collectCandidate(server, here);
   const {own, record} = candidate;
   const obstacle = own.writes ? null : promotionObstacle(candidate);
+  // `isSettled` means that the standby has replayed all its local WAL, so its position is known.
   const mayGetMoreWal = own.isSettled ? mayStillGrow(server, candidate) : !own.writes;
   // Without a replication record no score is reported, because the right node to promote may run
   // release 0.3, which has no score.
@@ -83,8 +84,9 @@ export async function readiness(server: Server): Promise<Readiness> {
   const found = mayGetMoreWal
     ? unknown('its copy may still get WAL')
     : ready('no copy that counts is further');
-  // There is no primary to compare with now, so the last warning is repeated. Another standby may
-  // be able to serve more of the clients.
+  // There is no primary to compare with now, so the last warning of `clientObstacle` is repeated,
+  // unless this data was itself the primary (`own.mark`). Another standby may be able to serve more
+  // of the clients.
   const warning = own.mark === null && !mayGetMoreWal ? server.memory.warning : null;
   return {...((await localObstacle(server, own)) ?? warning ?? found), ...measured};
 }
@@ -141,6 +143,7 @@ async function localObstacle(server: Server, own: PgReplicaStatus): Promise<Read
 /** Checks the readiness of a standby while another node is the primary. */
 async function readinessWithPrimary(server: Server, here: Postmaster): Promise<Readiness> {
   const leader = server.remotePrimary!;
+  // Wait for a running attempt to point the standby at the primary (standby.ts).
   await server.memory.run.following;
   const own = await localReplicaStatus(server, here, localPgStatus);
   const primary = await remotePrimaryStatus(server).catch(asPgFailure);
@@ -157,7 +160,9 @@ async function readinessWithPrimary(server: Server, here: Postmaster): Promise<R
   if (localFault !== null) return localFault;
   const bytes = isInSync ? 0 : (server.memory.run.lagBytes ?? 0);
   // The replica can follow the primary. The remaining checks are whether it is connected, has
-  // caught up, is synchronous, would serve all clients, and has all replication slots.
+  // caught up, is synchronous, would serve all clients, and has all replication slots. `copy`
+  // describes it as a consistent replica (`isWhole`) that is `bytes` behind, and `copyReadiness`
+  // rates it by whether replication is `flowing` or `cut`.
   const copy = {writer: leader, isWhole: true, lacks: {bytes}};
   if (standbyOf(primary, server.node) === undefined) {
     // A faulty settings file may have kept the server from loading its new `primary_conninfo`.

@@ -84,6 +84,7 @@ async function follow(server: Server, here: Postmaster, own: PgReplicaStatus): P
   if (!hasSlot) await server.sql(leader, renewSlots([node]));
   if (isQueriedStatus(own)) await noteSenderTimeout(server, here);
   const via = await streamAddress(server, own, primary);
+  // `awaited` is the list of synchronous standbys, which takes effect only after a promotion.
   const isNew = writeSettings(server, {awaited: allOf(server.others), follows: leader, via});
   if (isNew || !own.receives) reload(here);
   await recordLagAndCheckSync(
@@ -113,6 +114,8 @@ function repairIfStuck(
   primary: PgStatus,
 ): ReplicaRepair | null {
   const {position} = own;
+  // The clock runs only once the standby has replayed its local WAL and asked for more
+  // (`hasAsked`).
   if (own.isPaused || !own.hasAsked || position >= primary.position) run.stuck = null;
   else if (run.stuck?.position !== position) run.stuck = {position, sinceMs: performance.now()};
   if (!run.stuck || performance.now() - run.stuck.sinceMs < stuckMs) return null;
@@ -121,7 +124,8 @@ function repairIfStuck(
 
 /**
  * Records the replication lag. Returns true if this standby has caught up and is synchronous. A
- * standby that is configured as asynchronous only needs to have caught up.
+ * standby that is configured as asynchronous only needs to have caught up. If the result is true
+ * for a standby that was set up without ha, this also completes its adoption (adopt.ts).
  */
 export async function recordLagAndCheckSync(
   server: Server,

@@ -7,8 +7,9 @@ import {slotOf, sourceIn} from './rules/settings.ts';
 import type {Server} from './server.ts';
 
 /**
- * Returns the address for `primary_conninfo`, and keeps the current one for as long as it works.
- * `primary` is the status of the current primary.
+ * Returns the address for `primary_conninfo`, and keeps the current one for as long as it works. If
+ * the address changes, this also terminates the standby's old connection on the primary. `own` is
+ * the status of the local standby, and `primary` that of the current primary.
  */
 export async function streamAddress(
   server: Server,
@@ -17,12 +18,16 @@ export async function streamAddress(
 ): Promise<string> {
   const leader = server.remotePrimary!;
   const route = server.routeTo(leader);
+  // `present` is the address in the settings now, and is null if they do not follow this primary.
+  // `best` is the address that ha would choose now.
   const present = sourceIn(readSettings(server), server, leader);
   const best = server.hostOf(leader);
   if (present === null) return best;
-  const isListed = standbyOf(primary, server.node) !== undefined;
-  if (isListed && own.receives && route.mayKeep(present)) return present;
-  if (present === best && !isListed) route.doubt();
+  const isConnected = standbyOf(primary, server.node) !== undefined;
+  if (isConnected && own.receives && route.mayKeep(present)) return present;
+  // The standby is not connected although it uses the best address, so make the next login test
+  // again at which address replication is allowed.
+  if (present === best && !isConnected) route.doubt();
   if (present === best) return best;
   server.context.log(`the WAL of ${leader} now comes from ${best}, and not from ${present}`);
   // The WAL sender on the failed network would otherwise hold the slot until `wal_sender_timeout`.
