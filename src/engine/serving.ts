@@ -2,6 +2,9 @@
  * Computes until when the HTTP health endpoint may report each service as healthy to load
  * balancers. The endpoint runs in its own process and outlives the daemon, so each report needs an
  * expiry time. A report always expires before another node is allowed to start the service.
+ *
+ * The expiry time is normally the moment at which the *guard*, the process that enforces this
+ * node's lease, would begin to stop or suspend (pause) the service.
  */
 
 import type {ClusterConfig} from '../config/types.ts';
@@ -29,8 +32,10 @@ export function shortestDeadMs({timing, links}: ClusterConfig): number {
  */
 export function keepEndMs({leaving, standing, node, keepMs}: Engine): number | null {
   if (leaving !== 'keeping') return null;
+  // The maintenance is stored among the operator's directives (orders), with the kind `keep`.
   const orders = ordersAbout(standing.record, null);
   const untilMs = orders.find((one) => one.kind === 'keep' && one.node === node)?.info.untilMs;
+  // Peers respect a maintenance for at most `keepingMsMax`, so cut off the excess.
   return untilMs == null ? null : untilMs - Math.max(0, keepMs - keepingMsMax);
 }
 
@@ -63,6 +68,8 @@ export function servingNow(
       isStalled || service.state === 'UNKNOWN' ? previousStates.get(name) : service.state;
     if (word === undefined) return [];
     const untilMs = guardActsMs(engine, service, nodeLease) ?? defaultExpiryMs;
+    // With `lease = short`, the guard may request the long lease, and the endpoint then extends the
+    // report. `shortMs` is when the lease last became short, and only a request since then counts.
     const {isShort, shortMs} = engine.ownLease;
     return [
       {service: name, word, untilMs, ...(isShort && willSuspend(engine, service) && {shortMs})},
@@ -73,8 +80,8 @@ export function servingNow(
 /** Returns true if the service appears to be running here without a serious fault. */
 function seemsWell(engine: Engine, service: ServiceRuntime): boolean {
   const {state, probe, faults, config} = service;
-  // In the state UNKNOWN, as after a daemon restart, the service counts as well unless something
-  // speaks against it.
+  // In the state UNKNOWN, as after a daemon restart, the service counts as well unless its probe
+  // was inconclusive, a start or stop was interrupted, it is suspended, or a peer runs it.
   if (state === 'UNKNOWN') {
     if (probe?.state === 'unknown' || (service.interrupted ?? service.lease.suspension) !== null)
       return false;
@@ -98,6 +105,8 @@ function guardActsMs(
   service: ServiceRuntime,
   nodeLease: BothLeases,
 ): number | null {
+  // `lastMs` is the deadline that the guard was last given. A suspension happens at that time,
+  // whereas a normal stop begins earlier, at `stopMs`.
   const lastMs = engine.guard.deadlines.get(service.config.name);
   if (lastMs === undefined) return null;
   if (!nodeLease.presumed.appliesTo(service) || willSuspend(engine, service)) return lastMs;

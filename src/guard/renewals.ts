@@ -24,9 +24,13 @@ export interface SharedMemory {
  * The memory holds the time of the guard's last read, followed by two slots. The slots are written
  * alternately, so that one is intact while the other is being written. A slot holds a checksum, the
  * ticket, the renewal's serial number, when it was issued, the times for the guard's own request
- * for a longer lease (`ask`), and the `stopMs` and `endMs` of each deadline.
+ * for a longer lease (`ask`), and for each deadline the time at which the guard begins to stop the
+ * service (`stopMs`) and the time at which it kills or suspends it (`endMs`).
  */
 const slotSize = 255;
+const ticketAt = 1;
+const serialAt = 2;
+const issuedAt = 3;
 const askAt = 4;
 const headSize = askAt + leaseRequestTimeKeys.length;
 export const sharedSize = 1 + 2 * slotSize;
@@ -66,6 +70,7 @@ export class RenewalWriter {
   silentMs(nowMs: number): number {
     const last = this.#last?.order;
     if (this.#ticket === undefined || last === undefined) return 0;
+    // The daemon is late if it has issued no order for `quietMs`.
     if (nowMs > last.atMs + last.quietMs || !this.#memory.read(0, this.#guardReadMs)) return 0;
     return Math.min(overdueMs, Math.max(0, nowMs - this.#guardReadMs[0]!));
   }
@@ -88,7 +93,7 @@ export class RenewalWriter {
         order.atMs,
         ...leaseRequestTimeKeys.map((name) => order.ask?.[name] ?? 0),
       ],
-      1,
+      ticketAt,
     );
     order.terms.forEach(({stopMs, endMs}, at) => slot.set([stopMs, endMs], headSize + 2 * at));
     slot[0] = checksumOfSlot(slot);
@@ -152,7 +157,10 @@ export class RenewalReader {
     return this.#order === null ? undefined : this.#ticket;
   }
 
-  /** Returns the latest renewal, or null if there is no new one. */
+  /**
+   * Returns the latest renewal, or null if there is no new one. It also writes the time of this
+   * read to the memory, which shows the daemon that the guard is alive.
+   */
   read(nowMs: number): Renewal | null {
     const before = this.#order;
     if (before === null) return null;
@@ -162,15 +170,16 @@ export class RenewalReader {
       // After a failed read, the guard does not record its read time, so the daemon falls back to
       // messages.
       if (!this.#memory.read(at, slot)) return null;
-      // Use the slot with our ticket (index 1), the highest serial number (2) and a valid checksum.
-      if (slot[1] !== this.#ticket || slot[2]! <= (newest?.[2] ?? this.#serial)) continue;
+      // Use the slot with our ticket, the highest serial number and a valid checksum.
+      const newestSerial = newest?.[serialAt] ?? this.#serial;
+      if (slot[ticketAt] !== this.#ticket || slot[serialAt]! <= newestSerial) continue;
       if (slot[0] === checksumOfSlot(slot)) newest = slot;
     }
     this.#memory.write(0, Float64Array.of(nowMs));
     if (newest === null) return null;
-    this.#serial = newest[2]!;
+    this.#serial = newest[serialAt]!;
     this.#order = withTimes(before, newest);
-    return {order: this.#order, atMs: newest[3]!, movedMs: leastMoveMs(this.#order, before)};
+    return {order: this.#order, atMs: newest[issuedAt]!, movedMs: leastMoveMs(this.#order, before)};
   }
 }
 
@@ -191,6 +200,7 @@ function withTimes(order: GuardOrder, slot: Float64Array): GuardOrder {
  * a node whose peers are all off are rare, so they are always sent as messages.
  */
 function isRenewable({terms, released, resumed, isAlone}: GuardOrder): boolean {
+  // `others` means that `terms` is the complete list of deadlines.
   if (released !== 'others' || resumed !== undefined || isAlone === true) return false;
   const isPlain = terms.every((one) => !one.isStopping && !(one.isSuspended ?? one.isTaken));
   return isPlain && headSize + 2 * terms.length <= slotSize;

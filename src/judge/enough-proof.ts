@@ -1,6 +1,7 @@
 /**
- * Compares the proof that an unreachable peer has stopped with the proof that a service's class
- * needs (rules D3 and D4 of docs/reference/rules.md).
+ * Compares the proof that an unreachable peer has stopped with the proof that a service needs
+ * (rules D3 and D4 of docs/reference/rules.md). The service's *class* is the setting that says how
+ * much harm a split brain would do, and so which proof it needs.
  *
  * The levels of proof are:
  * - P0: the peer is unreachable (enough for class `none`).
@@ -27,7 +28,8 @@ export function isProofEnough({serviceClass}: JudgeInput, {proof}: RuleDecision)
 /**
  * Decides the takeover if the peer is not going to be fenced. The best remaining proof is that the
  * peer's lease has expired. Without that, there is only the weak proof that this node's own network
- * works, which suggests that the fault is at the peer.
+ * works, which suggests that the fault is at the peer. `lease` is the decision that follows from
+ * the peer's leases alone, if there is one.
  */
 export function judgeWithoutFencing(
   question: JudgeInput,

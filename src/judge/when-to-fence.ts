@@ -8,7 +8,8 @@
  * 2. It has answered a heartbeat of this daemon (`heardThisLife`), and takeovers are automatic.
  * 3. The peer has not announced maintenance (`keepingMs`), and holds no lease on the witness
  *    (`arbiter`).
- * 4. The service needs at least the proof P2, as the classes `exclusive` and `data` do.
+ * 4. The service may be taken over only with proof that the peer has stopped it, that is, at least
+ *    an expired lease (proof level P2). That is so for the service classes `exclusive` and `data`.
  * 5. Nothing suggests that this node is the one that is cut off.
  *
  * For example, node1 and node2 lose contact, and node1 also cannot read the heartbeat disk. Only
@@ -20,17 +21,19 @@ import type {JudgeInput} from './types.ts';
 
 /**
  * Returns the decision to fence the peer (rule D10), or null. A node with faults of its own never
- * fences, because it may be the one that is cut off. Despite its name, `disk` is the combined
- * decision from the leases on the disks, the witness and the quorum.
+ * fences, because it may be the one that is cut off. `lease` is the combined decision from the
+ * peer's leases on the disks, the witness and the quorum.
  */
-export function judgeFence(question: JudgeInput, disk: RuleDecision | null): RuleDecision | null {
+export function judgeFence(question: JudgeInput, lease: RuleDecision | null): RuleDecision | null {
   const {peer} = question;
-  const rest = disk?.decision === 'wait' && disk.waitMs !== undefined ? {waitMs: disk.waitMs} : {};
+  // Keep the time at which the decision from the leases may change, so that it is made again then.
+  const rest =
+    lease?.decision === 'wait' && lease.waitMs !== undefined ? {waitMs: lease.waitMs} : {};
   const base = {decision: 'fence', reason: 'fencing', clauses: ['D10'], ...rest} as const;
   // If the peer is already being fenced, perhaps on an operator's command, this node waits for the
   // result.
   if (peer.fence === 'pending') return {...base, detail: `${peer.node} is being fenced`};
-  if (!isToBeFenced(question) || mayBeCutOff(question, disk)) return null;
+  if (!isToBeFenced(question) || mayBeCutOff(question, lease)) return null;
   return {...base, detail: `${peer.node} is silent and will be fenced`};
 }
 
@@ -44,8 +47,8 @@ function isToBeFenced({peer, serviceClass, takeover}: JudgeInput): boolean {
 }
 
 /** Returns true if this node, rather than the peer, may be the one that has lost contact. */
-function mayBeCutOff({own}: JudgeInput, disk: RuleDecision | null): boolean {
-  return own.isolated || own.pingReachable === false || lacksMedium(disk);
+function mayBeCutOff({own}: JudgeInput, lease: RuleDecision | null): boolean {
+  return own.isolated || own.pingReachable === false || lacksMedium(lease);
 }
 
 /**

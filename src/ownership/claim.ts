@@ -10,9 +10,11 @@
  * arbiter.ts has the equivalent for the witness. Note that `claimOf` is unrelated to takeover
  * claims: it returns what a peer last reported about a service.
  *
- * A node's `slot` also shows which lease it has. `ownLease.unaware` lists the disks that may still
- * show our lease as short (`lease = short`), because they have not confirmed our request for the
- * long one.
+ * A node's slot also shows whether it has the short lease (`lease = short`) or has requested the
+ * long one. `ownLease.unaware` lists the disks that may still show our lease as short.
+ *
+ * An *epoch* numbers the starts of a service, like a term in Raft. A comment that begins with "peer
+ * 0.4" describes a provision for peers that run that release.
  */
 
 import {isDown} from '../state/claims.ts';
@@ -36,8 +38,9 @@ export function hasClaimed({config, media}: Engine, {announcement}: ServiceRunti
 
 /**
  * Returns true if the disks show that an unreachable peer has made no takeover claim for a service
- * that is suspended on this node. A disk counts only if this node has renewed its lease there since
- * the suspension, has read the disk after that, and has not found it replaced or restored.
+ * that is suspended on this node. A majority of the disks must count. A disk counts only if this
+ * node has renewed the long lease there since the suspension (`endMs`), has read the disk after
+ * that, and has not found it replaced or restored.
  */
 export function findsNoClaim(engine: Engine, service: ServiceRuntime, peer: PeerRuntime): boolean {
   const {endMs} = service.lease.suspension!;
@@ -83,15 +86,16 @@ function lastHeartbeatPrecedes({config}: Engine, peer: PeerRuntime, endMs: numbe
  * A start that has already ended needs no check here, because it would show as a higher epoch.
  */
 function reportsNoStart(engine: Engine, service: ServiceRuntime, peer: PeerRuntime): boolean {
-  const claim = claimOf(service, peer);
+  const report = claimOf(service, peer);
   // The report is useless if the peer may have lost its saved state (`unseen`), if we lack some of
   // its reports (not `complete`), or if it may have a different configuration (`isSkewed`).
-  if (claim === undefined || claim.unseen === true || !peer.complete || peer.isSkewed) return false;
+  if (report === undefined || report.unseen === true || !peer.complete || peer.isSkewed)
+    return false;
   // peer 0.4: its slot may lag behind its state, so the slot is known to hold the peer's last
   // report only if it announces a clean shutdown.
   const isLastReport = peer.storesClaims || endsWithCleanShutdown(engine, peer);
   // UNKNOWN means that the peer has not probed the service yet. That is harmless unless the peer
   // owns the service under the current epoch.
-  const isUnprobed = claim.state === 'UNKNOWN' && (!claim.owner || claim.epoch < service.epoch);
-  return isLastReport && (isDown(claim.state) || isUnprobed);
+  const isUnprobed = report.state === 'UNKNOWN' && (!report.owner || report.epoch < service.epoch);
+  return isLastReport && (isDown(report.state) || isUnprobed);
 }

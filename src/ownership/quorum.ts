@@ -18,7 +18,7 @@ import type {NodeName} from '../base/common/ids.ts';
 /**
  * Returns true if the peer is excluded from the quorum and from all other counts, because an
  * operator has confirmed that it is dead. The confirmation must date from this machine's current
- * boot: see outdated-endings.ts.
+ * boot, because the peer may have returned while this machine was off (see outdated-endings.ts).
  */
 export function isExcludedAsDead({bootId}: Engine, {confirmedDead}: PeerRuntime): boolean {
   return confirmedDead?.bootId === bootId;
@@ -76,10 +76,16 @@ export function hasQuorum(engine: Engine): boolean | null {
 }
 
 /**
- * Returns the time until which quorum allows this node to run services. Each peer grants one lease
- * period, counted from when we sent the last heartbeat that it has acknowledged. A peer that has
- * not confirmed our request for the long lease (`unaware`) grants only the short lease, which ends
- * within the dead time. Returns -Infinity if quorum does not act as a lease.
+ * Returns the time until which quorum allows this node to run services, or -Infinity if quorum does
+ * not act as a lease. Each peer grants one lease period, counted from when we sent the last
+ * heartbeat that it has acknowledged (`echoSentMs`).
+ *
+ * With `lease = short`, a node normally has a short lease, which ends within the dead time, and
+ * must request the long one. A peer that is not known to have received that request (`unaware`)
+ * grants only the short lease.
+ *
+ * With the basis `presumed`, a new daemon is assumed to have had quorum at its start. With
+ * `proven`, only real acknowledgements count.
  */
 export function quorumLeaseEndMs(
   engine: Engine,
@@ -126,8 +132,9 @@ function ofMajority(engine: Engine, ownMs: number, othersMs: readonly number[]):
 }
 
 /**
- * Collects for how long this node, and each node that acknowledges our heartbeats, has received no
- * heartbeat from the peer. Returns null if quorum does not act as a lease.
+ * Collects the evidence that a peer has lost quorum, and so its lease. `quietMs` says for how long
+ * this node, and each node that acknowledges our heartbeats, has received no heartbeat from the
+ * peer. Returns null if quorum does not act as a lease.
  */
 export function quorumEvidence(
   engine: Engine,

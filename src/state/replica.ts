@@ -93,7 +93,8 @@ export class Replica {
 
   /**
    * Returns true if `node` may have started the service without this node's knowledge. If `node` is
-   * omitted, it returns true if any node may have.
+   * omitted, it returns true if any node may have. A `leased` doubt does not count, because it is
+   * about a node that is already known to be the primary.
    */
   mayHaveMissed(node?: NodeName): boolean {
     return [...this.#doubts].some(
@@ -101,7 +102,10 @@ export class Replica {
     );
   }
 
-  /** Raises a doubt about each of the nodes, because this node has lost its lease. */
+  /**
+   * Raises a doubt about each of the nodes, because this node has lost its lease, so that any of
+   * them may have taken the service over.
+   */
   lapse(nodes: readonly NodeName[], nowMs: number): void {
     for (const node of nodes) {
       // An `unheard` doubt stays as it is. An existing doubt keeps its start time if it is already
@@ -129,8 +133,9 @@ export class Replica {
   }
 
   /**
-   * Clears the doubts that a running primary resolves, because it has the newest record. Call this
-   * after its record was passed to `believe`.
+   * Clears `isUnsure` and all doubts except the `leased` ones, because a running primary has
+   * reported its record, which is the newest one. Call this after that record was passed to
+   * `believe`.
    */
   hearWriter(): void {
     for (const [node, {cause}] of this.#doubts) if (cause !== 'leased') this.#doubts.delete(node);

@@ -18,6 +18,7 @@ import type {ResourceBase} from '../config/declare/base.ts';
 
 /** The details about a service that only its own node knows. */
 export interface LocalInstanceView {
+  /** Why the service is in its current state. */
   readonly cause: Cause;
   /** What the service waits for. Null if it does not wait. */
   readonly waiting: Cause | null;

@@ -52,6 +52,8 @@ export function admit(files: ClusterConfig, known: Engine | Starting): Admission
     if (isSame || files.digest === known.saved.node.configDigest) return {way: 'use'};
     return {way: mayRunHere(known) || dropsMetNode(files, known) ? 'propose' : 'try'};
   }
+  // Refuse files that remove a node that may still run services, that allow only one instance of a
+  // service that may now run on several nodes, or that give a service a name that is not free here.
   const lines =
     unprovenNode(files, known) ?? topologyBarrier(known, files) ?? findNameConflict(known, files);
   return lines === null ? {way: isSame ? 'use' : 'propose'} : {way: 'refuse', lines};

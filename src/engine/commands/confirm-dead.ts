@@ -6,7 +6,9 @@
  *
  * A confirmation applies to one incarnation of the node, that is, to one run of its daemon. It can
  * also replace the lease that this node would normally need to run services, but only until this
- * node reboots. To "lift" a confirmation is to cancel it for all nodes.
+ * node reboots. To "lift" a confirmation is to cancel it for all nodes. `engine.standing` holds the
+ * stored orders, and its map `learned` says when this node learned of each confirmation that it has
+ * yet to apply.
  */
 
 import type {CommandSender, Command} from '../../state/commands.ts';
@@ -56,6 +58,7 @@ export function confirmDead(
     ? `. This node has no lease, so do not start ${node} again before its heartbeat links work`
     : '';
   const text = `${node} counts as dead until it is heard again${caution}`;
+  // If the command has `on`, the reply waits until all reachable nodes have the order.
   if (on === undefined) reply(engine, asked.id, answer(exitCodes.done, text));
   else awaitNodes(engine, asked, answer(exitCodes.done, text), {dead: node});
 }
@@ -90,9 +93,10 @@ export function obeyConfirmations(engine: Engine): void {
 /**
  * Applies a confirmation from another node if that is safe. Returns true if the confirmation
  * stands, even if it cannot be applied yet. Returns false if it must be lifted, because the peer
- * has shown a new sign of life or still seems alive after `patienceMs`. This node may have received
- * the peer's last heartbeat a moment later than the confirming node did. A sign of life that is
- * older than the confirmation therefore only delays it.
+ * has shown a new sign of life or still seems alive after `patienceMs`.
+ *
+ * This node may have received the peer's last heartbeat a moment later than the confirming node
+ * did. A sign of life that is older than the confirmation therefore only delays it.
  */
 function applyForeignConfirmation(
   engine: Engine,
@@ -105,6 +109,8 @@ function applyForeignConfirmation(
   standing.learned.set(id, learned);
   if (refusalOf(engine, peer, info.by) !== null) {
     const ageMs = nowMs - learned.atMs;
+    // Keep waiting only if the peer's last heartbeat is older than our knowledge of the
+    // confirmation, and for at most `patienceMs`.
     return ageMs <= Math.min(heardAgeMs(engine, peer) ?? Infinity, patienceMs(engine));
   }
   // The confirmation does not cover a daemon that the peer has started since.

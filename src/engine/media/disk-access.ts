@@ -2,6 +2,9 @@
  * Verifies a heartbeat disk or bucket on each read and write. Two checks decide whether such a
  * *medium* can be trusted to store leases: history.ts detects that it was replaced or restored, and
  * receipts.ts detects that the nodes do not see the same data in it.
+ *
+ * `trust` holds what these checks have found out about one medium. A medium that is *disqualified*
+ * is not used until an operator resets it.
  */
 
 import type {DiskId} from '../../base/common/ids.ts';
@@ -32,8 +35,9 @@ export function noteSlotVersion(
 }
 
 /**
- * Returns the incarnation and sequence number in a slot's first record. Returns null if the record
- * has no valid signature, because its numbers could then be anything.
+ * Returns the version in a slot's first record, which consists of the incarnation (the run of the
+ * peer's daemon) and the heartbeat's sequence number. A blank slot has `noVersion`. Returns null if
+ * the record has no valid signature, because its numbers could then be anything.
  */
 function versionOf(record: Uint8Array, got: ReceivedSlot): Version | null {
   if (record.length === recordBytes && isZero(record, 0)) return noVersion;

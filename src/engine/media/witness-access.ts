@@ -6,7 +6,11 @@
  *
  * A response has one `row` for each node. In it, `present` is the entry that exists while the node
  * holds a lease, and `member` is the permanent entry that the node wrote when it joined. `awaited`
- * is the peer's receipt that the next read must confirm.
+ * is the peer's receipt that the next read must confirm, and `issuedMs` is when the read was sent.
+ *
+ * A witness that is *disqualified* is not used until an operator resets it. One whose *history is
+ * broken* proves nothing about earlier times. A peer's receipt is not held against the witness
+ * while a second machine with that peer's name cannot be ruled out (`twinMs` is above 0).
  */
 
 import type {ArbiterOutcome, ArbiterRow} from '../../arbitration/arbiter.ts';
@@ -89,8 +93,8 @@ function checkLease(engine: Engine, {node, present, member}: ArbiterRow, issuedM
     onMedium.leaseless = {sinceMs: nowMs, memberRevision};
   const {leaseless, awaited} = onMedium;
   if (leaseless === null || awaited === null || peerView.twinMs(node, nowMs) > 0) return;
-  // The witness is wrong if the peer sent a receipt more than one TTL after that, and before this
-  // read.
+  // The witness is wrong if the peer sent a receipt more than one TTL after its lease had
+  // disappeared from the witness, and we received that receipt before this read.
   const isLater = awaited.sentAfterMs > leaseless.sinceMs + config.arbiter!.ttlMs;
   if (isLater && awaited.heardMs <= issuedMs)
     disqualify(engine, trust, `it does not show ${engine.node} the lease that ${node} holds`);
@@ -112,7 +116,10 @@ function checkEntries(
   const trust = trustOf(engine);
   const {awaited} = peerStateOnMedium(trust, node);
   if (awaited === null || awaited.heardMs > issuedMs) return;
+  // The entries are rightly missing if the witness was replaced, or has lost data since the
+  // receipt.
   if (trust.replaced !== null || trust.brokenMs >= awaited.heardMs) return;
+  // `life` is the incarnation, or run of the peer's daemon, that wrote the `member` entry.
   const hasJoined = present !== null || (member?.life ?? 0) >= awaited.incarnation;
   const isShown = hasJoined && revision >= awaited.receipt.position;
   if (!isShown && engine.peerView.twinMs(node, engine.nowMs) === 0)
@@ -124,8 +131,9 @@ function checkEntries(
 }
 
 /**
- * Updates the receipt for the witness in our heartbeats, or withdraws it if this node has no lease.
- * Call this after each accepted response, and before a heartbeat is sent.
+ * Updates the receipt for the witness in our heartbeats (`trust.position`), or withdraws it if the
+ * witness has a fault or this node has no lease. Call this with `isAnswered` after each accepted
+ * response, and without it before a heartbeat is sent.
  */
 export function refreshWitnessReceipt(engine: Engine, {isAnswered = false} = {}): void {
   const {config, arbiter} = engine;

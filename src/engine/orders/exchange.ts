@@ -1,9 +1,11 @@
 /**
- * Replicates the record of orders (the stored freezes, stops, drains and confirmations) between the
- * nodes. Each order is one row of the record. Every heartbeat carries the digest of the sender's
- * record. While a peer lacks some rows, the heartbeats also carry pieces of a parcel, which holds
- * the rows that have changed since the two nodes last agreed. A parcel is merged atomically, so
- * there is no gap between an order and the one that replaces it.
+ * Replicates the record of orders between the nodes. An *order* is an operator's directive that all
+ * nodes store, such as a freeze, a stop, a drain or a confirmation that a node is dead. Each order
+ * is one row of the record, and `engine.standing` holds the record and what is known about the
+ * peers' records. Every heartbeat carries the digest of the sender's record. While a peer lacks
+ * some rows, the heartbeats also carry pieces of a *parcel*, which holds the rows that have changed
+ * since the two nodes last agreed. A parcel is merged atomically, so there is no gap between an
+ * order and the one that replaces it.
  *
  * For example, a freeze on node1 raises the version number (`mark`) of its record from 7 to 8.
  * node2 still reports the digest of version 7, so node1 sends the new row until node2 reports the
@@ -23,8 +25,14 @@ import {withOwnName} from './follow-renames.ts';
 
 const emptyVersion = {mark: 0, digest: 0} as const;
 
-/** If a peer's record still differs from ours after this many dead times, it is sent all rows. */
+/**
+ * If a peer's record still differs from ours after this many dead times (heartbeat timeouts), the
+ * peer is sent all rows.
+ */
 const resendAfterDeadTimes = 2;
+
+/** A received remaining time of this many ms (about 139 years) or more is not used. */
+const remainingMsMax = 2 ** 42;
 
 /**
  * Processes the digest and the parcel piece that a peer's heartbeat carries. `isCurrent` is true if
@@ -40,6 +48,7 @@ export function hearOrders(
   const {digest, piece} = frame.orders;
   const hadAllRows = hasOrdersOf(standing, peer.name);
   const known = peerRecordOf(engine, peer);
+  // `digestMs` is when the peer's digest last changed, or was last equal to ours.
   if (digest !== known.digest || digest === standing.record.digest) known.digestMs = nowMs;
   known.digest = digest;
   // `agreed` is the latest version of our record that the peer is known to contain. If the records
@@ -74,8 +83,9 @@ function peerRecordOf({standing, nowMs}: Engine, {name, incarnation}: PeerRuntim
 }
 
 /**
- * Records how much of our record the peer has. If our record once had the peer's digest, then the
- * peer has every row that we had at that time.
+ * Records how much of our record the peer has (`agreed`). If our record once had the peer's digest,
+ * then the peer has every row that we had at that time. We then also have all of its rows
+ * (`merged`).
  */
 export function updateAgreedVersion({standing}: Engine, peer: PeerRecord): void {
   const mark = markOfDigest(standing.record, peer.digest);
@@ -150,9 +160,11 @@ function contentOf({bytes}: Inbox): Readonly<Record<string, unknown>> {
  */
 function rowFromWire(engine: Engine, value: unknown): OrderRow | null {
   const row = readRow(value, (_, {untilMs}) =>
-    typeof untilMs === 'number' && Math.abs(untilMs) < 2 ** 42 ? engine.nowMs + untilMs : null,
+    typeof untilMs === 'number' && Math.abs(untilMs) < remainingMsMax
+      ? engine.nowMs + untilMs
+      : null,
   );
-  // A row that does not "stand" only marks a lifted order, and needs no conversion.
+  // A row that is not active is the tombstone of a cancelled order, and needs no conversion.
   if (row === null || !isActiveDirective(row)) return row;
   const {untilMs} = row.info;
   // `isOwed` means that this node has yet to carry the order out.

@@ -19,24 +19,28 @@ import {storedCopies} from './stored-records.ts';
  */
 const heldMax = 64;
 
-/** Returns this node's current `member` record. Its field `life` is the daemon's incarnation. */
+/**
+ * Returns this node's current `member` record. Its field `life` is the incarnation, the number of
+ * this run of the daemon.
+ */
 export function memberOf(engine: Engine, {ttlMs}: ArbiterConfig): MemberEntry {
   // List the services that could fail over but would outlive our lease: those that are frozen
   // (alone, or with this node or the cluster), have failed to stop, or cannot be ended by the
-  // guard.
+  // guard, the process that enforces the lease.
   const held = engine.services
     .filter(({state, config}) => {
-      const isFrozen =
-        state === 'FROZEN_START' ||
-        (engine.guard.announcedFreezeOrKeep?.isKeep === false && !isDown(state));
+      const isNodeFrozen = engine.guard.announcedFreezeOrKeep?.isKeep === false;
+      const isFrozen = state === 'FROZEN_START' || (isNodeFrozen && !isDown(state));
       const stays = isFrozen || state === 'STOP_FAILED' || engine.guard.unguarded.has(config.name);
       return stays && config.nodes.length > 1;
     })
     .map(({config}) => config.name)
     .sort();
+  // If all other nodes have shut down, our services may run for `extraMs` beyond the lease.
   const extraMs = arbiterExtraMs(engine);
-  // An etcd that is out of space still renews a lease, but refuses a renewal that also writes a
-  // changed record. In that case, keep the replication records that it already has.
+  // `copies` holds the replication records, which say which replicas are up to date. An etcd that
+  // is out of space still renews a lease, but refuses a renewal that also writes a changed
+  // `member`. In that case, keep the replication records that it already has.
   const {write, rows} = engine.arbiter;
   const isFull = write.fault?.isRefused === true;
   const copies = isFull ? (rows.get(engine.node)?.member?.copies ?? {}) : storedCopies(engine);
@@ -44,8 +48,10 @@ export function memberOf(engine: Engine, {ttlMs}: ArbiterConfig): MemberEntry {
     life: engine.incarnation,
     ttlMs,
     watchdogMs: announcedWatchdogMs(engine),
+    // `keeping` says that all our services may outlive the lease, as after `ha daemon stop --keep`.
     keeping: engine.leaving === 'keeping' || held.length > heldMax,
     held: held.length > heldMax ? [] : held,
+    // The digest is empty while this node is switching to another configuration.
     config: engine.change.proposal?.decidedMs == null ? engine.config.digest : '',
     ...(extraMs > 0 && {extraMs}),
     ...(Object.keys(copies).length > 0 && {copies}),

@@ -66,6 +66,7 @@ export function updateCopyReport(engine: Engine, service: ServiceRuntime): boole
     ...(copies.isReloaded && {isReloaded: true as const}),
     ...(promisesToRead(engine, service) && {readsStore: true as const}),
   };
+  // Remember the promise for good, because the primary may rely on it after it was withdrawn.
   copies.hasPromised ||= word.readsStore === true;
   const starts = state === 'START_READY' || state === 'STARTING';
   // peer 0.4: A peer that sends no record may run release 0.3, which ignores records. It
@@ -78,6 +79,8 @@ export function updateCopyReport(engine: Engine, service: ServiceRuntime): boole
   const {sent} = copies;
   const isSame = sent?.starts === starts && JSON.stringify(sent.word) === JSON.stringify(word);
   if (isSame && mustWarnOldPeer === copies.warnsOldPeer) return false;
+  // The new report has not been in a heartbeat yet (`sequence` 0), and is not yet stored on the
+  // disks or the witness.
   copies.sent = {word, starts, sequence: 0, stored: 'no'};
   copies.warnsOldPeer = mustWarnOldPeer;
   return true;
@@ -85,6 +88,7 @@ export function updateCopyReport(engine: Engine, service: ServiceRuntime): boole
 
 /** Converts a record to its heartbeat form, in which node names are replaced by their hashes. */
 function toWire(record: CopyRecord): CopyReport['record'] {
+  // A placeholder name from `fromWire` ends in the hash that it stands for.
   const hashOf = (node: NodeName): number =>
     /^removed-[\da-f]{8}$/.test(node) ? Number.parseInt(node.slice(-8), 16) : hashName(node);
   return {...record, writer: hashOf(record.writer), copies: record.copies.map(hashOf)};

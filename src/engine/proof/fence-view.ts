@@ -2,8 +2,10 @@
  * Describes the state of a peer's fencing and of its fence devices for `ha status`.
  *
  * In the result, `lied` means that a device has reported "off" for a running node, and `seenOn`
- * that the first device has reported "on" while the node was alive. `dampedMs` is what remains of
- * the cooldown after an automatic fencing.
+ * that the first device has reported "on" while the node was alive. `leftMs` is the time until this
+ * node fences the peer automatically, and `dampedMs` is what remains of the cooldown after it has
+ * done so. `callMs` is how long a status call to a device takes, and `isTimed` is true if the
+ * fencing delay can be derived from such measurements.
  */
 
 import {powerDeviceOf} from '../../config/times/fence-time.ts';
@@ -23,8 +25,8 @@ export function fenceView(engine: Engine, peer: PeerRuntime): FenceView | null {
   const {state, sinceMs, detail, lied, dueMs, power} = peer.fence;
   const levels = fencesOf(engine, peer.name).length;
   if (levels === 0 && state === 'none') return null;
-  const isTested = power.tests[0]?.wasSeenOn === true;
-  const seenOn = powerDeviceOf(engine.config, peer.name) === null ? null : isTested;
+  const wasSeenOn = power.tests[0]?.wasSeenOn === true;
+  const seenOn = powerDeviceOf(engine.config, peer.name) === null ? null : wasSeenOn;
   const ageMs = state === 'none' ? null : engine.nowMs - sinceMs;
   const errors = power.tests.flatMap(({device, error}) =>
     error === null ? [] : `[${sectionOf(device)}] ${error}`,

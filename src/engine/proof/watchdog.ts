@@ -18,6 +18,9 @@
  *
  * `engine.leaving` is `keeping` during `ha daemon stop --keep`, which leaves the services running.
  * `beat` is true if a regular heartbeat is due.
+ *
+ * A `NodeLease` tells until when this node may run each service. If it is created with `'proven'`,
+ * it counts only what this daemon has really obtained, and presumes no lease for a new daemon.
  */
 
 import type {WatchdogConfig} from '../../config/types.ts';
@@ -83,6 +86,7 @@ export function driveWatchdog(
 ): void {
   const {watchdog, nowMs} = engine;
   const config = watchdogOf(engine);
+  // With `no_quorum = self-fence`, `feedOrResetNode` must run even if there is no watchdog.
   const resetsWithoutQuorum = engine.config.quorum?.policy === 'self-fence';
   if (config === null && watchdog.state === 'off' && !resetsWithoutQuorum) {
     // Clear any deadline that is left from before a reload, because it would stay due forever.

@@ -1,6 +1,10 @@
 /**
  * Decides whether the database standby on this node is healthy enough to serve read-only clients.
  * placement/standbys.ts uses the result to place the services that follow a standby.
+ *
+ * There are two thresholds. Services that already read from the standby stay until
+ * `election.standby.end` gives a reason to leave. New readers are sent to it only if it passes all
+ * its checks.
  */
 
 import {standbysOf} from '../../config/options/placement.ts';
@@ -17,14 +21,16 @@ import type {ServiceRuntime} from '../../state/service.ts';
 import type {Engine} from '../../state/state.ts';
 
 /**
- * A standby's fault counts only after this many dead times, because a standby notices the loss of
- * its primary before the heartbeats do.
+ * A standby's fault counts only after a grace period of this many dead times (heartbeat timeouts),
+ * because a standby notices the loss of its primary before the heartbeats do.
  */
 const deadTimes = 2;
 
 /**
- * Updates the standby's health, and returns true if read-only clients may be directed to it. Only a
- * service whose standbys another service depends on is checked.
+ * Updates `election.standby`, and returns true if new read-only clients may be directed to the
+ * standby. It also schedules the check that must confirm a fault, and has the related services
+ * evaluated again if their reason to leave appears or disappears. Only a service whose standbys
+ * another service depends on is checked.
  */
 export function updateStandbyHealth(
   engine: Engine,
@@ -36,6 +42,7 @@ export function updateStandbyHealth(
     standbysOf(one.config.placement).includes(config.name),
   );
   if (!hasDependents) return false;
+  // A database has two parts: `instance` is the running server, and `primary` is its promotion.
   const probesOf = (part: Part) => probesOfPart(service, part).filter(countsAtAll);
   const instances = probesOf('instance');
   const checks = instances.flatMap(({rid}) => ready.answers.get(rid)?.check ?? []);
@@ -50,13 +57,13 @@ export function updateStandbyHealth(
   const faultSinceMs = fault === null ? null : (before.faultSinceMs ?? engine.nowMs);
   const countsMs = (faultSinceMs ?? Infinity) + deadTimes * engine.config.timing.deadMs;
   const lastingFault = ready.beganMs >= countsMs ? fault : null;
+  // Unless a check is running (`asked`), make sure that one begins when the grace period ends.
   if (lastingFault === null && ready.asked === null) ready.dueMs = Math.min(ready.dueMs, countsMs);
   const dead = instances.find(isDead);
+  const mayBeStandby = isDown(state) || state === 'UNKNOWN' || state === 'START_READY';
   // `end` is the reason why services that already read from this standby must leave, or null.
   const end =
-    (isDown(state) || state === 'UNKNOWN' || state === 'START_READY'
-      ? null
-      : `it is ${plainStates(state)}`) ??
+    (mayBeStandby ? null : `it is ${plainStates(state)}`) ??
     (dead && `${dead.rid} does not run`) ??
     (lastingFault && `${lastingFault.about}: ${lastingFault.detail}`);
   election.standby = {faultSinceMs, end};

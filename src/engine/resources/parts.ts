@@ -8,6 +8,9 @@
  * `service.stoppedByOperator` lists the resources that an operator has stopped. `service.plan` is a
  * running action on the whole service, and `service.sidePlan` one on individual resources. An
  * *order* is a command whose client is waiting for the result, and `asked` identifies that client.
+ *
+ * A *standby resource* stays up even on a node that does not run the service. A *permit* is the
+ * state machine's permission to start resources.
  */
 
 import {buildPlan} from '../../failover/plan.ts';
@@ -171,9 +174,12 @@ function beginPartAction(
  * Marks the resources as stopped by an operator. This is saved before the first of them is stopped.
  */
 function markStoppedByOperator(service: ServiceRuntime, rids: readonly ResourceId[]): void {
-  const counts = runsHere(service) || service.state === 'UNKNOWN';
+  // Where the service is known not to run, only standby resources are marked. A `neutral` resource,
+  // which does not affect whether the service counts as up, is never marked.
+  const mayRunHere = runsHere(service) || service.state === 'UNKNOWN';
   for (const {rid, standby, neutral} of service.config.resources) {
-    if (rids.includes(rid) && !neutral && (counts || standby)) service.stoppedByOperator.add(rid);
+    if (rids.includes(rid) && !neutral && (mayRunHere || standby))
+      service.stoppedByOperator.add(rid);
   }
 }
 

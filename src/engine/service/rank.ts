@@ -33,13 +33,14 @@ import {lastOwner} from '../../ownership/epoch.ts';
  *   first, then the order of `nodes`.
  */
 export function refuseIfOtherNodeFirst(engine: Engine, service: ServiceRuntime): Refusal | null {
+  // `handTo` is the target's position in `nodes`, counted from 1, or 0 if there is no switchover.
   if (service.handTo !== 0) {
     return no(
       'hand-over-pending',
       `this node is handing the service over to ${service.config.nodes[service.handTo - 1] ?? '?'}`,
     );
   }
-  // `handTo` is the target's position in `nodes`, counted from 1, or 0 if there is no switchover.
+  // Look for a switchover in each peer's last report on the service (`claimOf`).
   const ownPosition = service.config.nodes.indexOf(engine.node) + 1;
   for (const node of service.config.nodes) {
     const peer = engine.peers.get(node);
@@ -58,6 +59,7 @@ export function refuseIfOtherNodeFirst(engine: Engine, service: ServiceRuntime):
       'better-placed-peer',
       `${outrun.name} has priority and is about to start the service`,
     );
+  // A start that was requested on this node ignores the placement policy.
   if (service.pendingStart.kind !== null) return null;
   if (!isByOrder(service.config.placement)) return placementRefusal(engine, service);
   const better = betterPlaced(engine, service);
@@ -69,14 +71,15 @@ export function refuseIfOtherNodeFirst(engine: Engine, service: ServiceRuntime):
       );
 }
 
-/** How long this node waits for a preferred node to start the service, in dead times. */
+/** How long this node waits for a preferred node to start the service, in heartbeat timeouts. */
 const placedWaits = 2;
 
 /**
  * Returns a refusal if the placement policy prefers another node. If that node does not start the
- * service within `placedWaits` dead times, the policy is ignored and the order of `nodes` decides.
+ * service within `placedWaits` timeouts, the policy is ignored and the order of `nodes` decides.
  */
 function placementRefusal(engine: Engine, service: ServiceRuntime): Refusal | null {
+  // This node has already announced its start, so it no longer gives way.
   if (service.state === 'START_READY') return null;
   const {placement} = service.config;
   const order = orderNow(engine, service);
@@ -85,6 +88,7 @@ function placementRefusal(engine: Engine, service: ServiceRuntime): Refusal | nu
     service.deferredMs = null;
     return null;
   }
+  // `deferredMs` is when this node began to wait for the preferred node.
   service.deferredMs ??= engine.nowMs;
   const waitMs = service.deferredMs + placedWaits * engine.config.timing.deadMs - engine.nowMs;
   const text = placementText(engine, placement, order);

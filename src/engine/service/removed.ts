@@ -35,12 +35,15 @@ export function asRemoved(config: ServiceConfig): ServiceConfig {
 export function mayStillRun(engine: Engine, service: ServiceRuntime): boolean {
   const {state, probe, leftover, interrupted} = service;
   if (state !== 'UNKNOWN') return activeStates.includes(state);
-  // The state is UNKNOWN. `leftover` and `interrupted` are unfinished actions of the previous
-  // daemon.
+  // The state is UNKNOWN, so the service may run if it has not been probed yet, if the previous
+  // daemon left an unfinished action (`leftover`, `interrupted`), or if it last ran here.
   return probe === null || (leftover ?? interrupted) !== null || ranHere(engine, service);
 }
 
-/** True if a standby resource that this node has started may still be up. */
+/**
+ * Returns true if a standby resource that this node has started may still be up. Such a resource
+ * runs even while its service does not run here. `inventory` lists what this node has started.
+ */
 export function hasStandbyResourceUp({inventory, probe}: ServiceRuntime): boolean {
   const isDown = (rid: string): boolean =>
     probe?.resources.some((one) => one.rid === rid && one.state === 'down') === true;

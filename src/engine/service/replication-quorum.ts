@@ -78,8 +78,10 @@ export function onCopied(engine: Engine, copied: Copied): void {
 }
 
 /**
- * Returns the quorum that one replication resource currently guarantees. `base` is used until that
- * resource has sent its first report.
+ * Returns the quorum that one feed currently guarantees. Until the feed has sent its first report,
+ * `base` stands in for it, or the empty quorum if its replicas count as outdated until reported
+ * otherwise (`isDoubted`). A replica that is dropped for good is also removed from the stored
+ * report.
  */
 export function quorumOfFeed(
   engine: Engine,
@@ -98,8 +100,9 @@ export function quorumOfFeed(
         others.filter((node) => {
           const peer = engine.peers.get(node)!;
           if (peer.state === 'joining') return isNamed(node);
-          // peer 0.4: An older peer may run release 0.3, which does not report whether its
-          // standby follows the primary.
+          // peer 0.4: An older peer may run release 0.3, which does not report whether its standby
+          // follows the primary. Any report from it on the service (`claimOf`) then counts as a
+          // yes.
           const follows = heard.get(node)?.follows ?? claimOf(service, peer) !== undefined;
           return isAlive(peer) && !peer.leaving && (follows || isNamed(node));
         }),
@@ -111,15 +114,18 @@ export function quorumOfFeed(
         isNodeDown(engine, node) && !!start?.successors.includes(node);
       const kept = others.filter((node) => isNamed(node) && !isLost(node));
       reports.set(feed.rid, allOf(kept));
-      const has = (node: NodeName): boolean =>
+      // A node that the feed does not reach shares this node's storage, so it has the data too.
+      const hasData = (node: NodeName): boolean =>
         kept.includes(node) || !feed.reaches(engine.node, node);
-      return allOf(others.filter((node) => has(node) && !isNodeDown(engine, node)));
+      return allOf(others.filter((node) => hasData(node) && !isNodeDown(engine, node)));
     }
     case 'awaited':
     case 'mirror': {
       // A node that is down misses writes, so drop it. Only a new report can add it again.
       const isGone = (node: NodeName): boolean =>
         !others.includes(node) || isNodeDown(engine, node);
+      // Leave the report as it is if only some of its replicas need to have each write, because the
+      // dropped node could be the only one that has it.
       if (report.acks < report.copies.length || !report.copies.some(isGone)) return report;
       const remaining = allOf(report.copies.filter((node) => !isGone(node)));
       reports.set(feed.rid, remaining);

@@ -1,9 +1,10 @@
 /**
  * Retries a failed start on this node automatically. Other nodes may also try to start the service.
  *
- * If a known obstacle prevented the start, the retry waits until the obstacle is gone. The node
- * checks for the obstacle every few seconds, after each probe, and after another node has been
- * powered off. Such a check changes nothing and is not recorded.
+ * An *obstacle* is the reason why a resource refused the start before anything was changed, for
+ * example another machine that still answers on the service's address. The retry then waits until
+ * the obstacle is gone. The node checks for it every few seconds, after each probe, and after
+ * another node has been powered off. Such a check changes nothing and is not recorded.
  *
  * A retry only clears the state START_FAILED. The normal start rules then decide where the service
  * starts.
@@ -36,15 +37,16 @@ export function retryFailedStartIfDue(engine: Engine, service: ServiceRuntime): 
   const {obstacle, failures} = retry;
   // A node that has just been powered off may have freed a resource, so that news ends any pause.
   const hasNews = hasAnotherNodeGoneOff(engine, service);
-  // The cases, in order: this node may not start the service at all; only an operator may clear the
-  // failure; an obstacle refused the start; another node took the disks; no retry is scheduled; the
-  // retry is due; the pause continues.
   const refused = forbidden(engine, service);
-  if (refused !== null) setWaitReason(service, refused.cause, engine.nowMs + checkMs);
-  else if (!isClearedAutomatically(service) && !runsElsewhere(engine, service))
+  if (refused !== null) {
+    // This node may not start the service at all for now.
+    setWaitReason(service, refused.cause, engine.nowMs + checkMs);
+  } else if (!isClearedAutomatically(service) && !runsElsewhere(engine, service)) {
+    // Only an operator may clear the failure.
     setWaitReason(service, null, null);
-  else if (obstacle !== null) awaitObstacleGone(engine, service, {obstacle, hasNews});
-  else if (hasLostDisks(engine, service) && peerRunningService(engine, service) !== null) {
+  } else if (obstacle !== null) {
+    awaitObstacleGone(engine, service, {obstacle, hasNews});
+  } else if (hasLostDisks(engine, service) && peerRunningService(engine, service) !== null) {
     clear(
       engine,
       service,
@@ -53,8 +55,10 @@ export function retryFailedStartIfDue(engine: Engine, service: ServiceRuntime): 
         'the failure is cleared, because another node now runs the service and holds its disks',
       ),
     );
-  } else if (failures === null || failures.nextMs === null) setWaitReason(service, null, null);
-  else if (hasNews || engine.nowMs >= failures.nextMs) tryAgain(engine, service);
+  } else if (failures === null || failures.nextMs === null) {
+    // No retry is scheduled.
+    setWaitReason(service, null, null);
+  } else if (hasNews || engine.nowMs >= failures.nextMs) tryAgain(engine, service);
   else {
     const why = cause('start-paused', `it failed here ${timesText(failures.count)}`);
     setWaitReason(service, why, failures.nextMs);
@@ -144,8 +148,8 @@ function isClearedAutomatically({config, autostarted}: ServiceRuntime): boolean 
 }
 
 /**
- * Returns true if another node runs the service. For a clone, it is enough that the other nodes run
- * the target number of instances.
+ * Returns true if another node runs the service. For a service that runs on several nodes at once
+ * (`flex`), it is enough that the other nodes run the target number of instances.
  */
 function runsElsewhere(engine: Engine, service: ServiceRuntime): boolean {
   const {flex} = service.config;
@@ -153,7 +157,10 @@ function runsElsewhere(engine: Engine, service: ServiceRuntime): boolean {
   return isMet || peerRunningService(engine, service) !== null;
 }
 
-/** Returns true if another node has been powered off since the last start or check. */
+/**
+ * Returns true if more nodes are known to be off than at the last start or the last call. It stores
+ * the new count, so each power-off is reported only once.
+ */
 function hasAnotherNodeGoneOff(engine: Engine, service: ServiceRuntime): boolean {
   const {retry} = service;
   const known = retry.offCount;

@@ -36,16 +36,21 @@ export interface CopyFacts {
   readonly receivers: readonly NodeName[];
   /** The readiness check results of each reachable node. */
   readonly checks: ReadonlyMap<NodeName, readonly AgedCheck[]>;
-  /** The replication position that each node has reported for a promotion. See `isComplete`. */
+  /**
+   * The score with which each node stands in the election of a primary. It is a replication
+   * position like `reach`, but comes from the election rather than from a readiness check.
+   */
   readonly positions: ReadonlyMap<NodeName, number>;
 }
 
 /** What a node has measured about its own replica. */
 interface Measured {
+  /** Why the replica is diverged or inconsistent. Null if it is neither. */
   readonly flaw: string | null;
   /** True if every resource reports that it is missing no data. */
   readonly hasAll: boolean;
   readonly reach: Reach | undefined;
+  /** The number of bytes that the replica is known to lack. */
   readonly bytes: number;
   /** The age of the replica's data in ms, or 0 if it is not known. */
   readonly ms: number;
@@ -201,11 +206,13 @@ function byQuorum({active, positions}: CopyFacts, record: CopyRecord, node: Node
  * older, 0 if they are equal, and null if that is not known.
  */
 function compareFreshness(one: Copy, other: Copy): number | null {
-  const by = (holds: (copy: Copy) => boolean): number => Number(holds(one)) - Number(holds(other));
-  const sure = by(({word}) => word === 'complete') || by(({flaw}) => flaw === null);
-  if (sure !== 0) return sure;
-  const far = comparePositions(one.reach, other.reach);
-  if (far !== null) return far;
+  // `prefer` returns 1 if only `one` has the property, -1 if only `other` has it, and otherwise 0.
+  const prefer = (holds: (copy: Copy) => boolean): number =>
+    Number(holds(one)) - Number(holds(other));
+  const byRating = prefer(({word}) => word === 'complete') || prefer(({flaw}) => flaw === null);
+  if (byRating !== 0) return byRating;
+  const byReach = comparePositions(one.reach, other.reach);
+  if (byReach !== null) return byReach;
   // Compare ages only if neither replica has a position. The age of a position says when the last
   // write happened, and not how much data the replica has.
   if (one.ms > 0 && other.ms > 0 && (one.reach ?? other.reach) === undefined) {
@@ -215,7 +222,7 @@ function compareFreshness(one: Copy, other: Copy): number | null {
   if (one.isUnsure || other.isUnsure) return null;
   const scored =
     one.score === undefined || other.score === undefined ? null : one.score - other.score;
-  return by(({isNamed}) => isNamed) || scored;
+  return prefer(({isNamed}) => isNamed) || scored;
 }
 
 /**

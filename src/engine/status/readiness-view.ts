@@ -1,9 +1,10 @@
 /**
  * Describes, for the status, whether each passive node is ready to take a service over.
  *
- * Readiness has two aspects. `startWord` says whether the node could start the service. `word` also
- * considers whether it could do so after a failure of the active node, which requires a proof, such
- * as a working fence device or lease.
+ * Readiness has two aspects, each rated as `ready`, `unknown`, `behind` or `not-ready`. `startWord`
+ * says whether the node could start the service, as in a switchover. `word` also considers whether
+ * it could do so after a failure of the active node. Such a takeover requires a *proof* that the
+ * failed node has stopped the service, which a working fence device or lease can provide.
  */
 
 import type {NodeName} from '../../base/common/ids.ts';
@@ -30,22 +31,24 @@ export function readinessView(
   {node, inFull}: {readonly node: NodeName; readonly inFull: boolean},
 ): Pick<InstanceView, 'readiness'> {
   const peer = engine.peers.get(node);
+  // `peer` is undefined for this node itself. `claimOf` returns a peer's last report on the
+  // service.
   const state = peer === undefined ? service.state : claimOf(service, peer)?.state;
-  const claim = readyOn(engine, service, node);
-  if (claim === null || state === undefined || isActiveHere({state})) return {};
+  const reported = readyOn(engine, service, node);
+  if (reported === null || state === undefined || isActiveHere({state})) return {};
   if (service.config.nodes.length < 2 || (peer !== undefined && !isAlive(peer))) return {};
   // The other nodes have forgotten a removed service, so their last reports on it are stale.
   if (service.config.removed === true) return {};
   // Find out whether something would hinder a takeover but not a switchover: a missing proof, or a
   // replica that is behind. This node computes that for itself, while a peer reports either cause
   // with the one flag `isUnproved`.
-  const startWord = claim.word;
+  const startWord = reported.word;
   const lacksProofHere =
     peer === undefined && lacksProof(engine, service, (one) => meansAgainst(engine, one));
   const isTakeoverHindered =
     peer === undefined
       ? lacksProofHere || isOnlyTakeoverHindered(engine, service)
-      : claim.isUnproved;
+      : reported.isUnproved;
   const {beganMs} = service.ready;
   const age = peer === undefined && beganMs > -Infinity && {ageMs: engine.nowMs - beganMs};
   if (startWord === 'ready' && !isTakeoverHindered && !inFull) {
@@ -59,7 +62,8 @@ export function readinessView(
       ? [...readinessChecksOf(engine, service), ...proofChecks(engine, service)]
       : heardChecks(heard, engine.nowMs).filter((one) => !isRoleCheck(one));
   // A failed check of one proof does not count if another proof can replace it. Only the node
-  // itself knows that for sure, so for a peer it is inferred from the peer's report.
+  // itself knows that for sure. A peer is assumed to lack a proof if its takeover is hindered, and
+  // no fault of its replica that a switchover would fix (`isMendedByMove`) explains that.
   const isReplicaAtFault = checks.some(({isMendedByMove}) => isMendedByMove === true);
   const proofsCount = peer === undefined ? lacksProofHere : isTakeoverHindered && !isReplicaAtFault;
   const counted = checks.filter(({isProof}) => proofsCount || isProof !== true);

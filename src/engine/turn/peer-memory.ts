@@ -5,7 +5,9 @@
  * watchdog.
  *
  * To detect this, the daemon saves for each peer the sequence number of the heartbeat with the last
- * such announcement. A slot with a lower sequence number is outdated and proves nothing.
+ * such announcement. A slot with a lower sequence number is outdated and proves nothing. The daemon
+ * also saves when a peer's announced maintenance ends, so that it still respects it after a
+ * restart.
  *
  * An *incarnation* is the number of one run of a daemon. `keeping` means that the peer's daemon has
  * exited for maintenance (`ha daemon stop --keep`), and has left its services running.
@@ -60,10 +62,13 @@ export function rememberPeer(
   // so is recent. Its incarnation is lower because the sender has lost its state directory.
   if (known !== null && incarnation < known.incarnation && !isCurrent) return;
   if (sameIncarnation && (sequence <= known.sequence || !isNews(peer, known, frame))) return;
+  // During maintenance, the heartbeat's `leaseMs` is the length of the maintenance. Only the first
+  // announcement sets its end.
   const kept = sameIncarnation ? known.keepingUntil : null;
   const keepingUntil = flags.keeping
     ? (kept ?? dateOf(engine, engine.nowMs + Math.min(frame.leaseMs, keepingMsMax)))
     : kept;
+  // `since` is when this node first heard from this run of the peer's daemon.
   const since = sameIncarnation ? known.since : dateOf(engine, engine.nowMs);
   const run = {incarnation, nonce, ...(since !== undefined && {since})};
   const next: PeerFacts = {node: peer.name, ...run, sequence, keepingUntil};
@@ -71,6 +76,7 @@ export function rememberPeer(
     ({node}) => node !== peer.name && engine.peers.has(node),
   );
   remember(engine, {peers: [...others, next]});
+  // The maintenance that an earlier run of the peer's daemon announced is over.
   if (!sameIncarnation) peer.keepingUntilMs = null;
 }
 

@@ -9,7 +9,8 @@
  * 1. It waits while the previous daemon's scripts may still change the result, or while another
  *    service occupies one of this service's resources.
  * 2. It stops a service that an interrupted start or stop has left partly running.
- * 3. It deals with a stray primary, and with processes that were left suspended.
+ * 3. It deals with a stray primary (a database that is promoted although its service does not run
+ *    here), and with processes that the guard has left suspended (paused).
  * 4. If a resource has failed, it *adopts* a service that last ran here, which means that the
  *    service counts as started, and repairs it. It stops any other service with a failed resource.
  * 5. It stops a service that is down but whose stop commands have not run since its start.
@@ -80,12 +81,12 @@ export function resolveUnknownState(
  * Cleans up if the previous daemon exited in the middle of a start or stop and left the service
  * partly running. The service is stopped, which completes the stop or undoes the start. Exception:
  * the interrupted start of a frozen service is left to an operator. Returns true if a stop was
- * requested.
+ * requested. `service.interrupted` is cleared once the probe is conclusive or calls for a stop.
  */
 function finishInterrupted(engine: Engine, service: ServiceRuntime, probe: ServiceProbe): boolean {
   const {interrupted} = service;
-  const isClear = probe.state !== 'unknown' || probe.partial;
-  if (isClear || (interrupted !== null && mustTakeDown(interrupted, probe))) {
+  const isConclusive = probe.state !== 'unknown' || probe.partial;
+  if (isConclusive || (interrupted !== null && mustTakeDown(interrupted, probe))) {
     service.interrupted = null;
   }
   if (interrupted === null || !mustTakeDown(interrupted, probe)) return false;
@@ -140,9 +141,9 @@ function resolveBrokenResources(
   const broken = relevant.filter(
     (one) => one.broken === true || (countsDownAsBroken && one.state === 'down'),
   );
-  const isClear = relevant.every((one) => one.broken === true || one.state !== 'unknown');
+  const areOthersKnown = relevant.every((one) => one.broken === true || one.state !== 'unknown');
   const {freeze, failed, interrupted} = service;
-  if (broken.length === 0 || !isClear || !probe.verifiable) return false;
+  if (broken.length === 0 || !areOthersKnown || !probe.verifiable) return false;
   const mustBeLeftAlone = freeze !== null || failed === 'stop' || interrupted !== null;
   if (mustBeLeftAlone) return false;
   const detail = broken.map((one) => `${one.rid}: ${one.detail}`).join('; ');
@@ -165,8 +166,8 @@ function resolveBrokenResources(
 }
 
 /**
- * Returns true if this node adopted the service earlier without becoming its owner, and no other
- * node can be running it.
+ * Returns true if this node adopted the service earlier without becoming its owner (the node that
+ * started it last), and no other node can be running it, which `passOthers` checks.
  */
 function isAdoptedAndOnlyHere(engine: Engine, service: ServiceRuntime): boolean {
   if (service.owner || !wasStartedHere(engine, service) || isUnderFreeze(engine, service))
@@ -176,8 +177,9 @@ function isAdoptedAndOnlyHere(engine: Engine, service: ServiceRuntime): boolean 
 
 /**
  * Returns true if an operator may have moved part of the service by hand during a freeze. That is
- * ruled out once each other node has probed the service again and found it down, or is proven to be
- * out of action.
+ * assumed if a peer runs the service. It is also assumed just after a freeze has ended
+ * (`isAfterLift`), until each other node has probed the service again and found it down, or is
+ * proven to be out of action (`passOthers`).
  */
 function mayBeMovedByHand(engine: Engine, service: ServiceRuntime): boolean {
   if (peerRunningService(engine, service) !== null) return true;

@@ -120,6 +120,7 @@ export class Memory {
     return this.#sessions.get(key)!;
   }
 
+  /** Cancels the background work, and closes all connections. */
   close(): void {
     this.interrupt();
     this.hangUp();
@@ -172,7 +173,10 @@ interface Run {
   waiting?: {readonly since: string; readonly seenMs: number} | null;
 
   // The upkeep of the replication slots and the WAL archive (see upkeep.ts).
+
+  /** A problem that the upkeep has found, which the probes report. */
   warning?: string | null;
+  /** The cached contents of the file that lists the slots that ha has created. */
   slotNames?: string;
   backlog?: Backlog;
   archive?: {readonly lagBytes: number; readonly hasGap: boolean} | null;
@@ -192,8 +196,9 @@ interface Run {
   /** True once a move of the service has been requested because the disk is full. */
   hasAskedToMove?: boolean;
   /**
-   * The primary's review of its own files (see client-environment.ts). `dueMs` is infinite while
-   * one is running.
+   * The primary's review of what its clients need from the machine (see client-environment.ts).
+   * `dueMs` is infinite while one is running, and `published` is the last result that was made
+   * available to the standbys.
    */
   review?: {dueMs: number; loaded?: number; fault: string | null; published: string};
   /** This and the next two fields belong to the test writes (see flush.ts). */

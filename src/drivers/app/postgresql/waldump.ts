@@ -26,6 +26,8 @@ export async function endOfWal(
 ): Promise<number | null> {
   const {checkpoint, segmentBytes} = control;
   let from = Math.max(checkpoint, checked.upTo);
+  // Each round gives pg_waldump about `bytes` of WAL, and finds the last complete record in it.
+  // `isAll` is true in the round that reaches the last segment.
   for (let bytes = stepBytes; nameOf(from) !== undefined;) {
     const names: string[] = [];
     const next = () => nameOf(from + names.length * segmentBytes);
@@ -36,10 +38,12 @@ export async function endOfWal(
       return start === null ? null : {start, end: isAll ? await endAt(dump, start, control) : null};
     });
     if (last === null || (isAll && last.end === null)) break;
+    // No progress means that a record is longer than this round's WAL, so read more next time.
     bytes = last.start === from ? 8 * bytes : stepBytes;
     checked.upTo = from = last.start;
     if (isAll) return last.end;
   }
+  // The scan has failed, so the next one begins at the checkpoint again.
   checked.upTo = 0;
   return null;
 }
