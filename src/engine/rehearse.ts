@@ -1,6 +1,10 @@
 /**
  * Implements `--dry-run`, by running the command on a copy of this engine and reporting what it
  * would do. In this simulation every action succeeds, and the other nodes answer at once.
+ *
+ * The engine does no I/O itself. It emits *effects*, such as a request to probe a service's
+ * resources, or to run a *plan* (the steps of a start or stop). The simulation answers each effect
+ * with a successful result, until the engine emits no more.
  */
 
 import type {ResourceConfig} from '../config/types.ts';
@@ -71,7 +75,9 @@ const roundsMax = 3_000;
 /** Simulates a command, and returns what it would do. The real engine is not changed. */
 export function rehearse(engine: Engine, order: RehearsedOrder): Rehearsal {
   const copy = copyEngine(engine);
+  // Null keeps a switchover from waiting for the other nodes' readiness checks.
   copy.preparing = null;
+  // `seen` holds the simulated states of each service's resources.
   const seen = new Map(copy.services.map((service) => [service.config.name, lastSeen(service)]));
   // First finish the probes that were running before the dry run. Their effects must not be
   // reported as effects of the command.
@@ -178,8 +184,8 @@ function unseen({rid, neutral}: ResourceConfig): ResourceProbe {
  * or down state, or cannot be probed, the result is returned unchanged.
  */
 function withState(probe: ResourceProbe, state: 'up' | 'down'): ResourceProbe {
-  const isAsked = probe.verifiable && probe.neutral !== true && probe.state !== 'n/a';
-  return isAsked ? {rid: probe.rid, state, verifiable: true, detail: ''} : probe;
+  const hasUpOrDownState = probe.verifiable && probe.neutral !== true && probe.state !== 'n/a';
+  return hasUpOrDownState ? {rid: probe.rid, state, verifiable: true, detail: ''} : probe;
 }
 
 /** Runs the copied engine until it has nothing left to do, and returns all its effects. */
@@ -219,7 +225,7 @@ function settle(copy: Engine): void {
 
 /**
  * Simulates that every reachable node has received our heartbeats, and has probed its services if
- * it was asked to.
+ * it was asked to. The watchdog is also assumed to be armed, so that no start waits for it.
  */
 function assumeHeard(copy: Engine): void {
   if (copy.watchdog.state === 'off' || copy.watchdog.state === 'arming') {
@@ -231,6 +237,8 @@ function assumeHeard(copy: Engine): void {
   }
   for (const service of copy.services) {
     if (service.reprobe.request.isOpen && !service.probes.isRunning) confirmProbes(copy, service);
+    // START_READY waits until the peers have acknowledged the heartbeat that announces the start.
+    // Pretend that it was heartbeat number 1, which the `ackSequence` above covers.
     if (service.state !== 'START_READY') continue;
     service.announcement.noteSent(1);
     markDirty(copy, service);

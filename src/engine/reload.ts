@@ -2,6 +2,9 @@
  * Applies a new configuration that was already checked. Services that have not changed continue to
  * run undisturbed. A removed service is forgotten only when it has stopped. Links and disks are
  * reopened only if they have changed.
+ *
+ * The *witness* (`arbiter`) is the etcd server that stores leases. A *claim* is what a node reports
+ * about a service in its heartbeats, and `engine.facts` is this node's saved state.
  */
 
 import {contestsIn} from '../config/service/claims.ts';
@@ -49,7 +52,9 @@ export function onReload(engine: Engine, config: ClusterConfig): void {
     proven: captureLeaseExpiries(engine, 'proven'),
   };
   engine.config = config;
+  // `contests` lists the resources that the configuration assigns to two services.
   engine.contests = contestsIn(config);
+  // If the links or disks have changed, discard what is known about the heartbeats on them.
   if (mediaKey(before) !== mediaKey(config)) {
     engine.media = createMedia(config, engine.nowMs);
     engine.viewSinceMs = engine.nowMs;
@@ -69,6 +74,8 @@ export function onReload(engine: Engine, config: ClusterConfig): void {
     engine.arbiter = {...createArbiter(engine.nowMs), questions};
   }
   reloadPeers(engine, config);
+  // Match the tracked disks and witness to the configuration, accept a witness that was rebuilt or
+  // restored, and test the fence devices again.
   adoptMedia(engine);
   acceptWitness(engine);
   for (const peer of engine.peers.values()) planTests(engine, peer);
@@ -80,6 +87,7 @@ export function onReload(engine: Engine, config: ClusterConfig): void {
   onConfigActivated(engine, before);
   engine.areHoldsStale = true;
   refreshHolds(engine);
+  // Tell the peers, and also the guard, the process that stops services when the lease expires.
   engine.claimsDigest = null;
   engine.announce = engine.guard.needsFullUpdate = true;
   const why = cause('operator-order', `configuration reloaded, checksum ${config.digest}`);
@@ -94,9 +102,9 @@ export function onReload(engine: Engine, config: ClusterConfig): void {
 }
 
 /**
- * Returns the saved heartbeat numbers, which are used to detect outdated slots on a heartbeat disk.
- * The sequence number of a reachable peer is left out, because its slot may briefly lag behind its
- * last network heartbeat without being outdated.
+ * Returns the saved heartbeat numbers, which are used to detect that a peer's slot (its area on a
+ * heartbeat disk) is outdated. The sequence number of a reachable peer is left out, because its
+ * slot may briefly lag behind its last network heartbeat without being outdated.
  */
 function savedHeartbeatNumbers({facts, peers}: Engine): ReturnType<typeof knownIncarnations> {
   const known = facts.peers.map((one) => {
@@ -172,8 +180,8 @@ function reloadServices(engine: Engine, old: ClusterConfig): void {
       service.config = {...next, nodes};
       service.listed = next.nodes;
       markOutdatedItems(engine, service, {written: next.resources, before: old});
-      // If the service used to be a clone, several nodes may consider themselves its owner. Only a
-      // node that still runs it keeps the ownership.
+      // If the service used to run on several nodes at once (`flex`), each of them may consider
+      // itself its owner. Only a node that still runs it keeps the ownership.
       if (before.flex !== undefined && isDown(service.state)) cedeOwnership(service, service.epoch);
       if (before.removed === true) persistChanged(engine, service);
       // If the service failed to start, the new configuration may have fixed the cause, so consider
@@ -231,6 +239,7 @@ function hasConfigChanged(before: ServiceConfig, now: ServiceConfig): boolean {
 function markStoppedOnDepartedPeers(engine: Engine, service: ServiceRuntime): void {
   const nothing = {epoch: 0, owner: false, handTo: 0, unable: false, sinceMs: engine.nowMs};
   for (const peer of engine.peers.values()) {
+    // Skip a peer that may have had a different configuration (`isSkewed`).
     if (peer.left && !peer.isSkewed) storePeerClaim(peer, service, {...nothing, state: 'STOPPED'});
   }
 }
@@ -250,7 +259,7 @@ function warnIfUnlisted(engine: Engine, service: ServiceRuntime): void {
 
 /**
  * Removes services that are no longer configured, once they have stopped and no command is waiting
- * for them.
+ * for them. The remaining services are renumbered.
  */
 export function dropRemovedServices(engine: Engine): void {
   // There is nothing to remove, because all services are configured.

@@ -148,14 +148,15 @@ function* watchArbiter(
     const own = read.rows.find((row) => row.node === node);
     leaseId = leaseOf(own, entry.nonce) ?? leaseId;
     if (leaseId === null) continue;
-    // If our entry has expired, acquire it again, provided that neither a lease entry nor a
-    // takeover claim has appeared since the read (revision 0).
+    // If our entry has expired, acquire it again, provided that neither a lease entry nor
+    // another node's claim to take over has appeared since the read (revision 0).
     const member = memberToReacquire(own);
     const absent = {nodeRevision: 0, markRevision: 0};
     if (member !== null) yield* ask({kind: 'acquire', leaseId, ttlMs, entry, member, ...absent});
     const {issuedMs, outcome} = yield* ask({kind: 'renew', leaseId, member: null});
     if (!outcome.ok || !outcome.done) continue;
     const grantedMs = Math.min(ttlMs, outcome.grantedMs ?? ttlMs);
+    // Subtract a margin for clock errors, and the time for the guard's last steps.
     keep(issuedMs + heldMs(grantedMs, config.timing.clockErrorRatio) - lastStepsMs);
   }
 }
@@ -167,8 +168,8 @@ function leaseOf(own: ArbiterRow | undefined, nonce: number): string | null {
 
 /**
  * Returns our `member` entry if our lease has expired, for example during a stall, and may be
- * acquired again. That is safe if no node has written a takeover claim (`mark`) against this node,
- * because nothing was taken over then. Returns null otherwise.
+ * acquired again. Returns null otherwise. A node writes a takeover claim (`mark`) to etcd before it
+ * takes over, so the absence of a claim against this node shows that nothing was taken over.
  */
 function memberToReacquire(own: ArbiterRow | undefined): MemberEntry | null {
   if (own?.present !== null || own.mark !== null || own.member === null) return null;

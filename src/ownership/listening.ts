@@ -9,6 +9,10 @@
  *
  * `peer.greeting` is what a running daemon on the peer has told us: that its configuration is the
  * `same` or an `other` one, or that it rejects this node (`turned-away`). It is null until then.
+ *
+ * The wait depends on the service's *class*, which says how harmful it would be to run the service
+ * on two nodes. The *witness* (`arbiter`) is an etcd server that stores each node's lease and a
+ * digest of its configuration.
  */
 
 import type {ServiceClass} from '../config/types.ts';
@@ -77,7 +81,8 @@ function refuseIfPeerMayBeNewer(
   serviceClass: ServiceClass,
 ): Refusal | null {
   const {beatMs: waitMs} = engine.config.timing;
-  // A peer that is known to be shut down or powered off runs nothing, whatever its configuration.
+  // A peer that is known to be shut down or powered off runs nothing, whatever its configuration,
+  // unless that knowledge is outdated.
   const isEnded = (peer.left || isOff(peer)) && !isEndingOutdated(engine, peer, serviceClass);
   const sign = isEnded ? null : signOfOtherConfig(engine, peer);
   if (sign !== null) return asLocalRefusal({...no('config-skew', sign), waitMs});
@@ -111,6 +116,7 @@ function signOfOtherConfig(engine: Engine, peer: PeerRuntime): string | null {
   if (reportsSameConfig(engine, peer)) return null;
   if (config.links.some(({id}) => peerView.health(name, id, nowMs).authFailing))
     return `the heartbeats of ${name} can not be read, so its configuration is unknown`;
+  // Heartbeats from a node that we do not know suggest that the cluster has a newer list of nodes.
   return peerView.drops['unknown-sender'] === 0
     ? null
     : `${name} is not heard, but a node is that cluster.conf does not list`;
@@ -135,6 +141,7 @@ function listensUntilMs(engine: Engine, peer: PeerRuntime, serviceClass: Service
   // The network gets no time for a peer that was never seen, the switch's full delay after a boot,
   // and at most `connectMs` after a mere restart of the daemon.
   const limitMs = isUnmet(engine, peer) ? 0 : change.isFirstRunSinceBoot ? Infinity : connectMs;
+  // A peer has `addresses` once one of its heartbeats has arrived over the network.
   const heard = [...peers.values()].filter(({addresses}) => addresses.size > 0);
   const upMs = startedMs + Math.min(limitMs, switchForwardDelayMs[serviceClass]);
   return Math.min(upMs, ...heard.map(({daemonSinceMs}) => daemonSinceMs)) + config.timing.deadMs;

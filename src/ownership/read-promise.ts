@@ -17,8 +17,8 @@
  * 5. node2 may withdraw the promise, but remains bound by it until node1 has acknowledged that.
  *
  * The record is stored on a medium (the heartbeat disks or the witness, which the code calls
- * `arbiter`), or on a majority of the nodes. A comment marked "peer" with a version number
- * describes a neighbouring release.
+ * `arbiter`), or on a majority of the nodes. A comment that begins with "peer 0.5" marks code that
+ * is needed only while a peer may run release 0.5.
  */
 
 import {isLeasedByMajority, leavesByStore} from '../config/times/inequalities.ts';
@@ -64,6 +64,8 @@ export function hasPromisedToRead(
  * are part of the configuration digest are used, so nodes with the same digest get the same result.
  */
 function takesOverByLease({config}: Engine, service: ServiceRuntime): boolean {
+  // A service of class `exclusive` may always be taken over on an expired lease. Any other depends
+  // on a lease only if a majority of the nodes grants it, or if there is no fence device.
   const isExclusive = service.config.serviceClass === 'exclusive';
   const isLeased = isExclusive || isLeasedByMajority(config) || config.fences.length === 0;
   // `leavesByStore` is true if the configuration lets a primary drop a standby by storing a record.
@@ -119,6 +121,8 @@ function canReadRecord(engine: Engine, service: ServiceRuntime, peer: PeerRuntim
   // The kind `awaited` means that commits wait for the standbys.
   if (service.replica.copyingOf(service.config)?.kind !== 'awaited') return false;
   if (!leavesByStore(config, service.config)) return false;
+  // The witness works, and the peer has an entry there.
   if (arbiter.fault === null && arbiter.rows.get(peer.name)?.member != null) return true;
+  // Otherwise a working disk must show the peer's slot, the area to which it writes its heartbeats.
   return !isDiskless(engine) && readsSlotOf(engine, peer, ({fault}) => fault === null);
 }

@@ -2,6 +2,10 @@
  * Tracks which peers may use a different configuration than this node, which the code calls being
  * skewed. A skewed peer's missing heartbeats and expired leases prove nothing, because it may use
  * other links, disks, timeouts or service classes (rule D18 in docs/reference/rules.md).
+ *
+ * The nodes compare a *digest*, a hash of the settings on which they must agree. A peer reports its
+ * digest in its heartbeats (`configReport`), and also stores it on the *witness*, the etcd server
+ * that holds the leases. `engine.facts` is this node's saved state.
  */
 
 import type {PeerRuntime} from '../state/peer.ts';

@@ -3,6 +3,9 @@
  * checks it. The service's state machine (fsm/service-machine.ts) decides which rules apply, and in
  * which order. Each rule is checked when the machine asks for it, and at most once per request.
  * "Conditions of a start" in docs/reference/rules.md describes the rules of an ordinary start.
+ *
+ * A check returns null if its rule passes, and otherwise a `Refusal`, which `no` builds. `reading`
+ * is the evidence about leases and peers at this moment.
  */
 
 import type {Engine} from '../state/state.ts';
@@ -52,9 +55,12 @@ type Check = (request: StartRequest) => Refusal | null;
  * - `informed`: this node's configuration is not outdated.
  * - `unrivalled`, `rivalsYield`, `unshared`: no service that is configured with the same resource
  *   runs or starts.
+ * - `probed`, `peersProbed`: if the service may have been moved by hand, this node and its peers
+ *   have checked again whether it runs there.
  * - `awake`: the daemon has not just stalled.
  * - `entitled`, `steady`: this node has a lease, and that lease is not flapping.
- * - `untaken`, `simple`, `renewed`, `unchanged`: a suspended service may resume (resume.ts).
+ * - `untaken`, `simple`, `renewed`, `unchanged`: a service whose processes were paused when the
+ *   lease expired may resume (resume.ts).
  */
 const rules: Readonly<Record<Exclude<Rule, Preference>, Check>> = {
   configured: ({service}) => (service.config.removed === true ? removed : null),
@@ -191,8 +197,10 @@ function copyWhole({engine, service, stoppedPeers}: StartRequest): Refusal | nul
  * moment.
  */
 function acknowledged({engine, service, stoppedPeers}: StartRequest): Refusal | null {
-  // A takeover on an expired lease (proofs P2 and P3) must first be stored on the disks or the
-  // witness. The former owner may only have been cut off, and learns of the takeover from there.
+  // A takeover on an expired lease (proof P2, or P3 with a watchdog) must first be stored on the
+  // shared disks or the witness (etcd), together with this node's report on its replica
+  // (`copies.sent`). The former owner may only have been cut off, and learns of the takeover from
+  // there.
   const isByLease = stoppedPeers.some(({verdict: {proof}}) => proof === 'P2' || proof === 'P3');
   if (isByLease && (!hasClaimed(engine, service) || service.copies.sent?.stored === 'no')) {
     return no('unacknowledged', 'the disk or the witness does not know of this start yet');
@@ -205,7 +213,10 @@ function acknowledged({engine, service, stoppedPeers}: StartRequest): Refusal | 
   return no('unacknowledged', `${who} not yet acknowledged that this node will start the service`);
 }
 
-/** Makes a service of class `data` wait until the watchdog is armed or has failed. */
+/**
+ * Makes a service of class `data`, whose data a split brain would destroy, wait until the watchdog
+ * is armed or has failed.
+ */
 function armed({engine, service}: StartRequest): Refusal | null {
   const why = whyAwaitWatchdog(engine, service);
   return why === null ? null : no(why.reason, why.detail);

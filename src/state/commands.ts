@@ -6,7 +6,8 @@
  * command's sender.
  *
  * A *freeze* is an operator's maintenance mode, and a *drain* moves all services off a node. A
- * *standby* resource is one that also runs on the nodes where the service is stopped.
+ * *standby* resource is one that also runs on the nodes where the service is stopped. A *directive*
+ * is a command that all nodes store and obey until it is lifted, such as a freeze or a drain.
  */
 
 import type {NodeName, ServiceName} from '../base/common/ids.ts';
@@ -57,7 +58,9 @@ export type Command =
       /** For a stop: ignores `stop_requires`, and also stops the standby resources. */
       readonly force?: boolean;
     }
+  /** Forgets the service's failures on this node. STOP_FAILED also requires `confirmStopped`. */
   | {readonly verb: 'clear'; readonly service: ServiceName; readonly confirmStopped: boolean}
+  /** Tells the daemon whether the service is running, without starting or stopping anything. */
   | {readonly verb: 'declare'; readonly service: ServiceName; readonly running: boolean}
   | ({readonly verb: 'drain'; readonly freeze: FreezeInfo; readonly on?: On} & Accepting)
   | {readonly verb: 'undrain'; readonly on?: On}

@@ -27,7 +27,10 @@ export interface OrderRecord {
   readonly bySubject: Map<ServiceName | null, readonly StandingOrder[]>;
   /** The sum of the checksums of all rows. 0 for an empty record. */
   digest: number;
-  /** The highest version of any row. */
+  /**
+   * The highest version of any row. Versions are a logical clock: a new row gets a higher one than
+   * any that its node has seen.
+   */
   version: number;
   /**
    * Counts the changes since this daemon started. It serves as a local log position: a peer whose
@@ -39,8 +42,9 @@ export interface OrderRecord {
 }
 
 /**
- * A directive that is new, that was lifted on a further node, or that was lifted completely. In the
- * last case `now` is null.
+ * A change of one directive. `before` is null if the directive is new, and `now` is null if it was
+ * lifted completely. Both are set if it still stands, for example after it was lifted for only one
+ * of the nodes to which it applies.
  */
 export interface OrderChange {
   readonly before: StandingOrder | null;
@@ -75,8 +79,9 @@ export function mergeRows(record: OrderRecord, rows: readonly OrderRow[]): reado
     if (before !== null || isActiveDirective(row))
       changes.push({before, now: isActiveDirective(row) ? row : null});
   }
-  // If any row has changed, drop surplus tombstones and remember the new digest.
-  if (record.mark !== mark) return changes;
+  const hasChanged = record.mark === mark;
+  if (!hasChanged) return changes;
+  // Drop surplus tombstones, and remember the new digest as the newest entry of the history.
   forgetOldLifts(record);
   record.history.delete(record.digest);
   record.history.set(record.digest, mark);
@@ -94,8 +99,8 @@ export function noteObeyed(record: OrderRecord, owed: StandingOrder): void {
 }
 
 /**
- * Notes the name that the directive's service has on this node. The change is local, and is not
- * replicated.
+ * Replaces a directive with `order`, a copy that has the name under which this node knows the
+ * service after a rename. The change is local, and is not replicated.
  */
 export function noteName(record: OrderRecord, order: StandingOrder): void {
   put(record, order, record.rows.get(order.id)!.mark);

@@ -17,16 +17,18 @@ const tooOldMark = 'too old: ';
  * heartbeats arrive, no service starts alongside it, and neither its missing heartbeats nor its
  * expired lease prove anything.
  *
- * peer 0.4: its heartbeats look the same as those of 0.3. So 0.3 is rejected only after it has
- * answered on the TCP connection between the nodes, and the code that keeps its data safe until
- * then also carries the comment "peer 0.4". `storesClaims` distinguishes both from later releases.
+ * peer 0.4: release 0.4 is supported and 0.3 is too old, but their heartbeats look the same. So a
+ * peer is recognized as 0.3 only when it fails to understand a request on the TCP connection
+ * between the nodes. The code that keeps its data safe until then is also marked "peer 0.4", like
+ * all code that is needed only while a peer may run release 0.4. Later releases are recognized by
+ * the flag `storesClaims` in their heartbeats.
  */
 export function digestOf(
   {tooOldIncarnation}: PeerRuntime,
   frame: Pick<Frame, 'configDigest' | 'incarnation' | 'orders'>,
 ): string {
-  // The peer is too old if its heartbeats lack the field `orders`, or if this run of its daemon was
-  // found to be release 0.3.
+  // The peer is too old if its heartbeats lack the field `orders`, as in release 0.2, or if this
+  // run of its daemon was found to be release 0.3.
   const isOld = frame.orders === undefined || frame.incarnation === tooOldIncarnation;
   return isOld ? tooOldMark + frame.configDigest : frame.configDigest;
 }

@@ -5,6 +5,9 @@
  * every *turn*, that is, for every input of the engine, so only its changes are recorded, and at a
  * limited rate. For example, node2 records that it must wait for node1's lease, and later that it
  * may take over.
+ *
+ * Verdicts are tracked for each service *class*, the setting that determines what a takeover
+ * requires, such as an expired lease or fencing.
  */
 
 import type {JudgeInput, Verdict} from '../judge/types.ts';

@@ -29,7 +29,7 @@ function dueTarget({nowMs}: Engine, {state, failback: {status}}: ServiceRuntime)
 
 /**
  * Requests a readiness check for each failback that is due. Called at each heartbeat. A service
- * that is already waiting for another move is skipped.
+ * that is already waiting for the checks of another move (`ready.asks`) is skipped.
  */
 export function beginFailbacks(engine: Engine): void {
   for (const service of engine.services) {
@@ -58,12 +58,13 @@ export function failBack(engine: Engine, command: Command & {readonly verb: 'swi
   decideFailback(engine, service);
   markDirty(engine, service);
   if (dueTarget(engine, service) !== to) return;
+  // `chooseTarget` returns the node's index if it accepts the move, and otherwise the refusal.
   const target = chooseTarget(engine, service, to, 'ready');
   if (typeof target !== 'number') {
     noteFailback(service, target.text);
     return notice(engine, 'warning', service, cause('move-refused', target.text));
   }
-  // `fit.sinceMs` is since when the target has been ready without interruption.
+  // `candidate.sinceMs` is since when the target has been ready without interruption.
   const readyMs = Math.round(engine.nowMs - failback.candidate!.sinceMs);
   noteFailback(service, null);
   persistChanged(engine, service);

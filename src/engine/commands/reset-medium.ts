@@ -10,6 +10,10 @@ import type {Engine} from '../../state/state.ts';
 import type {CommandSender} from '../../state/commands.ts';
 import {breakHistory} from '../media/history.ts';
 
+/**
+ * Clears this node's objections to the medium `id`, and forgets what it has verified about it. The
+ * medium must then be verified with each peer again before this node relies on it.
+ */
 export function resetMedium(engine: Engine, id: string, asked: CommandSender): void {
   const trust = engine.trust.get(id);
   if (trust === undefined) {
@@ -17,6 +21,7 @@ export function resetMedium(engine: Engine, id: string, asked: CommandSender): v
     const text = `${id} is not a shared disk, bucket or witness. This cluster has: ${known}`;
     return reply(engine, asked.id, answer(exitCodes.noSuch, text));
   }
+  // `replaced` is set if the medium may no longer be the one that the peers use.
   trust.disqualified = trust.replaced = null;
   breakHistory(engine, trust, `${asked.actor} has reset it`);
   engine.announce = true;

@@ -8,6 +8,10 @@
  *
  * In this file, the "holder" is the other service that uses the thing. An item is a resource in a
  * service's inventory (items.ts), which lists what the service has in use on this node.
+ *
+ * A *hold* (`engine.holds`) is a different case: a resource is still up for one service
+ * (`hold.holder`), although a new configuration gives it to another (`hold.successor`). The *guard*
+ * is the process that stops services when this node's lease expires or the daemon hangs.
  */
 
 import {resourceId, type ResourceId} from '../../base/common/ids.ts';
@@ -43,7 +47,8 @@ function sharedOf(engine: Engine, service: ServiceRuntime): readonly Shared[] {
       const things = itemOf(service, resource.rid)?.things ?? thingsOf(resource, engine.config);
       return things.filter(isRemovable).map((thing) => ({rid: resource.rid, thing}));
     });
-  // For each resource, find the first other service whose inventory has the same thing.
+  // For each resource, find the first other service whose inventory has the same thing. Two things
+  // also `meet` if one contains the other.
   const found = new Map<ResourceId, Shared>();
   for (const holder of engine.services) {
     if (holder === service) continue;
@@ -66,6 +71,9 @@ function sharedOf(engine: Engine, service: ServiceRuntime): readonly Shared[] {
  */
 function mayShare({config, holds}: Engine, service: ServiceRuntime): boolean {
   const {name, removed} = service.config;
+  // A service can share a thing if the configuration gives it to another service too, or as a
+  // result of a reconfiguration: the service was removed, still runs a resource with outdated
+  // settings (`older`), or is to receive a resource from another service.
   return (
     hasCommonClaim(config, name) ||
     removed === true ||
@@ -90,12 +98,14 @@ function isRemovable(thing: Thing): boolean {
 function isSameObject(service: ServiceRuntime, one: Shared, common: readonly Shared[]): boolean {
   // Only things of the scope `service`, such as scripts, are ambiguous.
   if (one.thing.scope !== 'service') return true;
+  // A thing of the scope `cluster` has only one owner, unless it is meant to be shared
+  // (`sharedAs`).
   const isDuplicate = common.some(
     ({thing}) => thing.scope === 'cluster' && thing.sharedAs === undefined,
   );
-  return (
-    isDuplicate && !(itemOf(service, one.rid) !== undefined && service.owner && one.holder.owner)
-  );
+  const hasStartedBoth =
+    itemOf(service, one.rid) !== undefined && service.owner && one.holder.owner;
+  return isDuplicate && !hasStartedBoth;
 }
 
 /**
@@ -138,7 +148,8 @@ function leaveToHolder(engine: Engine, service: ServiceRuntime, shared: Shared):
   const newRid = stopWouldRemove(holder, own)
     ? item.resource.rid
     : addToOtherService(engine, holder, {service, own});
-  // The processes are in the cgroup of the service that has started them.
+  // The processes are in the cgroup of the service that has started them. If that is this service
+  // (`owner`), the holder must adopt them.
   if (service.owner) {
     const to = {service: holder.config.name, rid: newRid};
     engine.out.push({type: 'adopt', from: {service: service.config.name, rid}, to});
@@ -231,8 +242,8 @@ const guardConfigs = new WeakMap<ServiceConfig, Map<string, ServiceConfig>>();
  */
 export function guardConfigOf(engine: Engine, service: ServiceRuntime): ServiceConfig {
   const config = hostConfigOf(service);
-  // The guard is the process that stops services when this node's lease expires or the daemon
-  // hangs. `deadlines` lists the services that it would stop.
+  // `deadlines` lists the services that the guard would stop. An expired lease stops only the
+  // services that need one (`isLeased`), so it would not stop a holder that needs none.
   const stopsHolderToo = ({rid, holder}: Shared): boolean =>
     itemOf(service, rid) !== undefined &&
     engine.guard.deadlines.has(holder.config.name) &&

@@ -62,6 +62,8 @@ export function obeyOrders(engine: Engine, service: ServiceRuntime, unfreezeCaus
   const isRestoredFreeze = !applied.has(name) && service.freeze?.since === order.info.since;
   applied.set(name, order.id);
   if (isNew) setFreeze(service, order.info);
+  // A stop that is still owed comes first. Otherwise freeze the service if the order is new, or if
+  // a delayed stop has been cancelled while a freeze remains.
   if (pendingStops.length > 0) obeyStop(engine, service, pendingStops);
   else if (wasStopping || (isNew && !isRestoredFreeze)) freezeHere(engine, service, order.info);
 }
@@ -160,6 +162,7 @@ export function unfreezeHere(engine: Engine, service: ServiceRuntime, why: Cause
 
 /** Records an operator's confirmation that the service does not run on the unreachable nodes. */
 export function assumeStoppedOnUnreachablePeers(engine: Engine, service: ServiceRuntime): void {
+  // `holders` tracks the peers on which the service may still be running.
   service.holders.confirmStopped();
   setAssumedState(engine, service, ['FROZEN_START', 'STOP_FAILED'], 'STOPPED');
 }
@@ -175,7 +178,8 @@ export function assumeStoppedOnUnreachablePeers(engine: Engine, service: Service
  */
 export function updateUnreachablePeersAfterUnfreeze(engine: Engine, service: ServiceRuntime): void {
   const {serviceClass} = service.config;
-  // Below the proof level P2, a takeover needs neither an expired lease nor fencing.
+  // The service's class determines the proof that a takeover needs. P2 is an expired lease, and a
+  // class that needs less than that tolerates a service that runs on two nodes.
   const mayRunTwice = proofRank(proofNeeded[serviceClass]) < proofRank('P2');
   service.holders.thaw({mayRunTwice});
   setAssumedState(engine, service, ['FROZEN_START'], mayRunTwice ? 'STOPPED' : 'STOP_FAILED');
@@ -192,6 +196,7 @@ function setAssumedState(
   state: ServiceState,
 ): void {
   for (const peer of engine.peers.values()) {
+    // A `claim` is what the peer last reported about the service.
     const claim = claimOf(service, peer);
     if (claim === undefined || isAlive(peer) || !from.includes(claim.state)) continue;
     storePeerClaim(peer, service, {...claim, state});

@@ -25,8 +25,9 @@ export function parentsDownOf({config, isOf03}: ServiceRuntime): ParentsDown {
 
 /** Returns true if the dependent service (`child`) must stop when this parent does. */
 export function stopsChild({byName}: Engine, {kind, child}: Tie): boolean {
-  // Only a `hard` tie, an entry in `parents`, obeys `parents_down`. A `hard_affinity` to a clone
-  // (`beside`) always stops the child, and a `soft` tie never does.
+  // Only a `hard` tie, an entry in `parents`, obeys `parents_down`. A `beside` tie is a
+  // `hard_affinity` to a service that runs on several nodes at once, and always stops the child. A
+  // `soft` tie never does.
   if (kind !== 'hard') return kind === 'beside';
   const service = byName.get(child.name);
   return service !== undefined && parentsDownOf(service) === 'stop';

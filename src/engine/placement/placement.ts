@@ -4,6 +4,9 @@
  * Two nodes may briefly have different data and choose differently, so being chosen is not enough
  * to start the service. If several nodes are ready to start it, or if the chosen node does not
  * start it, the order in the key `nodes` decides. That order is the same on all nodes.
+ *
+ * The nodes are ranked first by how many soft constraints a start there would violate, and then by
+ * the service's placement policy.
  */
 
 import type {PlacementPolicy} from '../../config/options/placement.ts';
@@ -53,14 +56,18 @@ function byPolicy(question: PlacementQuestion): readonly NodeName[] {
         ? nodes
         : [lastOwner, ...nodes.filter((node) => node !== lastOwner)];
     case 'shift': {
+      // Rotate the list by the service's instance number, so that `0.web` prefers the first node,
+      // `1.web` the second, and so on.
       const by = nodes.length === 0 ? 0 : sliceOf(service) % nodes.length;
       return [...nodes.slice(by), ...nodes.slice(0, by)];
     }
     case 'spread':
       return lowestFirst(nodes, (node) => weight(service, node));
     case 'load avg':
+      // `steps` is the load average, rounded down to steps of 0.5.
       return lowestFirst(nodes, (node) => loads.get(node)?.steps ?? unknownLast);
     case 'score':
+      // A higher score means more free CPU time and memory, so the sign is reversed.
       return lowestFirst(nodes, (node) => -(loads.get(node)?.score ?? -unknownLast));
   }
 }

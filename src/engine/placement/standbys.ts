@@ -16,6 +16,7 @@ import type {Engine} from '../../state/state.ts';
 export function hasStandby(engine: Engine, name: ServiceName, node: NodeName): boolean {
   const peer = engine.peers.get(node);
   const bid = engine.byName.get(name)?.ready.election?.bids.get(node);
+  // `peer` is undefined if `node` is this node.
   return bid?.isStandby === true && (peer === undefined || isAlive(peer));
 }
 
@@ -26,6 +27,7 @@ export function hasStandby(engine: Engine, name: ServiceName, node: NodeName): b
 export function whyStandbyUnusable(engine: Engine, name: ServiceName): string | null {
   const service = engine.byName.get(name);
   if (service?.config.nodes.includes(engine.node) !== true) return 'it has no instance here';
+  // `end` is the reason why the standby has ceased to be usable.
   return service.ready.election?.standby.end ?? null;
 }
 

@@ -39,6 +39,7 @@ export function onGuard(engine: Engine, report: GuardReport): void {
   if (report.kind === 'kill-targets') {
     const service = engine.byName.get(report.service);
     if (service === undefined || !guard.deadlines.has(report.service)) return;
+    // The new targets can change whether the service can be suspended, so test that first.
     const wouldSuspend = willSuspend(engine, service);
     guard.measured.set(report.service, report);
     if (wouldSuspend || service.lease.suspension !== null) markDirty(engine, service);
@@ -46,7 +47,7 @@ export function onGuard(engine: Engine, report: GuardReport): void {
     return;
   }
   // The remaining reports give the guard's new state: `failed`, or `holding`, which means running.
-  const {pid} = guard;
+  const {pid: previousPid} = guard;
   guard.state = report.kind;
   guard.needsFullUpdate = engine.announce = true;
   guard.detail = report.kind === 'failed' ? report.detail : '';
@@ -62,9 +63,11 @@ export function onGuard(engine: Engine, report: GuardReport): void {
     if (isSuspended === true && service !== undefined) noteSuspended(engine, service, endMs);
     else if (isDoomed) guard.doomed.add(name);
   }
-  if (pid === null) return;
+  // If a guard was running before, this one has replaced it.
+  if (previousPid === null) return;
   guard.replacedCount += 1;
-  const detail = `the guard (pid ${pid}) had ended or hung, and was replaced by pid ${report.pid}`;
+  const former = `the guard (pid ${previousPid})`;
+  const detail = `${former} had ended or hung, and was replaced by pid ${report.pid}`;
   recordAndLog(engine, null, 'warning', cause('guard-replaced', detail));
 }
 
@@ -114,6 +117,7 @@ function onGuardAction(engine: Engine, report: GuardReport & {readonly kind: 'ne
   service.lease.noteKilled(why);
   // A service that the guard ended while no daemon was running is also started again later.
   if (date !== undefined && kind !== 'unplugged') service.resumes = true;
+  // The rest concerns a deadline that this daemon is still tracking.
   if (date !== undefined || endMs === undefined) return;
   markDirty(engine, service);
   guard.changed.add(name);

@@ -5,6 +5,10 @@
  * Each resource has its own interval. A *round* checks only the resources that are due, and the
  * others keep their last results. A probe that decides a start, a stop or an adoption always checks
  * all resources (`requestProbe`).
+ *
+ * A *standby* resource also runs on the nodes where the service is stopped. A promotable resource,
+ * such as a database, consists of two *parts*: its `instance`, which runs in either role, and its
+ * `primary` role.
  */
 
 import type {ResourceId, ServiceName} from '../../base/common/ids.ts';
@@ -75,7 +79,8 @@ export function checkDue(engine: Engine, service: ServiceRuntime): void {
 }
 
 /**
- * Counts the results of a probe or round. Returns the state of the whole service, in which the new
+ * Updates each resource's entry in `service.checks`, which counts its consecutive failed checks,
+ * from the results of a probe or round. Returns the state of the whole service, in which the new
  * results are merged with the last ones of the other resources.
  */
 export function noteChecks(
@@ -128,13 +133,16 @@ interface Answer {
 
 /**
  * Returns the resource's new number of consecutive failed checks, and whether it now counts as
- * hung. An inconclusive result neither increases that number nor resets it.
+ * hung. An inconclusive result neither increases that number nor resets it. The function also
+ * updates the resource's ailing state (`endAiling`) and the record of its restarts.
  */
 function countResult(
   engine: Engine,
   service: ServiceRuntime,
   {resource, seen, before}: Answer,
 ): {readonly failures: number; readonly hangs: boolean} {
+  // A check means nothing while a start or stop is running, either of the whole service (`plan`) or
+  // of this resource (`sidePlan`).
   const isActedOn = service.plan !== null || service.sidePlan?.rids.includes(seen.rid) === true;
   if (isActedOn) return {failures: before, hangs: false};
   endAiling(engine, service, resource, seen);
@@ -146,6 +154,7 @@ function countResult(
   const policy = policyOf(service.config, resource);
   // A check that has timed out (`late`) is a failure only if the policy says so.
   const isLate = seen.late === true && policy.timeoutFails && !resource.neutral;
+  // The result is inconclusive unless the resource is dead, or is up but does not work (`isUnfit`).
   if (!isLate && !isDead(seen) && !isUnfit(seen)) return {failures: before, hangs: false};
   const hasFailed = before + 1 >= policy.failures;
   // A resource without regular checks is assumed to have been healthy until this failure, so its
@@ -167,8 +176,11 @@ function endAiling(
   seen: ResourceProbe,
 ): void {
   const isUp = seen.state === 'up';
-  if (!isUp && (!isDead(seen) || seen.ailing === true)) return;
-  if (!service.ailing.delete(seen.rid) || !isUp || !standby || service.ailing.size > 0) return;
+  const hasExited = isDead(seen) && seen.ailing !== true;
+  if (!isUp && !hasExited) return;
+  const wasAiling = service.ailing.delete(seen.rid);
+  const hasStandbyRecovered = wasAiling && isUp && standby;
+  if (!hasStandbyRecovered || service.ailing.size > 0) return;
   setFailureMark(service, null);
   persistChanged(engine, service);
 }

@@ -104,7 +104,9 @@ function failedResourcesOf(
   if (dead.length === 0) return [repairStateOf(engine, service, resourceId('all'))];
   return dead.map((one) => {
     const known = repairStateOf(engine, service, one.rid);
+    // An unfit resource cannot be restarted alone, because other resources depend on it.
     if (isUnfit(one)) return {...known, left: 0, unfit: true};
+    // A service with a primary and standbys (`hasRoles`) gets no special treatment for ailing.
     if (one.ailing === true && isRequired(known.policy) && !hasRoles(service.config)) {
       return {...known, ailing: noteAiling(engine, service, one.rid)};
     }
@@ -154,6 +156,7 @@ function handleAiling(
   const due = ailing
     .filter(({rid}) => !stay.isProvisional && nextRestartMs(service, rid) <= engine.nowMs)
     .map((one) => ({...one, left: 1}));
+  // The other failed resources matter if they can be restarted, or if their policy has an action.
   const others = dead.filter(
     (one) => !ailing.includes(one) && (one.left > 0 || one.policy.idleBy === null),
   );

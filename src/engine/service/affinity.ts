@@ -5,6 +5,10 @@
  *
  * A constraint can also name a standby, as in `hard_affinity = db:standby`. `whyStandbyUnusable`
  * returns why this node's standby of such a service is no longer usable, or null if it is usable.
+ *
+ * This file has two further jobs. `moveTowardsStandby` moves a service whose `soft_affinity` names
+ * a standby that this node has lost. `makeRoom` delays a start until the services that must not run
+ * beside it have stopped.
  */
 
 import {isPlain} from '../../config/options/placement.ts';
@@ -35,6 +39,8 @@ import {no, type Refusal} from '../../ownership/refusal.ts';
  */
 export function enforceAffinity(engine: Engine, service: ServiceRuntime): void {
   const {state, plan, config} = service;
+  // Skip a service that is not running, has an action in progress (`plan`), or has no placement
+  // settings (`isPlain`).
   if (state !== 'STARTED' || plan !== null || isPlain(config.placement)) return;
   if (config.removed === true || engine.leaving !== 'no' || isUnderFreeze(engine, service)) return;
   const broken =
@@ -68,6 +74,7 @@ function probeLater({nowMs, config}: Engine, service: ServiceRuntime): void {
 function moveTowardsStandby(engine: Engine, service: ServiceRuntime): void {
   const {placement, flex} = service.config;
   const name = placement.softStandby?.find((one) => whyStandbyUnusable(engine, one) !== null);
+  // A service that runs on several nodes at once (`flex`) is not moved.
   if (name === undefined || flex !== undefined) return;
   const costOn = (node: NodeName): number => softAffinityPenalty(engine, placement, node);
   // A node is better only if it violates fewer soft constraints, and also has a better instance to

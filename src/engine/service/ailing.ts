@@ -8,6 +8,10 @@
  * again as soon as the database is back.
  *
  * The rules in this file only suppress stops, and never permit a start.
+ *
+ * A *standby* resource is one that also runs on the nodes where the service is stopped. Each peer's
+ * heartbeats carry a *readiness report* (`ReadyClaim`), whose `word` says whether the peer could
+ * take the service over.
  */
 
 import type {ResourceId} from '../../base/common/ids.ts';
@@ -146,7 +150,8 @@ export function nextRestartMs(service: ServiceRuntime, rid: ResourceId): number 
 
 /**
  * Returns one readiness report for each peer to which the service could fail over. The entry is
- * null for a peer that has sent no report. An empty list means that no peer would do better.
+ * null for a peer that has sent no report. An empty list means that no peer would do better. With
+ * `skipsPeersWhereItAiled`, a peer on which the service was ailing too is left out.
  */
 function reportsOfFailoverTargets(
   engine: Engine,

@@ -6,6 +6,10 @@
  * For example, web prefers node1 but runs on node2 after a failover. Once node1 has been ready for
  * the failback delay, node2 moves web back. If web then fails on node1 and returns to node2 within
  * a day, the failback has *not lasted*, and the delay before the next attempt doubles.
+ *
+ * In `service.failback`, `tries` counts the failbacks that have not lasted, and `isChosen` is true
+ * if an operator has put the service on this node, which disables failback. A node is *ready* if
+ * its own checks show that it could take the service over.
  */
 
 import {backoff} from '../../base/common/backoff.ts';
@@ -44,7 +48,8 @@ const recordsMax = 16;
 
 /**
  * Decides whether and when the service fails back, and stores that decision in
- * `service.failback.status`. Call this whenever the service is evaluated.
+ * `service.failback.status`. It also journals the decision, and sets the time of the next review.
+ * Call this whenever the service is evaluated.
  */
 export function decideFailback(engine: Engine, service: ServiceRuntime): void {
   const {config, state} = service;
@@ -73,6 +78,7 @@ export function decideFailback(engine: Engine, service: ServiceRuntime): void {
   if (peers.length === 0 || isMoving) return;
   const targetOrReason =
     blockUntilOperatorActs(service, peers[0]!.name) ?? targetAmong(engine, service, peers);
+  // A result with a `cause` is the decision not to move now. Anything else is the target peer.
   if ('cause' in targetOrReason) failback.status = targetOrReason;
   else {
     // The delay starts over if the target has changed, or if its daemon has restarted.
@@ -323,7 +329,7 @@ function isOperatorsChoice(engine: Engine, service: ServiceRuntime): boolean {
     );
   }
   // Otherwise it must be a switchover that was not caused by a drain, by a shutdown, or by clients
-  // being unable to reach the previous node (`left`).
+  // being unable to reach the previous node, for which `reachOn` returns `left`.
   const previousNode = handedBy(engine, service);
   if (previousNode === null || previousNode.drained || previousNode.leaving) return false;
   if (reachOn(engine, service, previousNode.name) === 'left') return false;

@@ -3,6 +3,9 @@
  * The journal still has each service's last state. A service that may still run here must not be
  * reported as stopped, or another node would start it too. All services are frozen, because other
  * saved data may be lost as well.
+ *
+ * A service's saved state is called its *facts*. Its `epoch` numbers the starts of the service in
+ * the cluster, and `owner` is true if the start with that number happened on this node.
  */
 
 import type {FreezeInfo, ServiceFacts} from '../../state/saved-state.ts';
@@ -64,6 +67,7 @@ export function frozenFacts(
     facts.set(name, {
       epoch: trace?.epoch ?? 0,
       owner: trace?.owner ?? false,
+      // The service is frozen as running (FROZEN_START) or as stopped (FROZEN_STOP).
       frozen: running ? 'start' : 'stop',
       freeze: lost.freeze,
       failed: null,

@@ -25,10 +25,12 @@ export function localView(engine: Engine, service: ServiceRuntime): LocalInstanc
   const {nowMs} = engine;
   const {probe} = service;
   // The running action is for the whole service (`plan`) or for individual resources (`sidePlan`).
-  // `older` lists the resources that run with outdated settings.
   const plan = service.plan ?? service.sidePlan;
+  // `older` lists the resources that run with outdated settings.
   const older = olderViews(engine, service);
   const repairs = repairViews(engine, service);
+  // `reach.waiting` and `reach.dueMs` describe the wait of a service that clients cannot reach on
+  // this node. They are shown only if the service waits for nothing else.
   const untilMs = service.waiting === null ? service.reach.dueMs : service.waitUntilMs;
   return {
     cause: service.cause,
@@ -50,7 +52,7 @@ export function localView(engine: Engine, service: ServiceRuntime): LocalInstanc
     ...triesView(service),
     held: [...service.stoppedByOperator],
     ...(older.length > 0 && {older}),
-    ...holdView(engine, service),
+    ...guardDeadlineView(engine, service),
     planAgeMs: plan === null ? null : nowMs - plan.startedMs,
     planBudgetMs: plan?.budgetMs ?? null,
     ...stepLimit(service),
@@ -60,7 +62,10 @@ export function localView(engine: Engine, service: ServiceRuntime): LocalInstanc
 /**
  * Returns the deadline at which the guard process would suspend or end the service, if it has one.
  */
-function holdView(engine: Engine, service: ServiceRuntime): Pick<LocalInstanceView, 'hold'> {
+function guardDeadlineView(
+  engine: Engine,
+  service: ServiceRuntime,
+): Pick<LocalInstanceView, 'hold'> {
   const endMs = engine.guard.deadlines.get(service.config.name);
   if (endMs === undefined) return {};
   const hold = {
@@ -84,6 +89,7 @@ function stepLimit({progress, config}: ServiceRuntime): Pick<LocalInstanceView, 
  */
 function knownWait(engine: Engine, {waiting, config}: ServiceRuntime): Cause | null {
   if (waiting?.reason !== 'one-way') return waiting;
+  // A peer is `proven` while it and this node receive each other's heartbeats.
   const peer = config.nodes
     .flatMap((node) => engine.peers.get(node) ?? [])
     .find((one) => isAlive(one) && !one.proven);

@@ -31,6 +31,8 @@ async function restore(server: Server, command: readonly string[], folder: strin
   await server.run(words, {...how, action: 'start'});
   const own = await readControl(server, folder);
   const {system, history, timeline, position} = await remotePrimaryStatus(server);
+  // The backup must be of the same database, and its checkpoint must lie before the point at which
+  // the primary's history leaves the backup's timeline. `end` is 0 if that history lacks it.
   const ends = [...history, {timeline, end: position}];
   const {end = 0} = ends.find((one) => one.timeline === own.timeline) ?? {};
   if (own.system !== system || own.checkpoint >= end)

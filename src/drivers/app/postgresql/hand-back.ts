@@ -2,6 +2,14 @@
  * Implements `--hand-back`, which prepares a stopped service's data so that the system's own units
  * can start it without ha. The last primary becomes an ordinary primary, and every other replica
  * remains a standby.
+ *
+ * ha normally starts the server with a settings file that it generates, and with its own copies of
+ * the *managed files* (the service's `settings_file`, `hba_file` and `ident_file`). The system's
+ * units use neither, so their contents are written to PostgreSQL's usual files. ha's replication
+ * slots are removed.
+ *
+ * The *primary marker* is a file in the data directory which shows that the data has run as the
+ * primary. `server.lastRun` names the node that last ran the service, and is null if none has.
  */
 
 import {dirname} from 'node:path';
@@ -43,6 +51,7 @@ export async function handBack(server: Server, isDry: boolean): Promise<HandedBa
     server.remainingMs / 2,
     async () => (await findPostmaster(server)) === null && server.memory.runningActions === 0,
   );
+  // `upMs` is a number while the service is still up on some node.
   if (!hasEnded || typeof server.lastRun?.upMs === 'number')
     throw new PgFailure('busy', 'PostgreSQL still runs');
   if (role === 'standby') await signalStandby(server);
@@ -54,8 +63,9 @@ export async function handBack(server: Server, isDry: boolean): Promise<HandedBa
   await dropSlots(server);
   // The marker is removed last. If a crash comes in between, it still shows that this was the
   // primary.
-  const open = `cd "$1" && rm -f standby.signal && sync . && rm -f ${primaryMarkerFile} && sync .`;
-  if (role === 'primary') await server.run(['sh', '-c', open, 'sh', data]);
+  const removeMarker = `rm -f ${primaryMarkerFile} && sync .`;
+  const makePrimary = `cd "$1" && rm -f standby.signal && sync . && ${removeMarker}`;
+  if (role === 'primary') await server.run(['sh', '-c', makePrimary, 'sh', data]);
   const what = role === 'primary' ? 'the primary' : `a standby of ${source ?? 'no node'}`;
   const added = names.length === 0 ? '' : `, and ${autoFile} has got ${names.join(', ')}`;
   return {role, text: `${data} starts as ${what}; the slots of ha are gone${added}${files}`};
@@ -65,8 +75,10 @@ export async function handBack(server: Server, isDry: boolean): Promise<HandedBa
 async function roleOf(server: Server): Promise<'primary' | 'standby' | 'none'> {
   const {lastRun, node, context} = server;
   if (!(await hasFile(server, 'PG_VERSION'))) return 'none';
+  // A primary without the marker was either handed back already, or never used by ha.
   if (await isUnmanagedPrimary(server)) return lastRun?.node === node ? 'primary' : 'none';
   const mark = readMark(await dataFile(server, primaryMarkerFile));
+  // Epoch 0 marks an existing database that ha has adopted but never promoted.
   if (lastRun === null) return mark?.epoch === 0 ? 'primary' : 'standby';
   if (lastRun.node !== node) return 'standby';
   if (mark !== null) return 'primary';
@@ -84,6 +96,8 @@ async function persistManagedFiles(server: Server): Promise<string> {
   await installFilesForStart(server);
   const own = `${dirname(configFile)}/ha-settings.conf`;
   await beginConfig(server);
+  // The script replaces the file $2 with $1 atomically. If they differ, it first saves $2 as
+  // `$2.before-ha`, unless that file exists.
   const copy = `umask 077 && old=$2.before-ha &&
     { [ ! -e "$2" ] || [ -e "$old" ] || cmp -s "$1" "$2" || cp -p "$2" "$old"; } &&
     cat "$1" >"$2.new" && sync "$2.new" && mv "$2.new" "$2"`;
@@ -94,6 +108,7 @@ async function persistManagedFiles(server: Server): Promise<string> {
     const path = kind === 'settings' ? own : await settingOf(server, `${kind}_file`, configFile);
     await server.run(['sh', '-c', copy, 'sh', `${server.folder}/${copyNames[kind]}`, path]);
     written.push(path);
+    // The script appends the line $2 to the file $1, unless it is already there.
     const include = `grep -qxF "$2" "$1" || { printf '\\n%s\\n' "$2" >>"$1" && sync "$1"; }`;
     if (kind === 'settings')
       await server.run(['sh', '-c', include, 'sh', configFile, `include '${own}'`]);
@@ -103,7 +118,7 @@ async function persistManagedFiles(server: Server): Promise<string> {
 
 /**
  * Appends to `postgresql.auto.conf` the settings that the server would lack without ha's generated
- * file. Returns their names.
+ * file. Returns their names. `source` is the node from which a standby will stream, or null.
  */
 async function persistSettings(server: Server, source: string | null): Promise<readonly string[]> {
   const {data, configFile} = server.resource;
@@ -112,11 +127,13 @@ async function persistSettings(server: Server, source: string | null): Promise<r
   for (const name of inherited) wanted.set(name, await settingOf(server, name));
   if (source !== null) {
     wanted.set('primary_slot_name', '');
+    // A standby needs limits such as `max_connections` to be at least as high as the primary's.
     for (const [name, least] of (await readControl(server)).limits) {
       const value = wanted.get(name) ?? (await settingOf(server, name, configFile));
       if (Number(value) < least) wanted.set(name, String(least));
     }
   }
+  // Leave out the settings to which the user's files already give the wanted value.
   for (const [name, value] of wanted) {
     if (value === (await settingOf(server, name, configFile))) wanted.delete(name);
   }
@@ -130,6 +147,10 @@ async function persistSettings(server: Server, source: string | null): Promise<r
   return [...wanted.keys()];
 }
 
+/**
+ * Puts `text` in single quotes. `escape` is the replacement pattern for a quote or a backslash: a
+ * settings file doubles the character, whereas a connection string puts a backslash before it.
+ */
 const quoted = (text: string, escape: string): string => `'${text.replaceAll(/['\\]/g, escape)}'`;
 
 /**

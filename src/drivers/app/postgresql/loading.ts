@@ -37,8 +37,9 @@ async function querySettings(server: Server, here: Postmaster): Promise<Settings
 }
 
 /**
- * Returns the server's settings, and reloads or installs the fallback if ha's are not active.
- * `fault` is null if all files load and ha's settings are active.
+ * Makes sure that ha's settings are active on the local server (`here`), and returns the server's
+ * settings. To that end it may reload the server, and install or remove the fallback. `fault` is
+ * null if all files load and ha's settings are active.
  */
 export async function checkedSettings(
   server: Server,
@@ -49,6 +50,7 @@ export async function checkedSettings(
   let settings = await querySettings(server, here);
   const isApplied = (): boolean => unappliedSettings(settings, own).length === 0;
   let fault = loadingFault(settings, own);
+  // A reload can help only if the files load, or once the fallback has replaced them.
   if (!isApplied() && (fault === null || (await beginStandIn(server, settings)))) {
     server.throwIfCancelled();
     reload(here);
@@ -71,6 +73,8 @@ export async function checkedSettings(
  */
 async function beginStandIn(server: Server, settings: Settings): Promise<boolean> {
   const bad = badRow(settings);
+  // The fallback helps only if a bad line blocks every reload (`isBlocked`). It cannot hide a line
+  // that `alter system` has written (`isAltered`), because PostgreSQL always reads that file.
   if (!isBlocked(settings) || bad === undefined || isAltered(bad)) return false;
   if (existsSync(standInFile(server))) return false;
   const owner = Number(await server.run(['id', '-u']));

@@ -57,6 +57,7 @@ export function publishCommand(data: string, base64: string): string {
   return `copy (select ${fileHeader} || ' ${base64}') to '${data}/${publicationFile}'`;
 }
 
+/** Returns SQL for the first 2 MB of a file, which yields null if the file does not exist. */
 const textOf = (path: string): string =>
   `encode(pg_read_binary_file(${path}, 0, 2000000, true), 'escape')`;
 
@@ -90,6 +91,7 @@ export interface EnvironmentQueryResult extends Pick<ClientEnvironment, 'sorting
   readonly databases: readonly {oid: string; name: string; stamp: string | null}[];
 }
 
+/** Returns SQL that is true if the locale in the column `name` is neither C nor POSIX. */
 const sortsByLocale = (name: string): string => `${name} !~ '^(C|POSIX)([.]|$)'`;
 
 /**
@@ -142,7 +144,10 @@ export interface DatabaseWithNeeds extends Database {
   readonly atMs: number;
 }
 
-/** Queries the `Needs` of the database to which the session is connected. */
+/**
+ * Queries the `Needs` of the database to which the session is connected. OIDs from 16384 upwards
+ * belong to objects that were created after initdb.
+ */
 export const needsCommand = `select jsonb_build_object(
   'libraries', array(select distinct probin from pg_proc where oid >= 16384 and probin <> ''),
   'sorting', array(select coalesce(to_jsonb(one) ->> 'datlocprovider', 'c') from pg_database one
@@ -155,6 +160,7 @@ export const needsCommand = `select jsonb_build_object(
 /** Returns true if a standby with the value `own` can serve clients that rely on `primary`. */
 type IsCompatible = (own: string, primary: string) => boolean;
 
+/** Normalizes a setting's value, so that `Etc/UTC` equals `utc`, for example. */
 const plain = (value: string): string => value.toLowerCase().replaceAll(/^etc\/|[\s"]/g, '');
 const isSame: IsCompatible = (own, primary) => plain(own) === plain(primary);
 const archives = (mode: string): boolean => isOn(mode) || plain(mode) === 'always';
@@ -242,7 +248,10 @@ export function replicationAuthFault(
   return `${primaryNode} could not follow it: add "${lines.join('" and "')}" to its pg_hba.conf`;
 }
 
-/** Returns an error text if the standby's settings or certificate fall short of the primary's. */
+/**
+ * Returns an error text if the standby's settings or certificate fall short of the primary's, or
+ * null. `hasName` tells whether the standby's configuration files define a setting.
+ */
 export function settingsFault(
   {own, primary, primaryNode}: EnvironmentPair,
   hasName: (name: string) => boolean,

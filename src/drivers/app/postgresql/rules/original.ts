@@ -10,6 +10,7 @@ import type {Field} from '../../../../base/common/fields.ts';
 
 /** What a node's files show about its data directory. */
 export interface DataDirectoryState {
+  /** PostgreSQL's system identifier, which a primary and all its standbys share. */
   readonly system: string;
   /**
    * `unsignalled` means that the data last ran as a standby, but has no `standby.signal` now.

@@ -2,6 +2,10 @@
  * Chooses the primary's synchronous standbys. It also orders each change of them relative to the
  * change of the replication record, so that the record never promises more than is true.
  * base/common/copy-record.ts describes that protocol.
+ *
+ * The replication record resembles Patroni's `/sync` key: the nodes use it to decide which standby
+ * may be promoted. It contains a `Quorum`, which states that at least `acks` of the nodes in
+ * `copies` have every commit. `implies(a, b)` is true if quorum `a` is at least as strict as `b`.
  */
 
 import {allOf, implies, type Quorum} from '../../../../base/common/copy-record.ts';
@@ -21,6 +25,7 @@ export interface SyncRepPeers {
   readonly others: readonly NodeName[];
   /** The current synchronous standbys. */
   readonly awaited: readonly NodeName[];
+  /** The nodes that are reachable. */
   readonly living: readonly NodeName[];
   /** The nodes that are known to be powered off or shut down, even if they still seem connected. */
   readonly out: readonly NodeName[];
