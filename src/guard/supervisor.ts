@@ -18,6 +18,11 @@
  * orders, but acts `backupMs` later. For example, node1's guard hangs just as node1's lease
  * expires. The backup guard then suspends `db`, still before node2 may start it.
  *
+ * The guard can also postpone a deadline without the daemon, in two ways. With `lease = short`, it
+ * can request the long lease (lease-request.ts). And while all other nodes are off, a helper
+ * process, the *lease watcher*, keeps confirming that no takeover is possible. The supervisor sends
+ * the guard the instructions for both.
+ *
  * The guard's clock differs from the engine's by `offsetMs`, so all times are converted on the way.
  */
 
@@ -139,7 +144,8 @@ export class Supervisor {
   }
 
   /**
-   * Passes an order of the engine to the guard and to the backup guard, and saves the deadlines.
+   * Passes an order of the engine to the guard and to the backup guard, and saves the deadlines. It
+   * also updates the guard's instructions for the lease request and the lease watcher.
    */
   order(order: GuardOrder): void {
     for (const name of this.#killTargetBook.trackOrder(order)) this.#sentConfigs.delete(name);
@@ -178,8 +184,8 @@ export class Supervisor {
     if ('news' in message) {
       const {news, atMs} = message;
       const ageMs = this.#ports.host.nowMs() + this.#ports.offsetMs - atMs;
-      // The guard also writes a note if the daemon seems to hang. That note is no longer needed,
-      // because this daemon has now received the report.
+      // If the daemon seems to hang, the guard also writes its action to a file for the next
+      // daemon. That note is no longer needed, because this daemon has now received the report.
       this.#ports.dropNotes();
       this.#renewals?.setTicket(undefined);
       this.#backupGuard.mirrorRealGuard(news, this.#ports.host.nowMs() - backupMs);

@@ -3,6 +3,9 @@
  * an operator's instruction that all nodes store, such as a freeze (maintenance mode), a stop or a
  * drain. A node must not start a service before it has received all directives, and must not take a
  * service over from a frozen node.
+ *
+ * `engine.standing` holds this node's record of the directives, and how much of each peer's record
+ * it has received.
  */
 
 import {isDown} from '../state/claims.ts';
@@ -34,8 +37,8 @@ export function isFrozenPeer({standing}: Engine, {name, frozen}: PeerRuntime): b
 }
 
 /**
- * Returns true if the peer is frozen and the service may be running there, unless an operator has
- * explicitly requested its start on this node.
+ * Returns true if the peer is frozen and the service may be running there, which forbids a
+ * takeover. Returns false if an operator has explicitly requested the service's start on this node.
  */
 export function isFrozenThere(engine: Engine, peer: PeerRuntime, service: ServiceRuntime): boolean {
   if (!isFrozenPeer(engine, peer)) return false;
@@ -44,6 +47,7 @@ export function isFrozenThere(engine: Engine, peer: PeerRuntime, service: Servic
   const state = claimOf(service, peer)?.state;
   if (state !== undefined && state !== 'UNKNOWN') return !isDown(state) && state !== 'START_READY';
   // The peer has reported no usable state. Assume that the service runs there if that peer was the
-  // last to report it as running, or if no peer has and this node is not the owner.
+  // last to report it as running (`holders.last`), or if no peer has and this node is not the one
+  // that started it last (`owner`).
   return holders.last === null ? !owner : holders.last === peer.name;
 }

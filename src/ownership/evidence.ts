@@ -4,7 +4,9 @@
  * engine, so that all decisions in that turn use the same data. Services of the same class, which
  * need the same proof, share the result.
  *
- * In the code, `arbiter` is the witness, an etcd server that stores the leases.
+ * In the code, `arbiter` is the witness, an etcd server that stores the leases. A *takeover claim*
+ * is a record that this node writes there before it takes over on an expired lease. It keeps the
+ * peer from getting a new lease before the peer has stopped its services.
  */
 
 import type {MemberEntry} from '../arbitration/arbiter.ts';
@@ -173,6 +175,8 @@ function fenceEvidence(engine: Engine, peer: PeerRuntime): PeerEvidence['fence']
 function arbiterEvidence(engine: Engine, peer: PeerRuntime): ArbiterEvidence | null {
   const {config, arbiter, nowMs} = engine;
   if (config.arbiter === null) return null;
+  // `member` is the peer's permanent entry on the witness, and `present` exists while it has a
+  // lease.
   const {member = null, present = null} = arbiter.rows.get(peer.name) ?? {};
   const claim = takeoverClaimAgainst(engine, peer.name);
   const lease = leaseOf(engine, peer);

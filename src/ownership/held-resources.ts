@@ -61,9 +61,12 @@ export function refuseIfResourceHeld(question: Question): Refusal | null {
 
 /**
  * Returns true if the peer no longer holds the resource, because it is powered off or is proven to
- * have stopped the holder. The proof for the holder is enough only if the holder's class requires
- * at least as strong a proof as the new service's class. This node must also be one of the holder's
- * nodes, because only they can rely on the holder's lease.
+ * have stopped the holder.
+ *
+ * A service's *class* determines how strong a proof its takeover needs, for example an expired
+ * lease or fencing. The proof for the holder is enough only if the holder's class requires at least
+ * as strong a proof as the new service's class. This node must also be one of the holder's nodes,
+ * because only they can rely on the holder's lease.
  */
 function hasPeerReleased(
   {engine, service, reading}: Question,

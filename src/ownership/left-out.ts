@@ -4,9 +4,9 @@
  * they would ignore it after their next boot and start the same services.
  *
  * There are two signs of a removal: a peer's daemon refuses this node's connection (`refusedBy`),
- * or a shared disk, a bucket or the witness (`arbiter`) shows that a peer has changed the
- * configuration without this node (`supersededBy`). Both are saved until that peer accepts this
- * node again.
+ * or a shared disk, a bucket or the witness shows that a peer has changed the configuration without
+ * this node (`supersededBy`). Both are saved until that peer accepts this node again. The *witness*
+ * (`arbiter` in the code) is an etcd server that stores the leases.
  */
 
 import type {NodeName} from '../base/common/ids.ts';

@@ -1,6 +1,9 @@
 /**
  * Checks the conditions for starting a service that concern only this node, such as freezes
  * (maintenance mode) and its own lease. Each check returns a refusal, or null if it passes.
+ *
+ * A node may run a service while it holds a lease, or while all other nodes acknowledge its
+ * heartbeats, because each acknowledgement is a promise not to take over for some time.
  */
 
 import type {Cause} from '../base/common/words.ts';

@@ -19,6 +19,10 @@
  * An `incarnation` (`life` in the witness) is the number of one run of a node's daemon, and a
  * `sequence` is the number of a heartbeat. A `ThirdNodeReport` holds what a third node says about
  * the last heartbeat that it has received from the peer.
+ *
+ * A *takeover claim* is a record on the witness that tells the peer not to resume its services. The
+ * *guard* is the process that enforces a node's lease, and it makes the request if the daemon fails
+ * to.
  */
 
 import {isLeasedByMajority, leasesOf, promiseMs} from '../config/times/inequalities.ts';

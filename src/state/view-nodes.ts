@@ -57,8 +57,9 @@ export interface NodeView {
    */
   readonly guard?: 'whole' | 'partial';
   /**
-   * The node's current kind of lease, which is absent unless it has `lease = short`. `leaseReason`
-   * says why this node has the long lease.
+   * The node's current kind of lease, which is absent unless it has `lease = short`. A healthy node
+   * then has the short lease, which ends within the heartbeat timeout, and requests the long one
+   * when it is in trouble. `leaseReason` says why this node has the long lease.
    */
   readonly lease?: 'short' | 'long';
   readonly leaseReason?: string;

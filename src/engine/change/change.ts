@@ -44,6 +44,7 @@ export function onConfigChangeInput(
 ): void {
   if (input.type === 'packet-beside') return onExtraLinkPacket(engine, input.bytes);
   if (input.type === 'turned-away') return onConnectionRefused(engine, input.node);
+  // If the new files rename a service, its scripts are already in the renamed directory.
   followFolders(engine, input.config);
   onPropose(engine, input.config);
 }
@@ -106,8 +107,9 @@ export function beginChange(engine: Engine, {former, proposed}: EngineOptions): 
 }
 
 /**
- * Advances the proposal as far as the peers' reports allow. Called once per turn, before the
- * heartbeats are sent.
+ * Advances the proposal as far as the peers' reports allow. It also saves any sign that this node
+ * was removed from the cluster, and reverts to the former configuration if the peers still use
+ * that. Called once per turn, before the heartbeats are sent.
  */
 export function advanceConfigChange(engine: Engine): void {
   const {proposal, former} = engine.change;
@@ -126,8 +128,8 @@ export function advanceConfigChange(engine: Engine): void {
 }
 
 /**
- * Returns why the proposal must not be decided, or null. The check is repeated because the
- * conditions that admitted the proposal may no longer hold.
+ * Returns why the proposal must not be decided, as an error and a hint, or null. The check is
+ * repeated because the conditions that admitted the proposal may no longer hold.
  */
 export function refusalOf(engine: Engine, proposal: Proposal): readonly [string, string] | null {
   const admission = proposal.decidedMs === null ? admit(proposal.config, engine) : null;
@@ -150,8 +152,8 @@ function revertIfPeersUseFormer(engine: Engine, former: ClusterConfig): void {
     change.former = null;
     return resetSavedDigest(engine);
   }
-  // Only a live report counts. A disk slot may be of any age, and the disks of the former
-  // configuration may hold other data by now.
+  // Only a report over the network counts. A heartbeat on a shared disk may be of any age, and the
+  // disks of the former configuration may hold other data by now.
   const usesFormer = ({configReport: report, wasEverConnected}: PeerRuntime): boolean =>
     report?.digest === former.digest &&
     report.proposal?.digest !== config.digest &&

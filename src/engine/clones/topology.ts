@@ -1,6 +1,7 @@
 /**
  * Prevents a configuration change from turning a clone into a failover service while the clone may
- * still run on more than one node.
+ * still run on more than one node. A *clone* (`flex`) is a service that runs on several nodes at
+ * once, whereas a failover service must run on only one.
  */
 
 import type {ClusterConfig} from '../../config/types.ts';

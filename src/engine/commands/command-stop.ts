@@ -55,7 +55,10 @@ export function onStop(
   // only prevents this node from starting the service.
   const isHere = activeStates.includes(service.state);
   const mayHandOver = service.freeze === null && movesByItself && isHere;
+  // Choose any node that can take the service, even one that reports `not-ready`.
   const target = mayHandOver ? chooseTarget(engine, service, null, 'not-ready') : null;
+  // Cancel any pending start. Setting `autostarted` also uses up the one automatic start that a
+  // service with `orchestrate = start` gets.
   withdrawStart(service);
   service.autostarted = true;
   // A numeric `target` is the index of the node that takes over. Companions are the services that

@@ -63,8 +63,9 @@ function isWorthWaiting(engine: Engine, service: ServiceRuntime, {to}: Switch): 
   if (whyDependentBlocksStop(engine, service, {moves: true}) ?? stopRefusal(service, false))
     return false;
   if (targetsOf(engine, service, to).some((peer) => isReconnecting(engine, peer))) return true;
+  // Wait for a replica that is catching up, or for a node that lacks only a passed check.
+  // `chooseTarget` returns a number if some node qualifies apart from its readiness.
   return (
-    // Wait for a replica that is catching up, or for a node that lacks only a passed check.
     lacksCurrentReplica(service, to) ||
     typeof chooseTarget(engine, service, to, 'not-ready') === 'number'
   );
@@ -96,8 +97,10 @@ function switchNow(
   command: Switch,
   asked: CommandSender,
 ): void {
+  // Refuse if a running service depends on this one being up on this very node.
   if (refuseIfNeeded(engine, service, {asked, moves: true})) return;
   if (service.state !== 'STARTED') {
+    // If another node runs the service, `redirect` has the command forwarded to that node.
     if (!redirect(engine, service, asked)) reply(engine, asked.id, busy(engine, service));
     return;
   }
@@ -107,13 +110,14 @@ function switchNow(
   const refusal = typeof target === 'number' ? stopRefusal(service, false) : target;
   if (typeof target !== 'number' || refusal !== null) return reply(engine, asked.id, refusal!);
   const node = service.config.nodes[target]!;
+  // `losses` describes what a start on the target would lose. The operator must accept that.
   const losses = lossesOf(engine, service, node);
   const unacceptedLoss = command.force || command.acceptsLoss ? null : lossRefusal(losses);
   if (unacceptedLoss !== null) return reply(engine, asked.id, unacceptedLoss);
   if (command.force)
     for (const text of losses) engine.out.push({type: 'progress', id: asked.id, text});
-  // A clone moves only its local instance, unless that is already moving (`handTo`) or a dependent
-  // service could not follow.
+  // A clone (`flex`) runs on several nodes at once. Only its local instance moves, unless that is
+  // already moving (`handTo`) or a dependent service could not follow.
   if (service.config.flex !== undefined) {
     const obstacle =
       service.handTo === 0
@@ -136,7 +140,7 @@ function switchNow(
 
 /**
  * Handles `ha daemon stop`. With `ifReady`, it first makes sure that other nodes are ready to take
- * over the services.
+ * over the services. That is not needed with `--keep`, which leaves the services running here.
  */
 export function onShutdown(engine: Engine, command: Shutdown, asked: CommandSender): void {
   const waits = command.ifReady === true && !command.keep;
@@ -174,8 +178,8 @@ function resumeSwitch(engine: Engine, command: Switch, asked: CommandSender): vo
 }
 
 /**
- * Writes refusals to the log too, because the operator's command may no longer be waiting for the
- * reply.
+ * Logs the refusals among the engine's outputs from the index `from` on, because the operator's
+ * command may no longer be waiting for the reply.
  */
 function logRefusal(engine: Engine, from: number): void {
   for (const effect of engine.out.slice(from)) {

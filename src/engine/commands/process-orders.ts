@@ -70,9 +70,9 @@ function mergeParcels(engine: Engine): void {
       journalPeerOrder(engine, change, node);
       const {before, now} = change;
       if (before !== null || now?.kind !== 'confirm-dead') continue;
-      // Remember when a new confirmation arrived, for confirm-dead.ts. `isVouched` means that the
-      // sender has not rebooted since it applied the confirmation, so it would have noticed the
-      // node's return.
+      // Remember when a new `confirm-dead` order arrived, for confirm-dead.ts. `isVouched` means
+      // that the sender has not rebooted since it applied that order, so it would have noticed the
+      // return of the node that was declared dead.
       standing.learned.set(now.id, {atMs: nowMs, isVouched: delivery.vouched.includes(now.id)});
     }
     applyChanges(

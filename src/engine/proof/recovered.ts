@@ -33,8 +33,8 @@ export function onRecovered(engine: Engine, saved: SavedDeadlines | null): void 
   }
   for (const {service, endMs} of saved.deadlines) {
     // If all other nodes were off, an expired deadline does not mean that the lease was lost.
-    const isVoid = saved.isAlone && endMs < startedMs + firstLeaseMs;
-    guard.recovered.set(service, isVoid ? null : endMs);
+    const isUnusable = saved.isAlone && endMs < startedMs + firstLeaseMs;
+    guard.recovered.set(service, isUnusable ? null : endMs);
     // Keep the service under the guard even if it is frozen, because the other nodes may not know
     // of the freeze.
     guard.deadlines.set(service, Infinity);
@@ -42,8 +42,8 @@ export function onRecovered(engine: Engine, saved: SavedDeadlines | null): void 
 }
 
 /**
- * Returns true if the previous daemon exited with `--keep`, so that its services needed no
- * deadline.
+ * Returns true if the previous daemon exited with `ha daemon stop --keep`, which leaves the
+ * services running without a deadline. The saved directives (`orders`) record such an exit.
  */
 function wasKept({facts, node}: Engine): boolean {
   return (facts.orders ?? []).some(
@@ -72,6 +72,7 @@ export function recoveredEndMs(
     guard.recovered.delete(name);
     return Infinity;
   }
+  // Allow half of the time that is normally reserved for stopping the service.
   const stopMs = proven.reserveMs(service) / 2;
   // `loose` lists the resources that the guard cannot kill, and is undefined until that is known.
   // Use the saved deadline if the guard can kill everything, or if it leaves the daemon enough
@@ -80,5 +81,6 @@ export function recoveredEndMs(
   const neededMs = loose === undefined ? firstLeaseMs : Math.min(firstLeaseMs, stopMs);
   if (savedMs !== null && (loose?.length === 0 || savedMs >= startedMs + neededMs))
     return Math.max(savedMs, nowMs);
+  // Otherwise give the daemon time to obtain a lease, and to stop the service if it gets none.
   return startedMs + firstLeaseMs + (suspends() ? 0 : stopMs);
 }

@@ -4,8 +4,9 @@
  * notice, called an expectation, lets that search overlap with the dead time, which is how long a
  * peer must be unreachable before a takeover. An expectation neither permits nor delays a start.
  *
- * A start is expected when the owner prepares a switchover, when the owner's heartbeats are
- * overdue, and when this daemon has just started and no node runs the service.
+ * A start is expected when the *owner*, the peer that runs the service, prepares a switchover, when
+ * the owner's heartbeats are overdue, and when this daemon has just started and no node runs the
+ * service.
  */
 
 import {hasAddress, probeCount, searchTimes} from '../../config/times/address-search.ts';

@@ -75,7 +75,7 @@ export function updateReadiness(engine: Engine, service: ServiceRuntime): void {
   const hasFailed = isCandidate ? service.retry.failureMark !== null : failsSinceStart(service);
   // `loses`: a start here would lose something, which an operator must accept before a switchover.
   const loses = checks.some((one) => one.loses !== undefined);
-  // `isHardFailure`: the earlier failure was more than a failed health check of a running program.
+  // `hasEnded`: the earlier failure was more than a failed health check of a running program.
   const hasEnded = isCandidate && service.retry.failureMark?.isHardFailure === true;
   // `asks`: this node requests a new check from the others, for example before a switchover.
   const asks = ready.asks || asksPeersToRecheck(engine, service);

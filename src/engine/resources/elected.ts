@@ -21,7 +21,9 @@ import {tryAfterBackoff, resourcesWhere} from './passive-copies.ts';
 import {beginSidePlan, endSidePlan} from './resource-plans.ts';
 
 /**
- * Runs the start action of any address that is merely elected. Called for a service that runs here.
+ * Gives each address that is master only by election the `advskew` of an active node, by running
+ * its start action. Like any start, this needs a permit, which the service's state machine grants
+ * only if a start is safe. Call this for a service that runs here.
  */
 export function startElectedAddresses(engine: Engine, service: ServiceRuntime): void {
   const {state, plan, sidePlan, probes, stoppedByOperator, sinceMs} = service;
@@ -30,8 +32,9 @@ export function startElectedAddresses(engine: Engine, service: ServiceRuntime): 
   // Leave out the addresses that an operator has stopped (`stoppedByOperator`).
   const rids = elected.filter((rid) => !stoppedByOperator.has(rid));
   if (rids.length === 0 || isUnderFreeze(engine, service)) return;
-  // Wait one dead time, because the start may raise our `advskew`, which weakens this node in the
-  // election. The other nodes must raise theirs first, or one of them could take the address.
+  // Wait for one dead time (the heartbeat timeout), because the start may raise our `advskew`,
+  // which weakens this node in the election. The other nodes must raise theirs first, or one of
+  // them could take the address.
   const {deadMs} = engine.config.timing;
   if (engine.nowMs < sinceMs + deadMs) return service.probes.planBy(sinceMs + deadMs);
   const answered = askPermit(

@@ -1,8 +1,9 @@
 /**
  * Restores the IP addresses of a running service after another program, such as NetworkManager, has
  * removed them. This is not treated as a failure, so it does not count as a restart and touches no
- * other resource. It does need the same permit as a repair. If an address cannot be added again, it
- * is handled as a failed resource (repair.ts).
+ * other resource. It does need the same *permit* as a restart, which the service's state machine
+ * grants only if a start is safe. If an address cannot be added again, it is handled as a failed
+ * resource (repair.ts).
  */
 
 import type {ResourceId} from '../../base/common/ids.ts';
@@ -32,7 +33,10 @@ const rateLimit = {count: 10, withinMs: 300_000, pauseMs: 5_000};
  * program may remove the address again in the middle of an attempt.
  */
 const triesMax = 3;
-/** The start rules whose refusal is only temporary, and the delay before the next attempt. */
+/**
+ * The start rules whose refusal is only temporary, and the delay before the next attempt.
+ * `peersProbed` waits for the peers to probe the service, and `entitled` for this node's lease.
+ */
 const temporaryRefusals = {rules: ['peersProbed', 'entitled'], againMs: 1_000};
 
 /**
@@ -111,6 +115,8 @@ export function onAddressRestoreResult(
 ): void {
   const removals = removalsOf(service);
   const isDone = outcome.kind === 'done';
+  // If the resource has refused to start, for example because another machine uses the address,
+  // further attempts are pointless, so all of them are used up at once.
   if (isDone) removals.failed = 0;
   else if (!side.aborted) removals.failed += outcome.refusedBy === undefined ? 1 : triesMax;
   const why = cause(isDone ? 'address-removed' : 'part-failed', outcome.detail);

@@ -35,7 +35,10 @@ import {followersOf} from '../../failover/plan.ts';
 import {type FailedResource, type Failure, isRequired, countRestart} from './restart-limits.ts';
 import {blockedProbeMs, failoverTargetOf, noteWaiting} from './repair-obstacles.ts';
 
-/** Proposes the restart of the failed resources to the state machine. */
+/**
+ * Restarts the failed resources if a permit is granted. Otherwise it stops the service or makes it
+ * wait, as the steps at the top of this file describe.
+ */
 export function restart(engine: Engine, service: ServiceRuntime, failure: Failure): void {
   const {dead: toRestart, probe, detail} = failure;
   // A service that this daemon merely found running was never proven to run only here. If it is
@@ -64,6 +67,7 @@ export function restart(engine: Engine, service: ServiceRuntime, failure: Failur
   } else if (answered.ok) {
     service.waiting = null;
     const restartScope = restartScopeOf(service, toRestart);
+    // The first start of a resource that was added to the running service is not a restart.
     for (const {rid} of toRestart) if (!isNew(service, rid)) countRestart(engine, service, rid);
     const left = Math.min(...toRestart.map((one) => one.left - 1));
     const along =

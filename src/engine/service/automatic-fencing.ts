@@ -7,6 +7,10 @@
  * delay is counted in *turns*, where a turn is the time that one node needs to fence the other
  * (fence-turn.ts). No delay applies to a peer that is found powered off (proof/power-check.ts).
  *
+ * A service's *class* determines which level of proof its takeover needs, from P0 (the peer is
+ * unreachable) to P4 (it is powered off). A peer is never fenced for a failed stop, or at startup,
+ * unless the service needs at least P2, an expired lease.
+ *
  * A failed attempt is repeated with exponential backoff. After a fenced node has come back, the
  * `damping` setting may delay its next fencing.
  */
@@ -58,6 +62,7 @@ export function driveFencing(engine: Engine, reading: () => TurnEvidence): void 
     if (peer.fence.autoAtMs !== null && !isInFenceCooldown(engine, peer))
       peer.fence.autoAtMs = null;
     enforceTurnDeadline(engine, peer);
+    // Cancel a running attempt if the peer shows a sign of life, or let it send `off` when due.
     recheckPeer(engine, peer);
     const why = isAllowedToFence ? whyFence(engine, peer, reading) : null;
     // `deviceThatFoundOff` is the fence device that has just found the peer powered off, if any.
@@ -106,13 +111,12 @@ function whyFence(engine: Engine, peer: PeerRuntime, reading: () => TurnEvidence
   // Do not begin an attempt while another is running, or after one has succeeded.
   const mayAttempt = fence.state === 'none' || fence.state === 'failed';
   if (!mayAttempt || !isFenceable(engine, peer)) return null;
-  if (
+  // An unreachable peer is spared if it has shown any sign of life, which `whyNotSilent` describes.
+  const isSpared =
     peer.state === 'silent'
       ? whyNotSilent(engine, peer) !== null
-      : !mayFenceReachablePeer(engine, peer)
-  ) {
-    return null;
-  }
+      : !mayFenceReachablePeer(engine, peer);
+  if (isSpared) return null;
   for (const service of engine.services) {
     if (!failsOverBetween(engine, service, peer)) continue;
     const why =
@@ -157,7 +161,7 @@ function failsOverBetween({node}: Engine, service: ServiceRuntime, {name}: PeerR
 function powerOnAgain(engine: Engine, peer: PeerRuntime, device: FenceConfig): void {
   if (!isFenceable(engine, peer) || engine.config.takeover === 'manual') return;
   // Fencing matters only for a service whose takeover needs strong evidence that the peer has
-  // stopped it: an expired lease (proof class P2) or better.
+  // stopped it: an expired lease (level P2) or better.
   const needsProof = (service: ServiceRuntime): boolean =>
     proofRank(proofNeeded[service.config.serviceClass]) >= proofRank('P2');
   if (!engine.services.some((one) => failsOverBetween(engine, one, peer) && needsProof(one)))
@@ -185,9 +189,10 @@ function whyFenceUnreachable(engine: Engine, {service, peer, reading}: FencingCa
   noteJudged(engine, peer, judged);
   const {decision, cause: found} = judged.verdict;
   if (!peer.wasEverConnected) return whyFenceNeverSeen(engine, {service, peer, found});
-  // If the verdict is to wait for the peer's lease in the etcd witness, write a takeover claim
-  // there. The witness accepts the claim as soon as that lease has expired, so this node learns of
-  // the expiry sooner than at its own next lease renewal.
+  // If the verdict is to wait for the peer's lease on the witness (an etcd server), write a
+  // takeover claim there, a record that tells the peer not to resume. The witness accepts the claim
+  // as soon as that lease has expired, so this node learns of the expiry sooner than at its own
+  // next lease renewal.
   if (found.reason === 'arbiter-wait' && isStartedOrStarting(service))
     requestTakeoverClaim(engine, peer);
   // Go on only if the rules call for fencing, or if an earlier attempt has failed.
@@ -288,12 +293,13 @@ function scheduleFencing(engine: Engine, peer: PeerRuntime, why: string | null):
   // A new wait has begun. Read the heartbeat disks again at once, and log the plan.
   engine.readsAgain = true;
   const seconds = Math.ceil((fence.dueMs - nowMs) / 1_000);
-  const next =
+  const mayEndWithLease =
     leasesOf(engine.config).length > 0 &&
     delayEndMs > fence.sinceMs + backoffMs &&
-    peer.wasEverConnected
-      ? `will be fenced once its lease has run out, and at the latest in ${seconds} s`
-      : `will be fenced in ${seconds} s if nothing changes`;
+    peer.wasEverConnected;
+  const next = mayEndWithLease
+    ? `will be fenced once its lease has run out, and at the latest in ${seconds} s`
+    : `will be fenced in ${seconds} s if nothing changes`;
   notice(engine, 'warning', null, cause('fencing', `${peer.name} ${why}; ${peer.name} ${next}`));
 }
 

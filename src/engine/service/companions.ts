@@ -67,6 +67,8 @@ function continueMove(engine: Engine, move: GroupMove): boolean {
   const runner = peerRunningService(engine, first);
   const isInTransit = first.pendingStart.kind !== null || isServiceInTransit(engine, first);
   if (runner === null && isInTransit) return true;
+  // If the main service has not arrived at the target, its companions follow it or start here
+  // again.
   if (runner !== move.to) {
     for (const one of along) {
       if (runner === null || !redirectHandOver(engine, one, runner)) cancelHandOver(engine, one);
@@ -106,6 +108,7 @@ function stopNextMembers(engine: Engine, move: GroupMove): void {
     // an automatic move, made because clients cannot reach this node, so restore the field.
     if (move.why.reason === 'clients-elsewhere') service.takenOverAtMs = takenOverAtMs;
     if (config.name === move.first) move.isHanded = true;
+    // A companion starts only after the main service, so it gets the time of the whole group.
     else service.handUntilMs = engine.nowMs + budgetMs;
     sendEvent(engine, service, {type: 'stop', failed: false, cause: causeOf(move, service)});
   }

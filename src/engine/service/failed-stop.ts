@@ -40,6 +40,8 @@ export function tendFailedStop(engine: Engine, service: ServiceRuntime, probe: S
   }
   const {nowMs} = engine;
   service.probes.planBy(nowMs + probeMs);
+  // `stop` tracks the repetitions. `stop.left` is the lowest number of resources that any probe has
+  // found still running.
   const stop = service.retry.stop!;
   const left = probe.resources.filter(({state}) => state !== 'down').length;
   // If another resource has gone down since the last probe, retry at once, because that resource
@@ -59,6 +61,7 @@ export function tendFailedStop(engine: Engine, service: ServiceRuntime, probe: S
  */
 function mayRepeat(engine: Engine, service: ServiceRuntime, {resources}: ServiceProbe): boolean {
   const {config, leaving, storageFault} = engine;
+  // With `stop_failed = latch`, and during a freeze, a failed stop is left to the operator.
   if (config.stopFailed === 'latch' || isUnderFreeze(engine, service)) return false;
   const isStuck = resources.some(({lingering}) => lingering === true);
   // `sidePlan` is a running action on individual resources.
@@ -71,6 +74,7 @@ function mayRepeat(engine: Engine, service: ServiceRuntime, {resources}: Service
  */
 export function endFailedStop(engine: Engine, service: ServiceRuntime, why: Cause): void {
   if (!isUnderFreeze(engine, service)) continueOperation(engine, service, service.retry.stop!);
+  // `stopAll` made the stop include the standby resources, which run on every node.
   service.stopAll = false;
   sendEvent(engine, service, {type: 'probe.done', probed: 'down', cause: why});
 }
@@ -82,6 +86,8 @@ function continueOperation(
   {successor, isRestart}: FailedStop,
 ): void {
   const {nodes, flex, orchestrate} = service.config;
+  // `successor` is the target of the switchover. The move of a clone's instance (`flex`) is not
+  // continued.
   const peer = successor === null || flex !== undefined ? undefined : engine.peers.get(successor);
   const canTakeService = peer !== undefined && firstObstacle(engine, [service], peer) === null;
   if (canTakeService && nodes.includes(peer.name))

@@ -19,6 +19,7 @@ import {activeStates} from '../../base/common/words.ts';
 export function keepFormerNodes(engine: Engine, service: ServiceRuntime): void {
   const {config, listed} = service;
   const {nodes} = engine.config;
+  // There is nothing to do if the service lists all nodes of the cluster.
   if (config.nodes === listed && nodes.every((node) => listed.includes(node))) return;
   const holders = nodes.filter(
     (node) => !listed.includes(node) && mayStillRunOn(engine, service, node),

@@ -5,6 +5,8 @@
  * service that does not start automatically.
  *
  * `handTo` is the target's position in `nodes`, counted from 1, and is 0 if there is no switchover.
+ *
+ * A service's *companions* are the services that must run on the same node, and so move with it.
  */
 
 import {exitCodes} from '../../base/common/exit-codes.ts';
@@ -36,12 +38,18 @@ import {passOthers} from '../../ownership/instance.ts';
 import {byScore, unreadyText} from '../placement/ready-nodes.ts';
 import {refuseIfResourceHeld} from '../../ownership/held-resources.ts';
 
+/** The time that a switchover gets in addition to its resources' stop and start times, in ms. */
+const handOverMarginMs = 30_000;
+
 /**
  * Records the target and the deadline of a switchover. `target` is the target node's index in
  * `nodes`. The caller must then stop the service.
  */
 export function beginHandOver(engine: Engine, service: ServiceRuntime, target: number): void {
-  const budgetMs = service.config.resources.reduce((sum, r) => sum + r.stopMs + r.startMs, 30_000);
+  const budgetMs = service.config.resources.reduce(
+    (sum, {stopMs, startMs}) => sum + stopMs + startMs,
+    handOverMarginMs,
+  );
   // A switchover resets the rate limit on automatic takeovers.
   service.takenOverAtMs = null;
   service.handTo = target + 1;
@@ -241,7 +249,8 @@ function whyStartRefused(engine: Engine, service: ServiceRuntime, target: NodeNa
     isElsewhere: true,
   });
   if (held !== null) return `${target} would refuse to start it: ${held.cause.detail}`;
-  // A clone (`flex`) has its own rule about the other nodes, which replaces the checks below.
+  // A clone (`flex`), which runs on several nodes at once, has its own rule about the other nodes.
+  // That rule replaces the checks below.
   if (service.config.flex !== undefined) {
     const passed = passOthers({engine, service, reading: new TurnEvidence(engine)});
     return passed.ok ? null : `${target} would refuse to start it: ${passed.cause.detail}`;

@@ -4,8 +4,8 @@
  * state of a service.
  *
  * A machine requests a start or a stop by emitting an *intent*. It emits a start intent only in
- * response to a *proposal*, an event whose guards check all the conditions for a start
- * (permits.ts).
+ * response to a *proposal*, an event on which it checks all the conditions for a start. If they
+ * hold, the engine gets a *permit*, without which no resource can be started (permits.ts).
  */
 
 import {createActor} from 'xstate';
@@ -44,7 +44,8 @@ export function startActor(actor: ServiceActor, intents: ServiceIntent[]): Servi
 }
 
 /**
- * Sends one event to the service's state machine. Returns true if the machine's state has changed.
+ * Sends one event to the service's state machine, records the transition, and begins the stop that
+ * the machine may request. Returns true if the machine's state has changed.
  */
 export function sendEvent(engine: Engine, service: ServiceRuntime, event: ServiceEvent): boolean {
   const before = service.actor.getSnapshot();
@@ -84,8 +85,8 @@ export function sendProposal(request: StartRequest, reasonFor: (to: ServiceState
 }
 
 /**
- * Proposes to resume a service that the guard has suspended. Returns the permit to resume it if the
- * state machine agrees, and otherwise null.
+ * Proposes to resume a service that the guard, the process that enforces the lease, has suspended.
+ * Returns the permit to resume it if the state machine agrees, and otherwise null.
  */
 export function sendResume(request: StartRequest, why: Cause): Permit | null {
   const {engine, service} = request;
@@ -112,6 +113,7 @@ function applyTransition(
   // Keep the next check scheduled across the transition, because a stop may have to wait for
   // dependent services, and the service is still probed during that wait.
   const checkMs = Math.min(nextCheckMs(service), service.probes.dueMs);
+  // Copy the machine's new state to `service.state`.
   followMachine(service);
   if (checkMs < Infinity) service.probes.planAt(checkMs);
   service.sinceMs = engine.nowMs;
@@ -133,6 +135,8 @@ function applyTransition(
     service.plan = service.progress = null;
   }
   if (from === 'UNKNOWN' && to === 'STOP_FAILED') service.probes.planAt(engine.nowMs);
+  // Note how the service came up. Setting `autostarted` uses up the one automatic start that a
+  // service with `orchestrate = start` gets.
   if (to === 'STARTED') noteFound(engine, service, from);
   if (to === 'STARTED') service.autostarted = true;
   if (to === 'STARTED') service.reprobe.noteUp();

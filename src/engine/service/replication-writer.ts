@@ -56,6 +56,7 @@ export function nextEpochAndWriter(
   if (record.writer === writer && !(isContested && isDownElsewhere))
     return {epoch: record.epoch, writer};
   if (!isDownElsewhere || mayHaveNewerPrimary(engine, service)) return null;
+  // Replace the record (rule 3). What this node has collected about the replicas is discarded.
   service.copies.start = null;
   service.copies.reports.clear();
   return {epoch: record.epoch + 1, writer};

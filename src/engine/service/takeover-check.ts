@@ -1,11 +1,11 @@
 /**
  * Makes the surviving nodes check, before a takeover, whether they already run the service. An
- * operator may have moved it by hand shortly before its owner failed, and a stopped service is
- * rarely probed.
+ * operator may have moved it by hand shortly before its *owner*, the node that last ran it, failed,
+ * and a stopped service is rarely probed.
  *
- * The check begins while the dead time is still running, so it normally adds no delay. It uses the
- * probe requests of probe-freshness.ts, so no node starts the service until each reachable node has
- * answered.
+ * The check begins while the dead time (the heartbeat timeout) is still running, so it normally
+ * adds no delay. It uses the probe requests of probe-freshness.ts, so no node starts the service
+ * until each reachable node has answered.
  *
  * `reprobe.takeoverCheck` is null before a check, `'open'` while answers are awaited, and
  * afterwards the time at which the result expires.
@@ -42,12 +42,14 @@ export function tendTakeoverCheck(engine: Engine, service: ServiceRuntime): void
   }
   const isAnswered = (peer: PeerRuntime): boolean => peer === owner || hasProbed(service, peer);
   if (reprobe.takeoverCheck === 'open') {
+    // `owed` is null once this node has run its own probe.
     const isDone = reprobe.owed === null && livingPeers(engine, service).every(isAnswered);
     if (isDone)
       reprobe.noteTakeoverCheck(engine.nowMs + validDeadTimes * engine.config.timing.deadMs);
     return;
   }
-  // A long lease outlasts the first check, so the check is repeated shortly before the lease ends.
+  // If the owner's lease outlasts the result of the check, repeat the check shortly before the
+  // lease ends.
   const endMs = leaseWaits.includes(waiting?.reason) ? (waitUntilMs ?? Infinity) : Infinity;
   const isNear = endMs - engine.nowMs < engine.config.timing.deadMs;
   if (isNear && endMs > reprobe.takeoverCheck) beginTakeoverCheck(engine, service, owner);
@@ -85,8 +87,9 @@ function beginTakeoverCheck(engine: Engine, service: ServiceRuntime, owner: Peer
 
 /**
  * Returns the peer that last ran the service, if that peer is overdue, unreachable or shutting
- * down. Returns null for a clone, which is never taken over, and for a promotable service, whose
- * election already checks each instance.
+ * down. Returns null for a clone (`flex`), which runs on several nodes and is never taken over, and
+ * for a service with a primary and standbys (`hasRoles`), whose election already checks each
+ * instance.
  */
 function departingOwner(engine: Engine, service: ServiceRuntime): PeerRuntime | null {
   const {state, config, holders} = service;
@@ -94,6 +97,7 @@ function departingOwner(engine: Engine, service: ServiceRuntime): PeerRuntime | 
   const name = holders.last ?? lastOwner(engine, service);
   const peer = name === null ? undefined : engine.peers.get(name);
   if (peer === undefined) return null;
+  // `keepingUntilMs` is set if the peer's daemon exits but leaves its services running.
   const isLeaving = peer.leaving && peer.keepingUntilMs === null;
   return (isLeaving || !isAlive(peer) || isOverdue(engine, peer)) && !hasRoles(config)
     ? peer

@@ -73,13 +73,15 @@ function remedyOf({node, why}: Awaited): string {
 }
 
 /**
- * Returns true if the peer has our configuration, or if one of the two nodes is just about to
- * activate the other's.
+ * Returns true if the peer has our configuration, or if one of the two nodes has proposed the
+ * configuration that is active on the other. Also returns true if the peer has reported none yet.
  */
 export function agreesOnFiles(
   {config, change}: Engine,
-  {configReport: word}: PeerRuntime,
+  {configReport: report}: PeerRuntime,
 ): boolean {
-  if (word === null || word.digest === config.digest) return true;
-  return word.proposal?.digest === config.digest || word.digest === change.proposal?.config.digest;
+  if (report === null || report.digest === config.digest) return true;
+  return (
+    report.proposal?.digest === config.digest || report.digest === change.proposal?.config.digest
+  );
 }

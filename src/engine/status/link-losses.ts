@@ -14,7 +14,8 @@ export function healthOf({media, peerView, nowMs}: Engine, {name}: PeerRuntime):
 }
 
 /**
- * Returns true if the link has failed, and a heartbeat has since arrived on one of the links `all`.
+ * Returns true if the link has failed while the peer is still alive: since the link timed out
+ * (`lostMs`), a heartbeat has arrived on one of the peer's links, which `all` lists.
  */
 export function isToBlame({lostMs}: LinkHealth, all: readonly LinkHealth[]): boolean {
   return lostMs !== null && all.some(({lastMs}) => lastMs !== null && lastMs > lostMs);

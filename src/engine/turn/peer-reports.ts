@@ -61,6 +61,8 @@ export function applyNodeFlags(engine: Engine, peer: PeerRuntime, received: Rece
   peer.leaving = leaving;
   // `wantAll` asks us to send the states of all our services at once.
   engine.isResendRequested ||= flags.wantAll;
+  // `isPartial` means that our own states do not fit into one heartbeat. A peer's acknowledgement
+  // then does not show that it has them all, so evaluate the services again once it stops asking.
   const hasNowAllOurStates = peer.lacksClaims && !flags.wantAll;
   if (hasNowAllOurStates && engine.isPartial) markAllDirty(engine);
   peer.lacksClaims = flags.wantAll;
@@ -74,8 +76,10 @@ export function applyNodeFlags(engine: Engine, peer: PeerRuntime, received: Rece
   peer.guard = frame.guard ?? null;
   peer.storesClaims = frame.storesClaims === true;
   peer.lease = frame.lease ?? null;
+  // `guarded` lists the services that the peer's guard can stop, if it cannot stop all of them.
   if (peer.guard !== 'partial') peer.guarded.clear();
-  // Apply a changed freeze to all services now, because this heartbeat may not list them all.
+  // A freeze changes whether a service would keep running on the peer after the peer's lease has
+  // expired (`outlives`). Update all services now, because this heartbeat may not list them all.
   for (const service of hasFreezeChanged ? engine.services : []) {
     const outlives = unguardedOn(peer, service.config.name);
     if (service.holders.hearOutlives(peer.name, outlives, isCurrentFrame(received)))
@@ -150,6 +154,7 @@ export function applyServiceReports(
       sinceMs,
       ...(unseen && {unseen}),
     });
+    // The new state may affect the guard's deadlines, so have them follow the lease renewals again.
     engine.guard.followsLeases = true;
     // A higher epoch means that the service was started elsewhere, so this node is not its owner.
     const isNewEpoch = epoch > service.epoch;

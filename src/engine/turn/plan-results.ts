@@ -73,6 +73,7 @@ function showSeen(service: ServiceRuntime, seen: ResourceProbe): void {
   const {resources} = service.config;
   const probes = service.probe.resources.map((old) => {
     if (old.rid !== seen.rid) return old;
+    // A `neutral` resource is only shown, and must still not affect the state of the service.
     return old.neutral === true ? {...seen, neutral: true as const} : seen;
   });
   service.probe = mergeProbes(probes, resources, service.stoppedByOperator);
@@ -130,6 +131,7 @@ export function onPlanResult(
   else if (outcome.kind === 'done') endFailedStop(engine, service, event.cause);
   else if (event.type === 'plan.unknown') service.cause = event.cause;
   persistChanged(engine, service);
+  // Probe the service again, and discard any probe that began before the action ended.
   probeDiscardingRunning(engine, service);
   markDirty(engine, service);
 }

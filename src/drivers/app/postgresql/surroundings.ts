@@ -12,12 +12,16 @@ import {adjustSettings, onDisk, settingOf} from './files.ts';
 import {assignmentsIn, exportsOf, foldersOf, socketsIn} from './rules/packages.ts';
 import {asPgFailure, type Server} from './server.ts';
 
-/** The options for `server.run` that give a command the server's environment. */
+/**
+ * The options for `server.run` that give a command the server's environment. `before` is a prefix
+ * for the command line, such as the command that switches to the database user.
+ */
 interface LaunchOptions {
   readonly before: readonly string[];
   readonly environment: Readonly<Record<string, string>>;
 }
 
+/** What `pg_ctl start` needs in order to start the server. */
 export interface Surroundings {
   readonly logFile: string;
   /** The user's options for `pg_ctl start`. ha's own come after them, and so take precedence. */
@@ -57,7 +61,8 @@ export async function surround(server: Server): Promise<Surroundings> {
     setting(server, 'wal_sender_timeout'),
     makeFolders(server, sockets).catch((error) => server.context.log(asPgFailure(error).message)),
   ]);
-  // Without this, the first probe would change `primary_conninfo`, and so restart streaming.
+  // Remember `wal_sender_timeout`, and update the settings file. Without this, the first probe
+  // would change `primary_conninfo`, and so restart streaming.
   if (timeout !== '') server.memory.senderTimeoutMs = Number(timeout);
   adjustSettings(server);
   const how = await withVariables(server, {...oomResetVariables, LANG: language || 'C', ...own});
@@ -109,11 +114,15 @@ async function setting(server: Server, name: string): Promise<string> {
   return typeof value === 'string' ? value.trim() : '';
 }
 
+/** Returns the user and group IDs of the database user, as whom `server.run` runs commands. */
 async function ownerOf(server: Server): Promise<[uid: number, gid: number]> {
   return [Number(await server.run(['id', '-u'])), Number(await server.run(['id', '-g']))];
 }
 
-/** Creates the directories that the server expects, because a reboot empties /run. */
+/**
+ * Creates the directories that the server expects, because a reboot empties /run. It also removes a
+ * stale socket lock file from the data directory. `places` lists the socket directories.
+ */
 async function makeFolders(server: Server, places: Promise<readonly string[]>): Promise<void> {
   const [sockets, statistics, pidFile] = await Promise.all([
     places,

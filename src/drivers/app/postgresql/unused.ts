@@ -1,7 +1,8 @@
 /**
  * Handles the empty database that Debian's package creates, runs, and starts at every boot. If the
- * service has managed files (see managed-files.ts), ha stops and disables that server so that the
- * operator does not have to. No data is ever deleted.
+ * service has *managed files* (`carried`), which are PostgreSQL configuration files that `ha apply`
+ * distributes, ha stops and disables that server so that the operator does not have to. It also
+ * sets up a node that has no database or configuration yet. No data is ever deleted.
  */
 
 import {existsSync} from 'node:fs';
@@ -18,7 +19,9 @@ import {asPgFailure, type Server} from './server.ts';
  * minute.
  */
 const firstNormalOid = 16_384;
+/** initdb creates `template0`, `template1` and `postgres`. */
 const databasesOfInitdb = 3;
+/** The OID, and so the file name, of the catalog `pg_largeobject`. */
 const largeObjectsFile = 2_613;
 
 /** Returns true if the files contain no user database, table, tablespace or large object. */
@@ -39,6 +42,10 @@ async function isFresh(server: Server, {timeline}: Control): Promise<boolean> {
   return true;
 }
 
+/**
+ * Returns true if the service has managed files, and the data is that of a primary which ha has
+ * never managed and which is not being restored from a backup.
+ */
 async function mayBeUnused(server: Server): Promise<boolean> {
   if (server.resource.carried === undefined || !(await isUnmanagedPrimary(server))) return false;
   return !(await hasFile(server, 'recovery.signal')) && !(await hasFile(server, 'backup_label'));
@@ -67,16 +74,19 @@ const usesCommand = `select count(*) from (
 export async function isUnusedServer(server: Server): Promise<boolean> {
   const {memory} = server;
   const here = (await mayBeUnused(server)) ? await findPostmaster(server) : null;
+  // `usedPid` remembers a server whose files were found in use, so that it is not checked again.
   if (here?.isOurs !== false || memory.usedPid === here.pid) return false;
-  const hasNothing = async (): Promise<boolean> => {
+  const areFilesUnused = async (): Promise<boolean> => {
     if (!(await isFresh(server, await readControl(server)))) memory.usedPid = here.pid;
     return memory.usedPid !== here.pid;
   };
   // The files are checked twice, because a client may create a table and disconnect before the
   // query.
-  const asked = async (): Promise<boolean> =>
-    (await hasNothing()) && (await server.sql(here, [usesCommand])).trim() === '0' && hasNothing();
-  const isUnused = (await asked().catch(asPgFailure)) === true;
+  const check = async (): Promise<boolean> =>
+    (await areFilesUnused()) &&
+    (await server.sql(here, [usesCommand])).trim() === '0' &&
+    areFilesUnused();
+  const isUnused = (await check().catch(asPgFailure)) === true;
   server.hangUp(here);
   return isUnused;
 }
@@ -115,6 +125,8 @@ export async function prepareNode(server: Server, hasData: boolean): Promise<boo
     await server.run([...argv, version!, name!], {before: [], action: 'start'}).catch(note);
   }
   if (!configFile.startsWith(`${data}/`)) await beginConfig(server).catch(note);
+  // Create the parent of the data directory. On Debian, also write `manual` to `start.conf`, unless
+  // that already keeps the server from starting at boot.
   const script = `mkdir -p "$1" && { [ -z "$2" ] ||
     grep -Eqs '^[[:space:]]*(manual|disabled)' "$2" || echo manual >"$2"; }`;
   const start = isDebian ? `${dirname(configFile)}/start.conf` : '';

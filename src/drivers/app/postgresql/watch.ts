@@ -1,7 +1,12 @@
 /**
- * Polls the primary between probes. As soon as commits are waiting for a lost standby, it requests
- * a probe, so the length of that stall does not depend on `monitor` (see rules/pace.ts).
- * Conversely, while it sees no change, a regular probe can reuse its previous result.
+ * Polls the primary between *probes*, the full health checks that run at the service's `monitor`
+ * interval. As soon as commits are waiting for a lost standby, the polling requests a probe, so the
+ * length of that stall does not depend on `monitor` (see rules/pace.ts). Conversely, while the
+ * polling sees no change, a regular probe can reuse its previous result.
+ *
+ * `memory.run` holds the state that lasts until the server's next start or stop. In it, `watch`
+ * describes the polling loop, `look` is the latest status query, and `paces` holds the replication
+ * progress of each standby.
  */
 
 import {setTimeout as sleep} from 'node:timers/promises';
@@ -16,7 +21,7 @@ import {isStandbyStuck, paceOf, pauseMs, watchMs} from './rules/pace.ts';
 import {answerMs, type Server} from './server.ts';
 
 /** The polling stops if the next probe is overdue by this long. */
-const orphanMs = 60_000;
+const overdueMsMax = 60_000;
 /**
  * A full probe runs at least this often, to check what the status query does not show: the disk,
  * the files, and whether new connections are accepted.
@@ -31,7 +36,7 @@ export function watchPrimary(server: Server, here: Postmaster): void {
   const {memory} = server;
   const {run} = memory;
   const isPolling = run.watch !== undefined;
-  const untilMs = performance.now() + server.context.service.monitorMs + orphanMs;
+  const untilMs = performance.now() + server.context.service.monitorMs + overdueMsMax;
   run.watch = {untilMs, pid: here.pid, look: () => pollOnce(server.forBackground(answerMs), here)};
   if (isPolling) return;
   const isWanted = (): boolean => run === memory.run && performance.now() < run.watch!.untilMs;
@@ -68,12 +73,14 @@ function blocksCommits(
   own: PgStatus,
   node: string,
 ): boolean {
+  // `awaited.copies` lists the standbys for which the current settings make commits wait.
   if (lastSettingsInputs?.awaited.copies.some((one) => one === node) !== true) return false;
   return standbyOf(own, node)?.streams !== true || isStandbyStuck(run.paces?.get(node), own, node);
 }
 
 /**
- * Requests an immediate probe of both resources. The instance is included because its probe is the
+ * Requests an immediate probe of the two resources that represent the server: its primary role
+ * (`app#1.primary`) and its instance (`app#1`). The instance is included because its probe is the
  * one that reports waiting commits.
  */
 function requestProbe({host, resource, context}: Server): void {
@@ -91,26 +98,28 @@ export async function probeOrReuse(
 ): Promise<ProbeOutcome> {
   const {memory, context, resource} = server;
   const {run} = memory;
-  const calm = (run.healthyOutcomes ??= new Map());
-  const [last, nowMs] = [calm.get(resource.rid), performance.now()];
+  const outcomes = (run.healthyOutcomes ??= new Map());
+  const [last, nowMs] = [outcomes.get(resource.rid), performance.now()];
   const grounds = JSON.stringify([context.roles, context.record]);
   // An outcome is reused only by a scheduled probe, and only if the roles and the replication
   // record (`grounds`) are the same as when it was produced.
   if (context.regular === true && last?.grounds === grounds && nowMs - last.atMs < fullProbeMs) {
     const isFresh = run.look && nowMs - run.look.sinceMs < 1.5 * watchMs;
-    // A query that is still pending may be hanging. It is left to the probe, which measures that
-    // time.
+    // A query that is still pending may be hanging, so do not wait for it: the race then yields
+    // null, and the probe runs and measures that time.
     const none = Promise.resolve(null);
     const seen = isFresh ? await Promise.race([run.look!.seen, none]).catch(() => null) : null;
     if (seen === last.look && run.watch && isThere(run.watch.pid)) return last.outcome;
   }
-  calm.delete(resource.rid);
+  outcomes.delete(resource.rid);
+  // The empty key stands for the local server. The cache returns the same object for as long as the
+  // status is unchanged.
   const look = memory.statusCache.get('')?.look;
   const outcome = await probe(server);
   // The new outcome is cached only if the status did not change during the probe, and neither a
   // test write nor a change of synchronous standbys is in progress.
   const isStable = look === memory.statusCache.get('')?.look && !run.testWrite && !run.proposedMs;
   const isHealthy = outcome.state === 'up' && outcome.impaired !== true && look?.waits === false;
-  if (isStable && isHealthy) calm.set(resource.rid, {grounds, look, outcome, atMs: nowMs});
+  if (isStable && isHealthy) outcomes.set(resource.rid, {grounds, look, outcome, atMs: nowMs});
   return outcome;
 }
