@@ -236,6 +236,22 @@ export class TestDaemon {
     await exit;
   }
 
+  /**
+   * Kills this daemon and starts the next one, while `peer` is frozen. On a busy machine a start
+   * can take longer than the dead time, and the peer would then rightly take the services over.
+   */
+  async restartBeside(peer: TestDaemon, whileDown = (): void => undefined): Promise<void> {
+    const scope = {kind: 'node'} as const;
+    const freeze = {by: 'test', why: 'restart', since: '', untilMs: null, until: null};
+    expect((await peer.command({verb: 'freeze', scope, freeze})).exit).toBe(0);
+    await this.kill();
+    whileDown();
+    await this.up();
+    // The state `alive` means that the peer has acknowledged a heartbeat of the new daemon.
+    await this.sees(peer.place.node, 'alive');
+    expect((await peer.command({verb: 'unfreeze', scope})).exit).toBe(0);
+  }
+
   async ask(ask: Ask, onEvent?: (record: unknown) => void): Promise<CallEnd> {
     const result = await this.#call(ask, onEvent);
     if (!result.ok) throw new Error(`${result.error.code}: ${result.error.message}`);

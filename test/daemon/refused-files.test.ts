@@ -86,8 +86,7 @@ test('what runs goes on beside a node with newer files', {timeout: 3 * waitMs}, 
   writeFileSync(join(newer, 'cluster.conf'), changed);
   expect((await node2.ask(reload)).exit).toBe(0);
   site.writeConf('cluster.conf', `${changed}[hb#2]\ntype = pigeon\n`);
-  await node1.kill();
-  await node1.up();
+  await node1.restartBeside(node2);
   await node1.reaches('web', 'STARTED');
   const codesOf = async (daemon: TestDaemon): Promise<readonly string[]> =>
     (await daemon.view()).alarms.map(({code}) => code);

@@ -84,9 +84,7 @@ test('a service runs on through renames and a removal', {timeout: 180_000}, asyn
   expect((await node1.view()).tasks).toMatchObject([{service: 'new', last: {ok: true}}]);
   expect((await node1.ask({...task, service: serviceName('new')})).exit).toBe(0);
 
-  await node1.kill();
-  move('new', 'third');
-  await node1.up();
+  await node1.restartBeside(node2, () => move('new', 'third'));
   await node2.ask({...asked, op: 'reload'});
   await node1.reaches('third', 'STARTED');
   await node2.reaches('third', 'STOPPED');
