@@ -16,6 +16,7 @@
 import type {ArbiterOutcome, ArbiterRow} from '../../arbitration/arbiter.ts';
 import {holdsWitnessLease} from '../../ownership/arbiter.ts';
 import type {MediumTrust} from '../../state/medium-trust.ts';
+import {isAlive} from '../../state/peer.ts';
 import type {Engine} from '../../state/state.ts';
 import {
   acceptReplacedMedium,
@@ -141,4 +142,23 @@ export function refreshWitnessReceipt(engine: Engine, {isAnswered = false} = {})
   const trust = trustOf(engine);
   if (arbiter.fault !== null || !holdsWitnessLease(engine)) trust.position = 0;
   else if (isAnswered) noteConfirmed(engine, trust, arbiter.revision);
+}
+
+/**
+ * Returns true if a test of the witness needs another request from this node, either to check a
+ * peer's receipt or to send a receipt that a peer is asking for. Such a test normally finishes at
+ * once, but not if its heartbeat is lost, or arrives before the node has its lease. Without another
+ * request, the witness would then prove nothing until a lease is renewed, which may take minutes.
+ */
+export function isWitnessTestUnfinished(engine: Engine): boolean {
+  const {config, peers} = engine;
+  const trust = trustOf(engine);
+  // A `position` of 0 means that the node has no lease, so it cannot take part in a test.
+  if (trust.position === 0) return false;
+  return [...peers.values()].some((peer) => {
+    const {awaited, reported} = peerStateOnMedium(trust, peer.name);
+    if (awaited?.receipt.isTest === true) return true;
+    const canTest = isAlive(peer) && peer.configDigest === config.digest;
+    return canTest && reported?.wantsTest === true && reported.position > 0;
+  });
 }

@@ -31,7 +31,11 @@ import {needsNoProof} from '../../state/instances.ts';
 import {ArbiterLease} from '../../state/arbiter-lease.ts';
 import {NodeLease} from '../../ownership/node-lease.ts';
 import {whyNoLease} from '../../ownership/medium-trust.ts';
-import {checkWitnessAnswer, refreshWitnessReceipt} from '../media/witness-access.ts';
+import {
+  checkWitnessAnswer,
+  isWitnessTestUnfinished,
+  refreshWitnessReceipt,
+} from '../media/witness-access.ts';
 import {adoptWitnessRecords, doubtRecordsIfLeaseLost} from './adopt-records.ts';
 
 /** How many ms after its timeout a response is still accepted. */
@@ -107,7 +111,7 @@ export function sendDueWitnessRequest(engine: Engine, beat: boolean): void {
   // - The release of our lease.
   // - A change between the short and the long lease (own-lease.ts).
   // - The regular request. It is sent early if what we publish about this node (its `member`
-  //   record) has changed.
+  //   record) has changed, or if a test of the witness is unfinished.
   // - A takeover claim.
   if (arbiter.releasing !== 'no') return sendRelease(engine, config.arbiter);
   const leaseLengthWrite = nowMs < engine.ownLease.nextWriteMs ? null : leaseLengthRequest(engine);
@@ -118,7 +122,7 @@ export function sendDueWitnessRequest(engine: Engine, beat: boolean): void {
   }
   const hasMemberChanged =
     beat && arbiter.lease.id !== null && unwrittenMemberRecord(engine) !== null;
-  if (nowMs >= arbiter.nextMs || hasMemberChanged) {
+  if (nowMs >= arbiter.nextMs || hasMemberChanged || (beat && isWitnessTestUnfinished(engine))) {
     arbiter.nextMs = nowMs + config.arbiter.renewMs;
     sendRequest(engine, config.arbiter, regularRequest(engine, config.arbiter));
     return;
