@@ -10,6 +10,10 @@
  * - With `lease = short`, a healthy node has a short lease. If its daemon fails, the guard requests
  *   the full-length ("long") lease.
  *
+ * To meet a deadline, the guard suspends (pauses) the service, runs its normal stop, or kills it
+ * (deadline-enforcer.ts). A *kill target* describes the processes and addresses of one resource. A
+ * *stall* is a period in which the guard itself did not run, for example in a paused machine.
+ *
  * This code uses no clock and no operating system, so the simulator can run it too.
  */
 
@@ -48,6 +52,7 @@ export class Guard {
   readonly #enforcers = new Map<ServiceName, DeadlineEnforcer>();
   /** For each service and resource, which processes and addresses to suspend or kill. */
   readonly #killTargets = new Map<ServiceName, Map<string, KillTarget>>();
+  /** The state that all enforcers read, and that only this class changes. */
   readonly #situation: {-readonly [Field in keyof SharedGuardState]: SharedGuardState[Field]};
   /** When the next tick is due. A tick that comes much later reveals a stall. */
   #dueMs = Infinity;
@@ -161,7 +166,7 @@ export class Guard {
   }
 
   /**
-   * Stores the instructions for a lease request. If the lease has become short since the last
+   * Stores when to request the long lease. If the lease has become short since the last
    * order, all extensions that were gained under the long lease are discarded.
    */
   #storeRequestTimes(ask: LeaseRequestTimes | undefined): void {
@@ -254,6 +259,7 @@ export class Guard {
   #recheckMainProcesses(service: ServiceName): void {
     const killTargets = this.#killTargets.get(service);
     for (const [rid, killTarget] of killTargets ?? []) {
+      // `mains` identifies the main processes. An incomplete target also loses its `suspend` field.
       const {mains, suspend: _, ...rest} = killTarget;
       if (mains !== undefined && !this.#ports.holds(killTarget))
         killTargets!.set(rid, {...rest, isWhole: false});
@@ -295,7 +301,7 @@ export class Guard {
   /**
    * Handles a stall of the guard. If all other nodes are off, the lease watcher gets time to
    * confirm that before the guard acts. After a further stall it gets that time again only if the
-   * stall was long.
+   * stall was longer than that time (`watcherGraceMs`), and only up to `stallsMax` stalls in a row.
    */
   #handleStall(nowMs: number): void {
     this.#situation.wokeMs = nowMs;

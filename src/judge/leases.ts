@@ -17,7 +17,8 @@
  * requested the long lease.
  *
  * An expired lease is a proof of level P2. It becomes P3 once the peer's watchdog must have reset
- * the peer.
+ * the peer. The `clauses` of a decision, such as D5, are the rules in docs/reference/rules.md that
+ * it applies. A *last node* is one that has extended its lease because all others had shut down.
  */
 
 import {formatAge} from '../base/common/duration.ts';

@@ -3,7 +3,7 @@
  * node that receives its heartbeats, a second machine with its name, or a lease on the witness (an
  * etcd server, `arbiter` in the code). A single sign vetoes every proof that the peer has stopped,
  * so this check comes before any proof is considered. The rule numbers refer to
- * docs/reference/rules.md.
+ * docs/reference/rules.md. The *dead time* is the heartbeat timeout of a link or disk.
  */
 
 import {formatAge} from '../base/common/duration.ts';
@@ -36,6 +36,7 @@ function refuseIfRecentHeartbeat(peer: PeerEvidence): RuleDecision | null {
 /** Refuses if a heartbeat has arrived on a network link within its dead time (rule D1). */
 function refuseIfAliveOnLink({node, links}: PeerEvidence): RuleDecision | null {
   const fresh = links.filter(isFresh);
+  // A link is `proven` if heartbeats travel on it in both directions.
   const proven = fresh.find((link) => link.proven);
   if (proven !== undefined) {
     const detail = `${node} was heard ${age(proven.ageMs)} ago on ${proven.medium}`;
@@ -72,6 +73,8 @@ function refuseIfThirdNodeHeard({node, hearsay}: PeerEvidence): RuleDecision | n
  */
 function refuseIfQuorumHeard({node, quorum}: PeerEvidence): RuleDecision | null {
   if (quorum === null) return null;
+  // `quietMs` says for how long each node has had no heartbeat from the peer, beginning with this
+  // node. `stepMs` is the heartbeat interval.
   const [, ...others] = quorum.quietMs;
   const heardMs = Math.max(0, Math.min(...others));
   const restMs = 2 * quorum.stepMs - heardMs;
@@ -118,6 +121,7 @@ export function hasChanged({
   deadMs,
   isSilent,
 }: PeerEvidence['disks'][number]): boolean {
+  // `isSilent` means that the peer's short lease has ended, which also ends the dead time.
   return isSilent !== true && changeAgeMs !== null && changeAgeMs < deadMs;
 }
 

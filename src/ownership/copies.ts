@@ -80,6 +80,7 @@ function refuseIfReplicaStale(question: PromotionCheck, record: CopyRecord): Ref
   if (writer !== node && !copying.feeds.some((feed) => feed.reaches(writer, node))) return null;
   const isPrimaryReachable = livingPeer(question, writer) !== null;
   if (isPrimaryReachable && copying.kind === 'mirror') return null;
+  // `isUnsure` means that this node's saved state may have been lost or restored from a backup.
   if (service.replica.isUnsure) {
     const why = `the saved state of ${node} is older than the last run on ${writer}, or was lost`;
     return dataLossRefusal('copy-behind', `${why}, so its replica may be old too: check its data`);
@@ -151,10 +152,11 @@ function refuseIfBehindPrimary(question: PromotionCheck, writer: NodeName): Refu
  */
 function willReportPosition(service: ServiceRuntime, writer: PeerRuntime): boolean {
   const state = claimOf(service, writer)?.state;
-  // peer 0.4: that release reports no position after `ha stop` (state FROZEN_STOP). `storesClaims`
-  // is set only by later releases.
-  const isAsked = state === 'STOPPED' || (state === 'FROZEN_STOP' && writer.storesClaims);
-  return isAsked && !acceptsNoServices(writer) && !writer.unfit;
+  // peer 0.4: A peer with release 0.4 reports no position for a service that an operator has
+  // stopped (FROZEN_STOP). `storesClaims` serves only to recognize the later releases, which do.
+  const reportsInThisState =
+    state === 'STOPPED' || (state === 'FROZEN_STOP' && writer.storesClaims);
+  return reportsInThisState && !acceptsNoServices(writer) && !writer.unfit;
 }
 
 /**

@@ -2,7 +2,8 @@
  * Decides whether this node may start an instance of a clone, which is a service that runs on
  * several nodes at once (`config.flex`). The only limit is `flex_max`, the maximum number of
  * instances. Each peer that would block the start of an ordinary failover service, because it runs
- * the service or might run it, counts as one instance.
+ * the service or might run it, counts as one instance. `passOthers` is also the entry point for a
+ * failover service, for which it only calls `checkPeersStopped`.
  *
  * A node announces each start with the state START_READY, and waits until its peers have
  * acknowledged that. `checkPeerStopped` returns a refusal for a peer that may run the service, and
@@ -23,6 +24,7 @@ import {hasOtherConfig} from './skew.ts';
 interface Question {
   readonly engine: Engine;
   readonly service: ServiceRuntime;
+  /** The evidence about the peers, from which it is decided whether they have stopped. */
   readonly reading: TurnEvidence;
 }
 
@@ -93,7 +95,9 @@ export function passOthers(question: Question): ReturnType<typeof checkPeersStop
  * first, followed by those that fencing can resolve, and then by all others.
  */
 function urgency({waitMs, cause: {reason}}: Refusal): number {
-  return waitMs ?? 2 ** (reason === 'fencing' || reason === 'peer-stop-failed' ? 40 : 41);
+  const canFencingResolve = reason === 'fencing' || reason === 'peer-stop-failed';
+  // Both powers of two are simply larger than any real wait.
+  return waitMs ?? (canFencingResolve ? 2 ** 40 : 2 ** 41);
 }
 
 /**
@@ -102,8 +106,8 @@ function urgency({waitMs, cause: {reason}}: Refusal): number {
  *
  * Unlike in `passOthers`, EVERY announced start counts here. The node that announces last learns of
  * all other announcements together with the acknowledgements, so `flex_max` cannot be exceeded.
- * This node does not wait for a peer that does not receive our heartbeats, because such a peer
- * already counts as an instance.
+ * This node does not wait for a peer that does not receive our heartbeats (`proven` is false),
+ * because such a peer already counts as an instance.
  */
 export function refuseUnacknowledgedInstance(question: Question): Refusal | null {
   const {engine, service} = question;
@@ -125,9 +129,14 @@ export function refuseUnacknowledgedInstance(question: Question): Refusal | null
  * expired, and this daemon has no newer report from that peer.
  */
 function refuseIfInstanceOutlivesLease(service: ServiceRuntime, peer: PeerRuntime): Refusal | null {
-  const isSent =
+  const hasNewerReport =
     peer.wasEverConnected && (claimOf(service, peer)?.state ?? 'UNKNOWN') !== 'UNKNOWN';
-  if (isSent || isAlive(peer) || isOff(peer) || !service.holders.outlasting.includes(peer.name))
+  if (
+    hasNewerReport ||
+    isAlive(peer) ||
+    isOff(peer) ||
+    !service.holders.outlasting.includes(peer.name)
+  )
     return null;
   const what = `the instance on ${peer.name} was frozen or unguarded, or failed to stop`;
   return asLocalRefusal(no('peer-state-unknown', `${what}; ${confirmDeadHint(peer)}`));

@@ -8,6 +8,10 @@
  * - P4 is not needed for a service of class `none`, or when an operator starts a service of class
  *   `address`. The main site also needs no proof if the unreachable node at the disaster site last
  *   reported the service as down.
+ *
+ * A service's *class* determines the proof that a takeover needs. Class `none` may run on two nodes
+ * and `address` does no harm there, whereas all other classes need at least level P2, an expired
+ * lease. The *epoch* grows with each start of the service, like a term in Raft.
  */
 
 import {proofNeeded, proofRank, type Verdict} from '../judge/types.ts';
@@ -104,7 +108,8 @@ export function refuseWeakCrossSiteProof(
     service.pendingStart.kind !== null ||
     handedBy(engine, service) !== null;
   const need = proofRank(proofNeeded[serviceClass]);
-  if (serviceClass === 'none' || (isOrdered && need < proofRank('P2'))) return null;
+  const isHarmlessOnTwoNodes = need < proofRank('P2');
+  if (serviceClass === 'none' || (isOrdered && isHarmlessOnTwoNodes)) return null;
   const what =
     `${peer.name} is silent and belongs to the other site, so a takeover needs proof that it ` +
     'is off';
@@ -125,23 +130,24 @@ const startsUnheardMax = 1_000;
 /**
  * Returns how much to add to the epoch when the service is taken over from the other site. The new
  * epoch must be higher than any that the other site has used. While the sites were disconnected,
- * the other site may have started the service several times, raising the epoch each time.
+ * the other site may have started the service several times, raising the epoch each time. `over`
+ * lists the peers from which the service is taken over.
  */
 export function epochsUnheard(
   engine: Engine,
   service: ServiceRuntime,
   over: readonly {readonly peer: PeerRuntime}[],
 ): number {
-  // Extra epochs are needed only for a peer at the other site that did not shut down cleanly. After
-  // a clean shutdown (`peer.left`), we know the peer's last epoch.
   const {config} = service;
-  // A forced promotion of a replica needs them too, because its record of the replicas must be
-  // newer than any record that this node may have missed.
-  const isOverruled = service.pendingStart.isForced && service.copies.sent !== null;
+  // A forced promotion of a replica needs extra epochs even within one site, because its record of
+  // the replicas must be newer than any record that this node may have missed.
+  const isForcedPromotion = service.pendingStart.isForced && service.copies.sent !== null;
+  // A peer at the other site needs no extra epochs if it has shut down cleanly (`left`), because we
+  // then know its last epoch.
   const isUnheard = over.some(
     ({peer: {left, name}}) =>
       (!left && isAcross(config, engine.node, name)) ||
-      (isOverruled && service.replica.mayHaveMissed(name)),
+      (isForcedPromotion && service.replica.mayHaveMissed(name)),
   );
   return isUnheard ? startsUnheardMax : 0;
 }

@@ -10,6 +10,11 @@
  *
  * Each exported function is one rule, and returns a refusal or null. After a permanent refusal, the
  * processes are killed and the service goes through an ordinary start.
+ *
+ * `claimOf` and `claimsToRun` have nothing to do with takeover claims: they read a peer's last
+ * report on the service. The *epoch* grows with each start, and the node of that start is the
+ * `owner`. A *clone* (`flex`) is a service that runs on up to `flex.max` nodes at once.
+ * `suspension.endMs` is the time at which this node's lease expired.
  */
 
 import {isClusterWide, rivalriesOf} from '../config/service/rivals.ts';
@@ -104,9 +109,9 @@ function refuseIfClaimBlocksLease({engine, service}: ResumeCheck): Refusal | nul
  * it would block a new start as well.
  */
 function seemsPoweredOff({arbiter, config, nowMs, peers}: Engine, peer: PeerRuntime): boolean {
+  // On the witness, `present` is the peer's lease, and `member` is its permanent entry.
   const {present, member} = arbiter.rows.get(peer.name) ?? {};
-  // `thirdNodeReports` is unrelated to etcd here: it lists the heartbeats that a peer has received
-  // from others.
+  // `thirdNodeReports` says when a node last received a heartbeat from each of the others.
   const hears = ({thirdNodeReports}: PeerRuntime): boolean =>
     nowMs < (thirdNodeReports.get(peer.name)?.advancedMs ?? -Infinity) + config.timing.deadMs;
   const isKept = peer.keepingUntilMs !== null || member?.keeping === true;
@@ -239,7 +244,8 @@ function witnessHasNoClaim({engine, service}: ResumeCheck, peer: PeerRuntime): b
 
 /**
  * Refuses unless the peer has acknowledged the heartbeat that announced the suspension, has
- * reported all its services since, and is still bound by a recent acknowledgement not to take over.
+ * reported all its services since, and has acknowledged a recent heartbeat. An acknowledgement is a
+ * promise not to take over for `promiseMs`, and at least half of that time must remain.
  */
 function refuseUntilAcknowledged(
   {engine, service}: ResumeCheck,

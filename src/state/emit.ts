@@ -40,8 +40,8 @@ export function recordTransition(
   change: {readonly from: ServiceState; readonly to: ServiceState; readonly cause: Cause},
 ): void {
   const {from, to} = change;
-  // For a clone, also record the nodes on which it is up. The other nodes' journals may be missing
-  // when someone later asks whether the clone was unavailable.
+  // For a clone (`flex`), which runs on several nodes at once, also record the nodes on which it is
+  // up. Their journals may be missing when someone later asks whether the clone was unavailable.
   const clone = service.config.flex && {upOn: countInstances(engine, service).up};
   record(engine, {
     kind: 'transition',

@@ -79,9 +79,10 @@ export class Holders {
     const mayRun = activeStates.includes(state);
     if (mayRun === (this.last === node)) return false;
     // A new holder replaces the old one, except for a clone, whose instances would replace each
-    // other with every heartbeat and cause a write each time. A holder is forgotten only on a
-    // recent report.
-    if (mayRun ? isClone && this.#last !== null : !mayWithdraw(report)) return false;
+    // other with every heartbeat and cause a write each time.
+    if (mayRun && isClone && this.#last !== null) return false;
+    // A holder is forgotten only on a recent report.
+    if (!mayRun && !mayWithdraw(report)) return false;
     this.#last = mayRun ? {node, outlives: null} : null;
     return true;
   }
@@ -149,8 +150,8 @@ export class Holders {
    * stop was tried: that state means "may still be running", and blocks a takeover until an
    * operator confirms that the service has stopped.
    *
-   * If the service's class tolerates running on two nodes (`mayRunTwice`), a FROZEN_START latch is
-   * simply cleared. A latch from a real failed stop always stays.
+   * If the service tolerates running on two nodes (`mayRunTwice`), a FROZEN_START latch is simply
+   * cleared. A latch from a real failed stop always stays.
    */
   thaw({mayRunTwice}: {readonly mayRunTwice: boolean}): void {
     if (!mayRunTwice) this.#latch &&= {...this.#latch, state: 'STOP_FAILED'};

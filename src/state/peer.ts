@@ -6,7 +6,8 @@
  * - Each daemon numbers its heartbeats in sequence, and each heartbeat *acknowledges* the newest
  *   ones that its sender has received. For example, if node2 has received heartbeat 40 of node1,
  *   then node1's `ackSequence` for node2 becomes 40.
- * - A *claim* is what the peer reports about one service.
+ * - A *claim* is what the peer reports about one service. It is unrelated to a *takeover claim*,
+ *   which a node stores on the disks or in etcd to record that it takes over from another node.
  * - A *slot* is the area of a shared disk to which one node writes its heartbeats.
  * - The *guard* is the process that suspends or stops a node's services when its lease expires.
  * - A *proof* is the evidence that an unreachable peer has stopped its services, and a *verdict*
@@ -46,6 +47,7 @@ export interface PeerRuntime {
   readonly left: boolean;
   /** When the maintenance ends that the peer announced with `--keep`. Null if there is none. */
   keepingUntilMs: number | null;
+  /** An operator's confirmation that the peer is off, or null if there is none. */
   readonly confirmedDead: Confirmation | null;
   /**
    * Set when a peer that was confirmed dead comes back. While it was dead, this node ran services
@@ -112,8 +114,8 @@ export interface PeerRuntime {
    */
   storesClaims: boolean;
   /**
-   * True if the peer's heartbeats carry receipts for its writes to the disks and to etcd
-   * (engine/media/receipts.ts).
+   * True if the peer's heartbeats carry receipts, which identify its last write to each disk and to
+   * etcd, so that we can check that we read the same data (engine/media/receipts.ts).
    */
   sendsReceipts: boolean;
   /** When this node last began to start a service on the proof that the peer had stopped it. */
@@ -181,7 +183,10 @@ export interface PeerRuntime {
   knownDigest: number;
   /** True if this node has received the peer's current report for every service. */
   complete: boolean;
-  /** The last verdicts on whether a takeover from this peer is safe, one for each service class. */
+  /**
+   * The last verdicts on whether a takeover from this peer is safe. There is one for each service
+   * class, because the class determines how strong a proof the service needs.
+   */
   readonly judged: Map<ServiceClass, JudgedRuntime>;
 }
 

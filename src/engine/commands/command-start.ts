@@ -57,6 +57,7 @@ export function onStart(
     return;
   }
   const why = cause('operator-order', `${verb} by ${asked.actor}`);
+  // An operator's start clears an earlier failed start, so that the service is tried again.
   if (service.state === 'START_FAILED') {
     sendEvent(engine, service, {type: 'clear', confirmStopped: false, cause: why});
   }
@@ -103,6 +104,7 @@ export function onRestart(
   asked: CommandSender,
 ): void {
   if (service.state !== 'STARTED') {
+    // If another node runs the service, the command is forwarded there.
     if (redirect(engine, service, asked)) return;
     if (!isPartlyRunning(service)) return reply(engine, asked.id, busy(engine, service));
   }

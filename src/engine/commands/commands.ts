@@ -117,7 +117,8 @@ function onServiceCommand(
       else onSelectedResources(engine, service, command, asked);
       return;
     case 'stop':
-      // `refuseIfNeeded` sends a refusal if other services depend on this one.
+      // `refuseIfNeeded` sends a refusal if other services depend on this one. `instance` says that
+      // a service that runs on several nodes is stopped only on this one.
       if (refuseIfNeeded(engine, service, {asked, instance: true})) return;
       if (command.select === undefined) onStop(engine, service, command, asked);
       else onSelectedResources(engine, service, command, asked);
@@ -132,6 +133,7 @@ function onServiceCommand(
       onDeclare(engine, service, command.running, asked);
       return;
     case 'probe':
+      // Repeat the readiness checks too. The reply does not depend on the journal (`unrecorded`).
       service.ready.dueMs = 0;
       probeAfterRunning(engine, service);
       reply(engine, asked.id, answer(exitCodes.done, `checking ${service.config.name}`), {
@@ -141,7 +143,7 @@ function onServiceCommand(
     case 'freeze-stop':
       // Refuse the stop if other services depend on this one. The exception is a service that runs
       // on two nodes at once (`isSplitBrain`): it can be stopped here, because it keeps running on
-      // the other node.
+      // the other node. `on` is `*` if the command applies to all nodes.
       if (
         !service.isSplitBrain &&
         refuseIfNeeded(engine, service, {asked, instance: command.on !== '*'})

@@ -5,8 +5,8 @@
  *
  * For example, an operator moves an IP address from the service `web` to `api` while `web` runs.
  * This file marks the address in the inventory of `web` as outdated, so that it is still stopped
- * with its old definition. It also records that `web` may still hold the address on the other
- * nodes, so that `api` does not start before they have released it (see holds.ts).
+ * with its old definition. It also records a *hold* for each other node, which says that `web` may
+ * still use the address there. `api` does not start before these holds have ended (see holds.ts).
  */
 
 import type {ServiceName} from '../../base/common/ids.ts';

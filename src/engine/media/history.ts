@@ -2,10 +2,15 @@
  * Detects that a *medium* that stores leases (a heartbeat disk, a bucket or the witness) was
  * replaced or restored from a backup.
  *
- * Such a medium may have lost a takeover claim, or the record of which replica is the newest. Its
- * history is then *broken*, which means that it proves nothing about the time before this node
- * noticed the change (ownership/medium-trust.ts). The other nodes may also still be using the
- * original, so the medium grants no lease until they are known to use it too.
+ * Such a medium may have lost a takeover claim (a node's note that it has taken over from another),
+ * or the record of which replica is the newest. Its history is then *broken*, which means that it
+ * proves nothing about the time before this node noticed the change (ownership/medium-trust.ts).
+ * The other nodes may also still be using the original, so the medium grants no lease until they
+ * are known to use it too.
+ *
+ * The *witness* is an etcd server, and a *slot* is the area of a disk to which one node writes. In
+ * a *receipt test*, a peer reports its last write over the network, and this node checks that it
+ * can read that write (receipts.ts). A medium that fails the test can be *disqualified* from use.
  *
  * `MediumTrust` holds what this node knows about one medium: `seen` has the newest version read
  * from each writer, `verified` the peers that are known to share it, and `replaced` the reason why
@@ -19,8 +24,8 @@ import {markAllDirty, type Engine} from '../../state/state.ts';
 import {saveTrust} from './saved-trust.ts';
 
 /**
- * Compares the identifier that the medium reports with the known one. Call this before any other
- * result of the same access is used.
+ * Stores the identifier that the medium reports, and marks the medium as replaced if it had another
+ * one before. Call this before any other result of the same access is used.
  */
 export function noteIdentity(engine: Engine, trust: MediumTrust, identity: string): void {
   const before = trust.identity;
@@ -33,8 +38,8 @@ export function noteIdentity(engine: Engine, trust: MediumTrust, identity: strin
 }
 
 /**
- * Checks that an entry has not gone back to an older version. Call this for each entry that a read
- * has returned.
+ * Stores the version of an entry, and breaks the medium's history if the entry has gone back to an
+ * older version. Call this for each entry that a read has returned.
  */
 export function noteVersion(
   engine: Engine,
@@ -108,6 +113,7 @@ export function breakHistory(engine: Engine, trust: MediumTrust, why: string): v
   trust.isFirstUse = false;
   trust.seen.clear();
   trust.verified.clear();
+  // Discard what was observed about each peer on the old medium, such as an awaited receipt.
   for (const onMedium of trust.peers.values())
     onMedium.awaited = onMedium.missedAt = onMedium.leaseless = null;
   markAllDirty(engine);

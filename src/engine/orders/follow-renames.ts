@@ -21,6 +21,7 @@ export function renameOrders(engine: Engine, from: ServiceName, to: ServiceName)
   const orders = ordersAbout(standing.record, from).map((order) => withName(order, to));
   writeRows(engine, orders);
   chooseNames(engine);
+  // `awaited` lists the commands whose reply is pending, and `stops` the service that one stops.
   standing.awaited = standing.awaited.map((one) =>
     one.stops === from ? {...one, stops: to} : one,
   );
@@ -51,6 +52,7 @@ export function withOwnName({byName, storedFacts}: Engine, order: StandingOrder)
   if (order.service === undefined) return order;
   const service = (order.names ?? [order.service]).findLast((name) => byName.has(name));
   if (service !== undefined) return {...order, service};
+  // An order about a removed service does not follow renames.
   if (order.names?.length === 1) return order;
   // The order comes from a node that has not seen the rename, so follow the renames saved here.
   const seen = new Set<ServiceName>();

@@ -76,10 +76,10 @@ export function whyUnfit(
  * an operator requests, a failback requires the node to report explicitly that it is ready.
  */
 export function whyUnready(engine: Engine, service: ServiceRuntime, node: NodeName): string | null {
-  const claim = service.ready.heard.get(node)?.claim;
-  if (claim === undefined) return `${node} has not reported whether it is ready`;
+  const report = service.ready.heard.get(node)?.claim;
+  if (report === undefined) return `${node} has not reported whether it is ready`;
   // `word` is the result of the node's readiness checks. Even a ready node is refused if the
   // service has failed there, or if the move would lose something (`lossOn`).
-  if (claim.word === 'ready' && !claim.hasFailed) return lossOn(service, node)[0] ?? null;
+  if (report.word === 'ready' && !report.hasFailed) return lossOn(service, node)[0] ?? null;
   return unreadyText(engine, service, {node, worst: 'ready', isLeaving: true});
 }

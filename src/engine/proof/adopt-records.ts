@@ -1,6 +1,6 @@
 /**
  * Keeps this node's replication records up to date from what the other nodes report, in heartbeats,
- * on the heartbeat disks and in the witness (`arbiter`).
+ * on the heartbeat disks and in the witness, an etcd server (`arbiter`).
  *
  * Each replicated service has a replication record. It names the last primary (`writer`) and the
  * replicas (`copies`) that have its confirmed writes, and so decides which replica may be promoted.
@@ -56,14 +56,16 @@ export function onPeerReplicaReport(
   // repeatedly.
   const isNewHeartbeat = isCurrent && peer.lastSignOfLifeMs === engine.nowMs;
   const reported = claim.copy && fromWire(engine, service, claim.copy);
-  // Ignore the peer's promise to read the stored record (`readsStore`) if the report may be old,
-  // because the peer may have withdrawn it in a heartbeat to our previous daemon.
+  // With `readsStore`, a node promises to read the record from the disks or the witness before any
+  // takeover. Ignore that promise if the report may be old, because the peer may have withdrawn it
+  // in a heartbeat to our previous daemon.
   const report = reported && (isCurrent ? reported : {...reported, readsStore: undefined});
   // If the peer could drop our replica from the record without telling us (`isLeased`), this
   // heartbeat does not end our doubt about what the peer has written.
   const mayWrite = report !== undefined && config.nodes.includes(peer.name);
   const isLeased = mayWrite && mayContinueWithoutUs(engine, service, peer);
   const heard = {nowMs: engine.nowMs, isLeased};
+  // `replica.hear` updates our doubt about the peer. Without replication, nothing else is needed.
   if (replica.copyingOf(config) === null)
     return isNewHeartbeat ? replica.hear(peer.name, heard) : undefined;
   if (report === undefined) copies.heard.delete(peer.name);
@@ -136,7 +138,9 @@ function adoptIfNewer(
   if (!isRevised && (!isNewer(record, own) || isRival(record, own))) return;
   const listsThisNode = record.writer === engine.node || record.copies.includes(engine.node);
   // Detect a gap in our records. A power failure can lose the last record, but if more are missing,
-  // this node's state, and perhaps its data, may have been restored from a backup.
+  // this node's state, and perhaps its data, may have been restored from a backup. This is checked
+  // only while a doubt of the kind `unheard` remains, and not for a record of a failed first start
+  // (`isBlank`), under which nothing was written.
   const hasMissedRecords =
     !isLive &&
     !isDirectSuccessor(engine, own, record) &&
@@ -170,10 +174,11 @@ function adoptIfNewer(
  */
 function isDirectSuccessor({node}: Engine, own: CopyRecord | null, record: CopyRecord): boolean {
   if (own === null) return false;
+  // Version 0 marks a record that the primary did not make itself, so it shows no gap.
   if (record.version === 0 && record.writer === own.writer) return true;
   if (record.epoch === own.epoch) return record.version <= own.version + 1;
-  // peer 0.4: Such a peer restarts its versions at 1 in each epoch, so one of its later records can
-  // be mistaken for the next one.
+  // peer 0.4: A peer with release 0.4 restarts its versions at 1 in each epoch, so one of its later
+  // records can be mistaken for the next one.
   const isNextStart = record.epoch === own.epoch + 1 && record.version === own.version + 1;
   return isNextStart && record.writer !== node;
 }
@@ -215,11 +220,11 @@ export function adoptWitnessRecords(engine: Engine): void {
  * node may take a service over without this node learning of it.
  */
 export function doubtRecordsIfLeaseLost(engine: Engine, nodeLease: NodeLease): void {
-  // `markedUs` is set if a peer has written a takeover claim against this node in the witness.
-  const hasClaimAgainstUs = engine.arbiter.markedUs !== null;
+  // `markedUs` is set if a peer has recorded in the witness that it takes over from this node.
+  const isTakeoverRecorded = engine.arbiter.markedUs !== null;
   for (const service of engine.services) {
     if (service.copies.sent === null || !nodeLease.appliesTo(service)) continue;
-    if (hasClaimAgainstUs || engine.nowMs >= nodeLease.mustBeStoppedMs(service))
+    if (isTakeoverRecorded || engine.nowMs >= nodeLease.mustBeStoppedMs(service))
       service.replica.lapse(otherNodes(engine, service), engine.nowMs);
   }
 }

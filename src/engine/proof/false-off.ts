@@ -24,10 +24,10 @@ import {markAllDirty, type Engine} from '../../state/state.ts';
 import {rememberFences, forgetFence} from './fence-state.ts';
 
 /**
- * Detects a fence device that has reported a false "off". Called when a heartbeat of the peer
- * arrives. If the fenced daemon is still sending, the device is no longer trusted and an alarm is
- * raised. Heartbeats in the first `pathMs` after the fencing are ignored, because they may have
- * been sent before the power was cut.
+ * Updates the peer's fencing state for a heartbeat that has just arrived from it. It discards the
+ * results that the heartbeat makes obsolete. If the fenced daemon is still sending, the device has
+ * reported a false "off", so it is no longer trusted and an alarm is raised. Heartbeats in the
+ * first `pathMs` after the fencing do not show that, because they may predate the power cut.
  */
 export function checkFenceAgainstHeartbeat(
   engine: Engine,
@@ -77,6 +77,7 @@ export function checkFenceAgainstHeartbeat(
 function confirmFalseOff(engine: Engine, peer: PeerRuntime): void {
   const {fence} = peer;
   if (fence.strayMs === null) return;
+  // If the heartbeats had stopped in between, the time for which they have kept coming restarts.
   if (!isAlive(peer)) fence.strayMs = engine.nowMs;
   const hasKeptSending = engine.nowMs - fence.strayMs >= engine.config.timing.deadMs;
   if (!hasKeptSending && !hasAcknowledgedSinceOff(engine, peer)) return;

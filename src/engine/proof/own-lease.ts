@@ -7,9 +7,9 @@
  * 2. When nothing requires the long lease, it switches to the short one, which expires within the
  *    dead time (the heartbeat timeout). The guard, the separate process that enforces the lease, is
  *    given the short deadline before any peer is told.
- * 3. At any sign of trouble (`whyLong`), or if a service could not be suspended, the node requests
- *    the long lease. It sends the request in its heartbeats, and writes it to the heartbeat disks
- *    and to the witness (`arbiter`).
+ * 3. At any sign of trouble (`whyLong`), or if the guard would be unable to suspend (pause) one of
+ *    the services, the node requests the long lease. It sends the request in its heartbeats, and
+ *    writes it to the heartbeat disks and to the witness, an etcd server (`arbiter`).
  * 4. Each peer, disk and witness grants the long lease once it has the request. Until then it is
  *    listed in `unaware` (lease-request.ts).
  *
@@ -94,6 +94,7 @@ function whyLong(engine: Engine): string | null {
     if (incarnation > 0 && lease === null)
       return `${name} has an older release, or no lease = short`;
   }
+  // `ownLease.overdueMs` is the last time at which an acknowledgement was overdue.
   if (nowMs < ownLease.overdueMs + 2 * config.timing.beatMs)
     return 'not all nodes acknowledge its heartbeats in time';
   if (engine.leaving !== 'no') return 'its daemon is shutting down';
@@ -143,12 +144,13 @@ function whyUnsuspendable(engine: Engine, services: readonly ServiceRuntime[]): 
  */
 function mayShorten({ownLease, media, peers, leasesLeft, lastLease, nowMs}: Engine): boolean {
   // A longer lease may remain from the time when a peer was confirmed dead (`graceAfterReturn`),
-  // from before a reload (`leasesLeft`), or from being the last running node
-  // (`lastLease`).
+  // from before a reload (`leasesLeft`), or from being the last running node (`lastLease`).
   const sparedMs = [...peers.values()].map(
     ({graceAfterReturn}) => graceAfterReturn?.quorumMs ?? -Infinity,
   );
   if (lastLease !== null || nowMs < Math.max(leasesLeft?.quorumMs ?? 0, ...sparedMs)) return false;
+  // Each disk must have finished the write that carried our last request (`askedSequence`), and the
+  // one that erased the guard's request (`clearedSequence`).
   const sequence = Math.max(ownLease.clearedSequence, ownLease.askedSequence);
   return media.every(({kind, writeSequence = 0}) => kind === 'link' || writeSequence >= sequence);
 }
@@ -168,7 +170,7 @@ function switchToShortLease(engine: Engine): void {
   engine.guard.needsFullUpdate = engine.announce = true;
 }
 
-/** Requests the long lease. */
+/** Requests the long lease, by making a heartbeat and the writes that carry it due at once. */
 function requestLongLease(engine: Engine): void {
   const {ownLease, nowMs} = engine;
   ownLease.isShort = false;

@@ -2,8 +2,8 @@
  * Decides whether the daemon can exit without causing a reset by the hardware watchdog.
  *
  * Nothing feeds the watchdog after the daemon has exited, so it must be disarmed first. That is not
- * allowed while other nodes rely on it to end a service of class `data` (`needsP3`), and it is
- * impossible if the device has the setting nowayout (`mayRelease` is false).
+ * allowed while other nodes rely on it to end a service that would lose data if it ran on two nodes
+ * (`needsP3`), and it is impossible if the device has the setting nowayout (`mayRelease` is false).
  *
  * For example, an operator runs `ha daemon stop --keep` on node1, to leave `db` running. The code
  * calls this state `keeping`.
@@ -31,11 +31,12 @@ export function watchdogDelaysExit(engine: Engine): boolean {
   // daemon that exited now could not disarm it.
   if (state === 'arming') return true;
   if (state !== 'armed' || !mayRelease) return false;
-  const left = engine.services.filter((service) => needsP3(service) && isLeftRunning(service));
-  if (engine.leaving === 'keeping') return left.length > 0 && !isKeepKnown(engine);
-  return (
-    left.length > 0 && left.every((one) => one.state === 'FROZEN_START' || isExemptFromLease(one))
-  );
+  const running = engine.services.filter((service) => needsP3(service) && isLeftRunning(service));
+  if (running.length === 0) return false;
+  if (engine.leaving === 'keeping') return !isKeepKnown(engine);
+  // If all these services run under a freeze, the watchdog is disarmed as soon as the peers have
+  // acknowledged that they cannot rely on it (watchdog.ts). Otherwise waiting would not help.
+  return running.every((one) => one.state === 'FROZEN_START' || isExemptFromLease(one));
 }
 
 /**

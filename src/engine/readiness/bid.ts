@@ -6,7 +6,8 @@
  *
  * The "instance" is the database server on one node, which runs on standbys too. The replication
  * record (`replica.record`) names the node that last wrote the data (the `writer`) and the replicas
- * that are up to date. The roles are "vacant" when a new primary must be chosen.
+ * that are up to date. The roles are "vacant" when a new primary must be chosen. A bid is "final"
+ * once the election may count it. `sidePlan` is a running action on individual resources.
  */
 
 import type {NodeName} from '../../base/common/ids.ts';
@@ -172,13 +173,14 @@ function computeOwnBid(
     null;
   // A dry run performs no checks, and uses the last answers instead.
   const isDryRun = engine.preparing === null;
-  // A final bid is one that the election may count. With a running instance, the last check must
-  // have run under the current roles. With a dead instance, no further restart may be coming. A
-  // service that an operator has stopped (FROZEN_STOP) restarts nothing, so the first rule applies
-  // to it.
+  // The last check counts if it ran under the current roles, and no action has begun since.
+  const isCheckCurrent =
+    isDryRun || (measured?.roles === roles && measured.planCount === planCount);
+  // The bid of a dead instance is final once no further restart is coming. A service that an
+  // operator has stopped (FROZEN_STOP) restarts nothing, so its check decides, as for a live one.
   const isUpToDate =
     dead === undefined || service.state === 'FROZEN_STOP'
-      ? isDryRun || (measured?.roles === roles && measured.planCount === planCount)
+      ? isCheckCurrent
       : stoppedByOperator.has(dead.rid) || restartsOf(engine, service, dead.rid).left === 0;
   const isFinal = isVacant(roles) && sidePlan === null && isUpToDate;
   const score = Math.min(sum, Number.MAX_SAFE_INTEGER);

@@ -26,8 +26,8 @@ import type {ServiceRuntime} from '../../state/service.ts';
 import type {Input} from '../../state/inputs.ts';
 
 /**
- * Called when an engine is created. Notes on each service which action the previous daemon left
- * running. The state of these actions is `ending`, because this daemon is about to terminate them.
+ * Notes on each service of a new engine which action the previous daemon left running. The state of
+ * these actions is `ending`, because this daemon is about to terminate them.
  */
 export function enterLeftovers(
   engine: Engine,
@@ -139,18 +139,17 @@ export function whyLeftoverBlocksProbe(service: ServiceRuntime): Cause | null {
   return cause('left-running', text);
 }
 
-/**
- * Returns true if the service must be stopped after an interrupted action. There are four cases:
- * - Some of its resources are up, and others are down.
- * - The action was a stop, and nothing proves that the program has ended.
- * - This daemon has killed the scripts of the action, and the service cannot be probed.
- * - This daemon has killed the scripts of a stop, and all resources are still up.
- */
+/** Returns true if `probe` shows that the service must be stopped after an interrupted action. */
 export function mustTakeDown(
   {kind, isCut}: NonNullable<ServiceRuntime['interrupted']>,
   probe: ServiceProbe,
 ): boolean {
-  if (probe.partial || (kind === 'stop' && isUnproven(probe))) return true;
+  // Some of the resources are up, and others are down.
+  if (probe.partial) return true;
+  // The action was a stop, and nothing proves that the program has ended.
+  if (kind === 'stop' && isUnproven(probe)) return true;
   if (!isCut) return false;
+  // This daemon has killed the action's scripts. So stop the service if it cannot be probed, or if
+  // the action was a stop and all resources are still up.
   return !probe.verifiable || (kind === 'stop' && probe.state === 'up');
 }

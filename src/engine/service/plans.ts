@@ -4,8 +4,11 @@
  * the journal BEFORE it begins.
  *
  * Besides a start and a stop there is the *repair*, which restarts the failed resources of a
- * service that stays STARTED. Every start or repair needs a permit from the state machine
- * (permits.ts).
+ * service that stays STARTED. Every start or repair needs a *permit* from the state machine, an
+ * object which shows that the safety rules allow it (permits.ts).
+ *
+ * A *probe* checks which resources are up. A *standby* resource is one that also runs on the nodes
+ * where the service is stopped. A `rid` is the id of a resource, such as `ip#1`.
  */
 
 import {failingOf} from './failing.ts';
@@ -86,10 +89,12 @@ export function startPlan(engine: Engine, service: ServiceRuntime, intent: Actio
     epoch: service.epoch,
     count: service.planCount,
     ...grounds,
+    // The drivers of a replicated service get the record of which replicas are up to date.
     ...(isStart ? firstRecord(engine, service) : repair && recordForDriver(engine, service)),
     ...rolesToSend(engine, service),
     ...(isForced(service, intent, repair) ? {forced: true} : {}),
     ...(intent.type === 'start' && intent.patient === true ? {patient: true} : {}),
+    // Some agents can stop a crashed primary only by starting it first, which must be permitted.
     ...(!isStart && recoveryGrounds(engine, service)),
     whole: !repair,
     endures: intent.type === 'start' && mayStartLeaveAiling(engine, service, repair),
@@ -117,8 +122,8 @@ export function startPlan(engine: Engine, service: ServiceRuntime, intent: Actio
     aborted: false,
   };
   service.progress = null;
-  // Record the service as started before its first script runs. The record then survives if the
-  // daemon is killed during the start.
+  // Save the service as started before its first script runs, so that the next daemon knows of the
+  // start even if this one is killed during it.
   service.lastAction = 'started';
   service.bootId = engine.bootId;
   notePlan(engine, service, plan);
@@ -185,6 +190,7 @@ function resourcesToStop(
   // asked for that, or if the daemon is shutting down.
   const force = service.stopAll || engine.leaving === 'stopping';
   if (force || service.pendingStart.kind !== 'restart') return {force};
+  // `part` is set on the resources that make up a promotable resource, such as a database.
   const stopped = service.config.resources.filter(({standby, part}) => !standby || part);
   return {force: true, rids: new Set(stopped.map(({rid}) => rid))};
 }
@@ -261,15 +267,15 @@ export function abortPlan(engine: Engine, service: ServiceRuntime): void {
 }
 
 /**
- * Starts a probe unless one is running. `round` selects the resources to check, and by default all
- * resources are checked.
+ * Starts a probe, unless one is running or none would be useful now. `round` selects the resources
+ * to check, and by default all resources are checked.
  */
 export function requestProbe(engine: Engine, service: ServiceRuntime, round?: Round): void {
   // If a probe is running, only make sure that a complete probe follows a partial one.
   if (service.probes.follow('whole')) return;
   // No probe is useful while an action of the previous daemon may still run.
   if (service.leftover !== null) return;
-  // While the guard has suspended the service, its processes cannot answer a check.
+  // A service that was suspended because the lease expired is paused, and cannot answer a check.
   if (service.lease.suspension !== null) return;
   service.probes.begin();
   // The result of this probe determines the time of the next one.

@@ -46,16 +46,15 @@ export function dropHarmlessEarlierQuorums(engine: Engine, service: ServiceRunti
     const {epoch, version} = copies.heard.get(name)?.record ?? {};
     return epoch === record.epoch && version === record.version;
   };
-  // The new record counts as stored once it is on the heartbeat disks and the witness, where a peer
-  // can read it after this node has failed. If a majority of the nodes grants the leases, it counts
-  // as stored once a majority announces it.
-  const isStored =
-    (isLeasedByMajority(engine.config)
-      ? 2 * (peers.filter(announcesRecord).length + 1) > peers.length + 1
-      : copies.sent?.stored === 'yes') &&
-    // The stored record counts only while this node holds its lease, because a delayed write may
-    // have reached the disk or witness after a takeover.
-    !new NodeLease(engine).mustBeginStop(service);
+  // The new record is written once it is on the heartbeat disks and the witness (an etcd server),
+  // where a peer can read it after this node has failed. If a majority of the nodes grants the
+  // leases, it counts as written once a majority, including this node, announces it.
+  const isWritten = isLeasedByMajority(engine.config)
+    ? 2 * (peers.filter(announcesRecord).length + 1) > peers.length + 1
+    : copies.sent?.stored === 'yes';
+  // It counts as stored only while this node holds its lease, because a delayed write may have
+  // reached the disk or witness after a takeover.
+  const isStored = isWritten && !new NodeLease(engine).mustBeginStop(service);
   const cannotUseOlderRecord = (peer: PeerRuntime): boolean => {
     // A node that is down will return with a new daemon, which promotes nothing until it has
     // received this node's record.
@@ -64,14 +63,13 @@ export function dropHarmlessEarlierQuorums(engine: Engine, service: ServiceRunti
     // the peer has announced that it reads the stored record before any takeover.
     if (copies.heard.has(peer.name))
       return (isStored && hasPromisedToRead(engine, service, peer)) || announcesRecord(peer);
-    // peer 0.4: An older peer may run release 0.3, which ignores records. It learns that its
-    // replica is behind only from the heartbeat flag that `warnsOldPeer` sets.
-    const isSent =
+    // peer 0.4: A peer that announces nothing about its replica may run release 0.3, which ignores
+    // records. It is harmless if its replica has every confirmed write, or if it has received the
+    // heartbeat flag (`warnsOldPeer`) that tells it that its replica is behind.
+    const isWarned =
       copies.warnsOldPeer && hasReceivedStates(engine, peer, copies.sent?.sequence ?? 0);
-    return isComplete(record, peer.name) || (isAlive(peer) && isSent);
+    return isComplete(record, peer.name) || (isAlive(peer) && isWarned);
   };
-  // Keep an earlier quorum if the new record does not imply it, and a peer that is unaware of the
-  // new record could be promoted under it.
   const unaware = peers.filter((peer) => !cannotUseOlderRecord(peer)).map(({name}) => name);
   // Include the nodes that are down, because one of them may return and compare its position with
   // that of a node that is unaware of the new record.
@@ -79,6 +77,8 @@ export function dropHarmlessEarlierQuorums(engine: Engine, service: ServiceRunti
   const mayAllowPromotion = (one: Quorum): boolean =>
     unaware.some((name) => one.copies.includes(name)) &&
     isCoveredBy(one, [...unaware, ...downNodes]);
+  // Keep an earlier quorum if an unaware peer could be promoted under it, unless the new record
+  // implies it, that is, unless every write that satisfies the new quorum satisfies it too.
   copies.earlierQuorums = copies.earlierQuorums.filter(
     (one) => !implies(record, one) && mayAllowPromotion(one),
   );

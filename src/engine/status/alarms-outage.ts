@@ -78,8 +78,11 @@ export function isMissing(engine: Engine, service: ServiceRuntime): boolean {
  * has stopped or frozen the service, or has yet to start it.
  */
 function isExpectedToRun({standing}: Engine, {freeze, config, epoch}: ServiceRuntime): boolean {
+  // `flex.target` is the wanted number of instances of a service that runs on several nodes.
   if (config.flex?.target === 0 || config.removed === true) return false;
   if (freeze !== null) return false;
+  // With `orchestrate = ha`, the cluster starts the service by itself. Any other service must have
+  // been started before (its epoch counts the starts), and no order may exist for it.
   if (config.orchestrate === 'ha') return true;
   return epoch > 0 && ordersAbout(standing.record, config.name).length === 0;
 }

@@ -19,9 +19,9 @@ export function arbiterAlarm(engine: Engine): Alarm | null {
   // `bornMs` is when this daemon began to use the witness, and `holdsWitnessLease` is true while
   // this node has a lease there.
   const {fault, answeredMs, bornMs} = arbiter;
-  const isLasting = nowMs - (answeredMs ?? bornMs) > ttlMs / 2;
+  const isUnansweredTooLong = nowMs - (answeredMs ?? bornMs) > ttlMs / 2;
   const isLeaseAlarmDue =
-    fault === null ? !holdsWitnessLease(engine) && nowMs - bornMs > ttlMs : isLasting;
+    fault === null ? !holdsWitnessLease(engine) && nowMs - bornMs > ttlMs : isUnansweredTooLong;
   const failed = (text: string) =>
     alarmOf('ARBITER_FAILED', text, ['ha witness check', 'ha check']);
   const mayRecover = fault === null || fault.kind === 'unreachable';
@@ -31,15 +31,15 @@ export function arbiterAlarm(engine: Engine): Alarm | null {
     const text = 'the witness takes no writes, so it permits no takeover';
     return failed(`${text}: ${arbiter.write.fault.detail}`);
   }
-  // `markedUs` is set if another node has written a takeover claim against this node.
-  const dead =
+  // `markedUs` is set if another node has recorded on the witness that it takes over from this one.
+  const noLeaseText =
     arbiter.markedUs === null
       ? 'the lease of this node on the witness has ended, and it has no new one yet'
       : 'another node has told the witness that it takes over, so this node can not get a ' +
         'lease for its services';
   const text =
     fault === null
-      ? dead
+      ? noLeaseText
       : `the witness can not be used for leases or takeovers (${fault.kind}): ${fault.detail}`;
   const alarm = failed(text);
   return mayRecover ? alarm : {...alarm, severity: 'critical'};

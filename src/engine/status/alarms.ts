@@ -72,6 +72,7 @@ function hasCauseEnded(engine: Engine, key: string, {code, service}: Alarm): boo
       about !== undefined && (!isMissing(engine, about) || absenceCodeOf(engine, about) !== code)
     );
   }
+  // Of the other alarms, only these three about a peer are recomputed for the status.
   if (code !== 'CONFIG_SKEW' && code !== 'FENCE_FAILED' && code !== 'PEER_SILENT') return false;
   const current = new Map<string, Alarm>();
   for (const peer of engine.peers.values()) addPeerAlarms(current, engine, peer);
@@ -103,11 +104,13 @@ function logAlarm(
   {why, raised}: {readonly why: Cause; readonly raised: boolean},
 ): void {
   const about = name === undefined ? null : (engine.byName.get(name) ?? null);
-  const down =
+  const outageDetails =
     raised && isOfAbsence(code) && about !== null ? {because: whyDown(about).reason} : {};
-  const isOfChecks = code === 'RESOURCE_BROKEN' || code === 'RESOURCE_UNKNOWN';
-  const away = raised && isOfChecks && about !== null && {severity, ...failingOf(engine, about)};
-  const data = {code, raised, ...down, ...away};
+  const isResourceFault = code === 'RESOURCE_BROKEN' || code === 'RESOURCE_UNKNOWN';
+  const faultDetails = raised &&
+    isResourceFault &&
+    about !== null && {severity, ...failingOf(engine, about)};
+  const data = {code, raised, ...outageDetails, ...faultDetails};
   record(engine, {kind: 'alarm', service: name ?? null, cause: why, data});
   const level = severity === 'critical' ? 'alarm' : 'warning';
   notice(engine, raised ? level : 'info', about, why);

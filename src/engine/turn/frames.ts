@@ -54,6 +54,8 @@ const fullReportGapMs = 50;
  * enough for the maximum number of services.
  */
 const fullFramesMax = 16;
+/** The number of service states per packet that is assumed when a full report is planned. */
+const servicesPerFrameEstimate = 70;
 
 /** This many changes are sent without a delay. Further changes are collected first. */
 const unbatchedChangesMax = 16;
@@ -158,11 +160,16 @@ function sendOnProposedLinks(engine: Engine): void {
  * (`orders`) such as freezes.
  */
 function sendOnLinks(engine: Engine, all: boolean): void {
-  const count = all ? Math.min(fullFramesMax, Math.ceil(engine.services.length / 70) + 1) : 1;
+  const fullReportFrames = Math.ceil(engine.services.length / servicesPerFrameEstimate) + 1;
+  const count = all ? Math.min(fullFramesMax, fullReportFrames) : 1;
   const due = engine.config.links.length === 0 ? null : parcelDue(engine);
   const parcel = due?.isUrgent === true ? due.parcel : null;
+  // A receipt identifies our last write to a disk or to the witness (an etcd server), so that the
+  // peers can check that they read the same data.
   refreshWitnessReceipt(engine);
   const receipts = takeReceipts(engine);
+  // The first `count` rounds are for the service states. With `all`, further rounds follow while
+  // pieces of the parcel remain.
   for (let round = 1; round <= count + fullFramesMax; round += 1) {
     const orders = ordersReport(engine, parcel === null ? null : nextPiece(parcel, 'links'));
     let pieceSent = 0;
@@ -210,6 +217,7 @@ function writeSlots(engine: Engine, untilMs: number): void {
     const disk = engine.config.disks.find((entry) => entry.id === medium.id);
     if (disk === undefined) continue;
     medium.nextWriteMs = engine.nowMs + disk.renewMs;
+    // With `lease = short`, the end of the slot is reserved (see `padToEraseGuardRequest`).
     const slotBlocks = disk.slotBlocks - (hasShortLease(engine.config) ? requestBlocks : 0);
     const services = selectServices(engine, slotBlocks * claimsMax(recordBytes));
     const claims = services.map((service) => ownClaim(engine, service));
@@ -218,6 +226,7 @@ function writeSlots(engine: Engine, untilMs: number): void {
     const orders = due && {piece: nextPiece(due.parcel, medium.id), isUrgent: due.isUrgent};
     const slot = encodeSlot(frame, {slotBlocks, auth: engine.auth, ...orders});
     if (due !== null) notePieceSent(due.parcel, medium.id, slot.pieceWritten);
+    // `claimsAtOnce` states fit into the slot's first record, and `claimsWritten` into the slot.
     const {claimsWritten, claimsAtOnce} = slot;
     const bytes = padToEraseGuardRequest(engine, medium, slot.bytes);
     engine.isPartial ||= claimsAtOnce < engine.services.length;
@@ -269,6 +278,7 @@ function nextFrame(
       keeping: engine.leaving === 'keeping',
       frozen: facts.frozen !== null || facts.clusterFrozen !== null,
       drained: facts.drained !== null,
+      // This asks the peers for a full report. `isInGrace` is true just after this daemon stalled.
       wantAll:
         lacksPeerStates(engine) ||
         isInGrace(engine) ||
@@ -278,6 +288,7 @@ function nextFrame(
         engine.leaving === 'stopping' || engine.stall.isDraining || engine.storageFault !== null,
       diskless: isDiskless(engine),
     },
+    // This is how late the engine is running, limited to the 16 bits of the field.
     decisionAgeMs: Math.min(65_535, Math.max(0, Math.round(engine.nowMs - engine.dueMs))),
     configDigest: config.digest,
     claimsDigest: ownDigest(engine),
@@ -286,6 +297,8 @@ function nextFrame(
     // then carries the duration of the maintenance instead.
     leaseMs: engine.leaving === 'keeping' ? engine.keepMs : announcedLeaseMs(engine),
     watchdogMs: announcedWatchdogMs(engine),
+    // This flag is not about `claims`. It says that this node records a takeover on the disks
+    // before it begins one (ownership/claim.ts).
     storesClaims: true,
     receipts: disqualifiedMedia(engine),
     orders: ordersReport(engine, null),
@@ -314,8 +327,9 @@ function lacksPeerStates(engine: Engine): boolean {
 }
 
 /**
- * Returns true if the peers and the disks should be asked for their state now, because a suspended
- * service may be able to resume. They are asked right after the suspension and at each heartbeat.
+ * Returns true if the peers and the disks should be asked for their state now, because a service
+ * that was suspended (paused) when our lease expired may be able to resume. They are asked right
+ * after the suspension and at each heartbeat.
  */
 function needsStatesToResume({services, nowMs, config, nextBeatMs}: Engine): boolean {
   const isAsked = ({lease, sinceMs}: ServiceRuntime): boolean =>

@@ -144,7 +144,7 @@ function lastKnownServices(engine: Engine, peer: PeerRuntime): Record<string, un
   const ranAgesMs = ran.map(([, {state, sinceMs}]) =>
     state === 'STARTING' ? 0 : Math.round(engine.nowMs - sinceMs),
   );
-  // `goOn` lists the clones (`flex`) that still have an instance running elsewhere.
+  // `goOn` lists the services that run on several nodes at once (`flex`) and are still up on one.
   const goOn = ran.flatMap(([name]) => {
     const service = engine.byName.get(name);
     return service?.config.flex && countInstances(engine, service).up.length > 0 ? name : [];

@@ -1,4 +1,10 @@
-/** Derives the local replica's status from its files, for when its server cannot be queried. */
+/**
+ * Derives the local replica's status from its files, for when its server cannot be queried. That
+ * happens with a standby that does not accept connections yet, and with a former primary that is
+ * deliberately left shut down because it is likely to become the primary again.
+ *
+ * `here` is the local postmaster process, or null if none runs.
+ */
 
 import {stat} from 'node:fs/promises';
 import {dataFile, hasFile, list, onDisk, readControl, seemsStandby} from './files.ts';
@@ -19,8 +25,8 @@ export interface StatusFromFiles extends PgReplicaStatus {
 }
 
 /**
- * Returns true if the instance counts as up although its server is deliberately left shut down (see
- * rules/following.ts). It also ends that state when it no longer applies.
+ * Returns true if a former primary is deliberately left shut down, in which case it counts as up
+ * (see rules/following.ts). If the reason for that has passed, this clears `shutDownPrimary`.
  */
 export function staysShutDown(server: Server): boolean {
   const {memory} = server;
@@ -39,10 +45,12 @@ export async function localReplicaStatus(
   here: Postmaster | null,
   ask = (_: Server, one: Postmaster) => server.look(one),
 ): Promise<PgReplicaStatus> {
-  if (here === null) return restingCopy(server);
-  const look = await ask(server, here).catch(asPgFailure);
-  if (!(look instanceof PgFailure)) return look;
-  if (look.state !== states.notNow || here.isStopping || !(await seemsStandby(server))) throw look;
+  if (here === null) return shutDownPrimaryStatus(server);
+  const result = await ask(server, here).catch(asPgFailure);
+  if (!(result instanceof PgFailure)) return result;
+  // The SQLSTATE `notNow` means that the server is starting up, recovering or shutting down.
+  const isStartingUp = result.state === states.notNow && !here.isStopping;
+  if (!isStartingUp || !(await seemsStandby(server))) throw result;
   return unqueryableStandbyStatus(server, here);
 }
 
@@ -61,8 +69,12 @@ export async function unqueryableStandbyStatus(
   };
 }
 
-/** Reads a resting primary's status again, because an operator may have replaced the data since. */
-async function restingCopy(server: Server): Promise<PgReplicaStatus> {
+/**
+ * Returns the status of a former primary that was shut down cleanly. The files are read each time,
+ * because an operator may have replaced the data. If they do not show such a primary, this clears
+ * `shutDownPrimary` and throws.
+ */
+async function shutDownPrimaryStatus(server: Server): Promise<PgReplicaStatus> {
   const own = await replicaStatusFromFiles(server).catch(asPgFailure);
   if (!(own instanceof PgFailure) && own.isClean && own.mark !== null) return own;
   server.throwIfCancelled();
@@ -93,6 +105,8 @@ export async function replicaStatusFromFiles(
   const files = {control, begins, names: new Set(names.filter((name) => !short.includes(name)))};
   const fileOf = (position: number) => fileFor(position, files);
   const end = await endOfWal(server, control, (position) => fileOf(position)?.name, checked);
+  // `last` is the segment that holds the last byte of WAL, and `reached` lists the timelines that
+  // have begun by then.
   const last = fileOf((end ?? 1) - 1);
   const position = end ?? control.checkpoint;
   const reached = [...begins].filter(([one, at]) => one <= (last?.timeline ?? 0) && at <= position);
@@ -106,6 +120,7 @@ export async function replicaStatusFromFiles(
     timeline: Math.max(control.timeline, ...reached.map(([timeline]) => timeline)),
     history,
     position,
+    // This is the position that the server is certain to reach after a restart.
     applied: Math.max(position, control.checkpoint + 1, isCopying ? 0 : control.consistentAt),
     mark: readMark(mark),
     replayedAgeMs: Math.max(1, Math.round(Date.now() - (written?.mtimeMs ?? 0))),

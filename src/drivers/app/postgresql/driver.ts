@@ -1,10 +1,14 @@
 /**
- * The driver for PostgreSQL with synchronous streaming replication. Each section becomes two
- * resources. The "instance" is the server itself, which runs on every node and starts as a standby.
- * The "primary" runs on one node, and starting it promotes the instance there.
+ * The driver for PostgreSQL with synchronous streaming replication. Each configured database
+ * becomes two resources (*parts*). The "instance" is the server itself, which runs on every node
+ * and starts as a standby. The "primary" runs on one node, and starting it promotes the instance.
  *
  * The decisions are pure functions in `rules/`, and the other files in this directory perform the
  * I/O. This file dispatches the engine's calls, and implements the instance's probe.
+ *
+ * A `Server` gives access to one database for the duration of one call, and its `Memory` lasts from
+ * call to call. `memory.run` is the part that is discarded at each start, stop or change of
+ * primary. The *managed files* are the PostgreSQL configuration files that `ha apply` distributes.
  */
 
 import {actOf, answer, defineDriver, done, formatDuration, notReady, refusal} from '../../kit.ts';
@@ -94,6 +98,7 @@ export function createPostgresqlDriver(host: DriverHost): PostgresqlDriver {
       const server = serverOf(act);
       const found = await readiness(server).catch(asPgFailure);
       if (!(found instanceof PgFailure)) return withLoginRejection(server, found);
+      // The check itself has failed, so `bars` forbids the promotion of this instance.
       return {...(found.code === 'cancelled' ? unknown : refusal)(found.message), bars: true};
     },
     async start(act) {
@@ -134,7 +139,10 @@ export function createPostgresqlDriver(host: DriverHost): PostgresqlDriver {
   };
 }
 
-/** Probes either resource. A package's unused default server counts as down. */
+/**
+ * Probes either resource, and also installs the managed files in the background. A server that ha
+ * has not started (`foreignText`) counts as down if it is only a package's unused default server.
+ */
 async function probePart(server: Server): Promise<ProbeOutcome> {
   void installFilesInBackground(server);
   const seen = await probeOrReuse(server, partOf(server.resource).probe).catch(asPgFailure);
@@ -150,8 +158,9 @@ async function probePart(server: Server): Promise<ProbeOutcome> {
 function withLoginRejection({memory, remotePrimary, context}: Server, found: Readiness): Readiness {
   const isWorse = found.word === 'not-ready' || found.word === 'behind';
   if (memory.loginRejection === null || remotePrimary === null || isWorse) return found;
-  const warns = context.isForMove !== true && {isMendedByMove: true as const};
-  return {...found, ...notReady(memory.loginRejection), ...warns};
+  // A routine result must not block a switchover, which runs a check of its own (`isForMove`).
+  const onlyForTakeover = context.isForMove !== true && {isMendedByMove: true as const};
+  return {...found, ...notReady(memory.loginRejection), ...onlyForTakeover};
 }
 
 /**
@@ -172,6 +181,7 @@ async function runAction(
       memory.runningActions -= 1;
       memory.interrupt();
     });
+  // A successful start or stop ends the state in which the primary was unable to commit.
   memory.cannotCommit &&= end instanceof PgFailure;
   if (!(end instanceof PgFailure)) return done(end);
   const {code, message: detail} = end;
@@ -219,6 +229,7 @@ async function probeInstance(server: Server): Promise<ProbeOutcome> {
     return broken(stuckText);
   if (silence === 'hangs')
     return {...broken(seen.message), ...(seen.code === 'timed-out' && {late: true})};
+  // It is too early to tell. `silent` means that the server accepts no new connections either.
   return {
     ...answer('unknown', seen.message, seen.code),
     ...(silence === 'silent' && {silent: true}),
@@ -233,13 +244,15 @@ async function checkServer(server: Server): Promise<ProbeOutcome> {
   const {memory, remotePrimary} = server;
   const {run} = memory;
   const here = await findPostmaster(server);
-  const left = here === null ? await survivorsOf(server) : null;
-  if (left !== null) return broken(left);
+  // Processes of the server may have outlived their postmaster (`here`).
+  const survivorsText = here === null ? await survivorsOf(server) : null;
+  if (survivorsText !== null) return broken(survivorsText);
   if (here === null) memory.loginRejection = memory.connectionTest = null;
   // A former primary that is left shut down until its next promotion counts as up.
   if (here === null && staysShutDown(server))
     return {...answer('up', restingText), role: 'standby'};
   if (here === null) return answer('down', memory.failure ?? 'PostgreSQL does not run');
+  // A server that ha has not started counts as broken, unless ha is not allowed to stop it.
   if (!here.isOurs)
     return (await mustNotStopForeignServer(server))
       ? answer('unknown', foreignText, 'busy')
@@ -251,6 +264,7 @@ async function checkServer(server: Server): Promise<ProbeOutcome> {
   if (isAboutToBePromoted) return answer('up', 'PostgreSQL runs');
   const own = await localReplicaStatus(server, here, localPgStatus).catch(asPgFailure);
   if (own instanceof PgFailure) return followDespiteRejection(server, here, own);
+  // `isQueriedStatus` is false if the status had to be read from the files.
   if (isQueriedStatus(own)) await checkNewConnections(server, here, own);
   else if (unavailabilityOf(server) === 'stuck') return broken(stuckText);
   const restart = isQueriedStatus(own) && pendingRestart(here, own);
@@ -309,8 +323,9 @@ function pendingRestart(here: Postmaster, own: PgStatus): {pendingRestart: strin
 }
 
 /**
- * The times within which a new replication record normally releases the waiting commits. They are
- * counted from the record's proposal, and from when a probe first saw the wait.
+ * The times within which waiting commits are normally released, because the failed standby is
+ * removed from the synchronous ones. They are counted from when that removal was proposed, and from
+ * when a probe first saw the wait.
  */
 const releaseMs = {proposed: 600, seen: 2_500};
 

@@ -1,6 +1,7 @@
 /**
  * Handles the user's logical replication slots. It finds the slots that a promotion would lose, and
- * lets a former primary synchronize its failover slots again.
+ * lets a former primary synchronize its failover slots again. `here` is the local server, and `own`
+ * lists its slots.
  */
 
 import {createHash} from 'node:crypto';
@@ -37,6 +38,7 @@ export const slotsOn = async (server: Server, target: Target): Promise<readonly 
 
 /** How long the check before a switchover waits for the slots to be synchronized. */
 const copiesMs = 1_000;
+/** A message names at most this many slots. */
 const namesMax = 5;
 
 /** The prefix of the placeholder slots. No node's slot can have such a name. */
@@ -54,7 +56,9 @@ const copyOf = ({name}: Slot, own: readonly Slot[]): Slot | undefined =>
  * synchronized. PostgreSQL does not synchronize a slot whose name is taken. Simply dropping the old
  * slot is not enough, because a new copy becomes usable only after the consumer has passed the
  * oldest WAL and catalog rows that the standby retains, and the consumer may be paused. So each old
- * slot is kept under another name until its synchronized copy exists.
+ * slot is kept under another name, as a placeholder, until its synchronized copy exists. This
+ * function also drops the placeholders that are no longer needed. `wanted` lists the current
+ * primary's slots that are to be synchronized.
  */
 export async function replaceStaleFailoverSlots(
   server: Server,
@@ -77,7 +81,8 @@ export async function replaceStaleFailoverSlots(
 
 /**
  * Describes the primary's logical slots that this standby would lack after a promotion, or returns
- * null.
+ * null. Before a switchover (`isForMove`), it first waits briefly for the local copies to catch up,
+ * and reloads the server to speed that up.
  */
 export async function lostSlots(
   server: Server,

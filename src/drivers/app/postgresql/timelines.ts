@@ -42,8 +42,9 @@ export async function timelinesOf(server: Server, control: Control, names: reado
 }
 
 /**
- * Returns the first segments of timelines that end before their fork, but only where an earlier
- * timeline's segment has that part in full.
+ * Returns the names of the truncated first segments of the timelines in `begins`. A first segment
+ * is truncated if its WAL ends before the fork. It is returned only if an earlier timeline's
+ * segment has the missing part in full.
  */
 export async function shortAmong(
   server: Server,
@@ -87,6 +88,7 @@ async function hasPages(
 export async function shortFiles(server: Server): Promise<readonly string[]> {
   const names = await list(`${server.resource.data}/pg_wal`);
   // Unless two timelines have a file for the same segment, there is no need to run pg_controldata.
+  // A segment's name has 24 hexadecimal digits, of which the first 8 are the timeline.
   const places = names.filter((name) => /^[0-9A-F]{24}$/.test(name)).map((name) => name.slice(8));
   if (new Set(places).size === places.length) return [];
   const control = await readControl(server);

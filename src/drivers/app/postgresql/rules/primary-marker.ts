@@ -7,7 +7,10 @@
 export const primaryMarkerFile = 'ha-wrote';
 
 export interface PrimaryMarker {
-  /** The epoch of the last promotion, or 0 if ha has never promoted this database. */
+  /**
+   * The epoch of the last promotion, or 0 if ha has never promoted this database. The epoch grows
+   * with each start of the service, like a term in Raft.
+   */
   readonly epoch: number;
   /** The first timeline that this data has started since it was last a standby, or 0 if unknown. */
   readonly timeline: number;
@@ -26,8 +29,8 @@ export const unpromotedMarker: PrimaryMarker = {
 };
 
 /**
- * Formats the marker. The text has a fixed length so that the file can be overwritten in place,
- * which works even on a full disk.
+ * Formats the marker, for example as `7 3 shared proved`. The text is padded to a fixed length so
+ * that the file can be overwritten in place, which works even on a full disk.
  */
 export function markText({epoch, timeline, isAlone, isForced}: PrimaryMarker): string {
   const words = [epoch, timeline, isAlone ? 'alone' : 'shared', isForced ? 'forced' : 'proved'];

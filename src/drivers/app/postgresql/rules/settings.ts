@@ -50,7 +50,10 @@ export interface SettingsInputs {
   readonly copies?: Copies;
 }
 
-/** The paths of the server's copies of the managed files. config/carried.ts defines their names. */
+/**
+ * The paths of the server's copies of the configuration files that ha distributes to all nodes
+ * (config/carried.ts). `both` is a file that includes the user's `config_file` and `settings_file`.
+ */
 export type Copies = Readonly<Partial<Record<'both' | 'hba' | 'ident', string>>>;
 
 /** The facts about the local node that are needed to generate the settings. */
@@ -65,13 +68,15 @@ export interface Site {
 const senderTimeoutMsDefault = 60_000;
 
 /** Returns the contents of the generated `postgresql.conf`. */
-export function settingsText(site: Site, course: SettingsInputs): string {
-  const {awaited, follows, via, isPromoting, hasFailoverSlots, senderTimeoutMs} = course;
+export function settingsText(site: Site, inputs: SettingsInputs): string {
+  const {awaited, follows, via, isPromoting, hasFailoverSlots, senderTimeoutMs} = inputs;
   const {data, port, configFile, carried} = site.resource;
-  const {both, hba, ident} = course.copies ?? {};
-  // The timeout is shortened only for this connection, and only if the user has left the default.
+  const {both, hba, ident} = inputs.copies ?? {};
+  // The replication connection gets a shorter `wal_sender_timeout`, unless the user has set one
+  // that differs from the default.
   const isCustom = (senderTimeoutMs ?? senderTimeoutMsDefault) !== senderTimeoutMsDefault;
-  const own = `application_name=${site.node}${isCustom ? '' : ' options=--wal_sender_timeout=10s'}`;
+  const timeoutOption = isCustom ? '' : ' options=--wal_sender_timeout=10s';
+  const options = `application_name=${site.node}${timeoutOption}`;
   const configDirectory = configFile.slice(0, configFile.lastIndexOf('/'));
   const lines = Object.entries({
     ...(hba === undefined && {hba_file: `${configDirectory}/pg_hba.conf`}),
@@ -90,7 +95,7 @@ export function settingsText(site: Site, course: SettingsInputs): string {
     wal_log_hints: 'on',
     wal_retrieve_retry_interval: isPromoting ? '10ms' : '500ms',
     primary_slot_name: slotOf(site.node),
-    primary_conninfo: follows === undefined ? '' : `${connectionTo(site, follows, via)} ${own}`,
+    primary_conninfo: follows === undefined ? '' : `${connectionTo(site, follows, via)} ${options}`,
     synchronous_standby_names: namesOf(awaited),
     ...(hasFailoverSlots === true && {
       sync_replication_slots: 'on',
@@ -111,7 +116,8 @@ export function settingsText(site: Site, course: SettingsInputs): string {
 export function sourceIn(settings: string, {resource}: Site, node: string): string | null {
   const [, host = null] = /^primary_conninfo = 'host=(\S+) /m.exec(settings) ?? [];
   const [, followed] = /^# It follows (.*)/m.exec(settings) ?? [];
-  // peer 0.4: the files that it generates do not name the upstream node, so the address decides.
+  // peer 0.4: A file that release 0.4 has generated does not name the upstream node, so the address
+  // decides.
   const followsNode =
     followed === undefined ? host === resource.addresses.get(node) : followed === node;
   return followsNode ? host : null;
@@ -149,7 +155,7 @@ export function awaitedIn(settings: string): Quorum {
 
 /**
  * Returns the name of a node's replication slot. Slot names allow only lower-case letters, digits
- * and `_`, so other characters are encoded in hexadecimal.
+ * and `_`, so other characters are encoded in hexadecimal. PostgreSQL allows 63 characters.
  */
 export function slotOf(node: string): string {
   return `ha_${node.replaceAll(/[^a-z0-9]/g, (one) => `_${one.charCodeAt(0).toString(16)}`)}`.slice(
