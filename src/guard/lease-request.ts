@@ -64,7 +64,8 @@ export function storeRequest(
     });
   }
   if (ports.ask === null || leaseId === null) return;
-  // The entry `term` in etcd says whether this node's lease is short or long.
+  // The entry `term` in etcd says whether this node's lease is short or long. Its field `life`
+  // identifies a run of the daemon. That matters only for a short lease, so 0 will do here.
   const asked = ports.ask({kind: 'term', leaseId, entry: {life: 0, isShort: false}});
   drive(ports.timers, asked, ({outcome}) => {
     if (outcome.ok && outcome.done) ports.say({stored: 'arbiter'});
@@ -94,7 +95,7 @@ export class LongLeaseRequester {
   /** The packed `LeaseRequestInstructions` from the daemon, which is passed on to the helper. */
   order: PackedInstructions | null = null;
   readonly #ports: GuardSide;
-  /** The `Ask.atMs` for which the last request was made, so that it is made only once. */
+  /** The `LeaseRequestTimes.atMs` of the last request, so that each request is made only once. */
   #madeMs = -Infinity;
   /** Until when the guard waits for the helper's answer, and so must not exit. */
   #busyMs = -Infinity;
@@ -137,6 +138,7 @@ export class LongLeaseRequester {
     this.#killHelper?.();
     this.#madeMs = atMs;
     this.#busyMs = askedMs + helperMsMax;
+    // A request in etcd gains no time for the services that only lose their addresses, hence the 0.
     const untilMs = {
       disks: {service: diskMs, addresses: addressesMs},
       arbiter: {service: arbiterMs, addresses: 0},

@@ -17,8 +17,8 @@
  * Work that may block on a disk or the network runs in a helper process:
  * - The stop helper runs the normal stop of a service (normal-stops.ts).
  * - The lease watcher postpones the deadlines while all other nodes are off.
- * - With `lease = short`, a third helper requests the full-length ("long") lease if the daemon
- *   fails.
+ * - With `lease = short`, another instance of the lease watcher's program requests the full-length
+ *   ("long") lease if the daemon fails.
  */
 
 import {checkMs, noteMs} from '../base/common/ending.ts';
@@ -48,8 +48,8 @@ export class GuardProcess {
   #daemon: Connection | null = null;
   #stopLeaseWatcher: (() => void) | undefined;
   /**
-   * The deadlines that this process has saved since its last order, as text. Null until it has
-   * received an order.
+   * The deadlines that this process has saved since its last order, as text. It is empty if nothing
+   * has been saved since then, and null until the first order has arrived.
    */
   #savedText: string | null = null;
 
@@ -116,8 +116,8 @@ export class GuardProcess {
       const ticket = this.#switchRenewals(message.order);
       guard.order(message.order);
       this.#savedText = '';
-      // Tell the daemon if the lease watcher has postponed the deadlines, and acknowledge the
-      // order.
+      // Tell the daemon if the lease watcher has ruled out a takeover until a future time
+      // (`keptMs`), and acknowledge the order.
       if (guard.keptMs > this.#ports.host.nowMs()) this.#daemon?.say({keptMs: guard.keptMs});
       this.#daemon?.say({alive: true, ...(ticket !== undefined && {ticket})});
     } else if ('request' in message) {
@@ -156,8 +156,9 @@ export class GuardProcess {
   }
 
   /**
-   * Applies the last renewal of the previous order, and then switches to `order`. Returns the
-   * ticket with which the daemon may renew the new order.
+   * Applies the last renewal of the previous order, and then accepts only renewals of `order`, or
+   * none if that is null. Returns the ticket, a number that the daemon must quote in each renewal,
+   * so that a renewal cannot be applied to the wrong order.
    */
   #switchRenewals(order: GuardOrder | null): number | undefined {
     this.#applyRenewal();
@@ -238,15 +239,15 @@ export class GuardProcess {
   }
 
   /**
-   * Replaces the lease watcher with one that has these instructions, or stops it if `order` is
-   * null. The watcher runs whenever all other nodes are off, even while the daemon works, because a
-   * busy machine might not start it in time later.
+   * Replaces the lease watcher with one that has these instructions, or stops it if they are null.
+   * A watcher that exits is restarted after a pause. The watcher runs whenever all other nodes are
+   * off, even while the daemon works, because a busy machine might not start it in time later.
    */
-  #replaceLeaseWatcher(order: PackedInstructions | null): void {
+  #replaceLeaseWatcher(instructions: PackedInstructions | null): void {
     const {host} = this.#ports;
     this.#stopLeaseWatcher?.();
     this.#stopLeaseWatcher = undefined;
-    if (order === null) return;
+    if (instructions === null) return;
     const watcher = this.#ports.startLeaseWatcher({
       hear: (message) => {
         if (!('keptMs' in message)) return;
@@ -256,9 +257,11 @@ export class GuardProcess {
         this.wake();
       },
       ended: () =>
-        (this.#stopLeaseWatcher = host.later(pauseMs, () => this.#replaceLeaseWatcher(order))),
+        (this.#stopLeaseWatcher = host.later(pauseMs, () =>
+          this.#replaceLeaseWatcher(instructions),
+        )),
     });
     this.#stopLeaseWatcher = () => watcher.kill();
-    watcher.tell(order);
+    watcher.tell(instructions);
   }
 }

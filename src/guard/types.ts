@@ -5,6 +5,10 @@
  *
  * With `lease = short`, a healthy node has a short lease, and must request the long lease when it
  * is in trouble. All times are on a monotonic clock.
+ *
+ * A service's *class* says which proof a takeover needs. A service of class `address` has no lease,
+ * and only loses its IP addresses at its deadline. The *lease watcher* is a helper process of the
+ * guard that checks for takeovers while all other nodes are off.
  */
 
 import type {KillTarget} from '../base/common/kill-target.ts';

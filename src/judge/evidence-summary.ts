@@ -1,10 +1,13 @@
 /**
  * Summarizes the evidence about a peer for the journal and for `ha status`. The summary has no
- * influence on the verdict.
+ * influence on whether a takeover is allowed.
  *
  * A link is `proven` if the peer acknowledges our heartbeats on it. `wentOff` means that a fence
- * device has reported the peer's power as off since its last heartbeat. The code calls the witness
- * `arbiter`, and `markedMs` is set if a takeover claim against the peer has been written there.
+ * device has reported the peer's power as off since its last heartbeat.
+ *
+ * The witness (`arbiter` in the code) is an etcd that stores the nodes' leases. `present` means
+ * that the peer has a lease there. `markedMs` is set if a takeover claim against the peer has been
+ * written there, which tells the peer not to resume its services.
  */
 
 import type {Evidence, PeerEvidence} from './types.ts';
@@ -29,6 +32,6 @@ export function summarizeEvidence(peer: PeerEvidence): Evidence[] {
   const {arbiter} = peer;
   if (arbiter === null) return [...links, ...disks];
   const says = arbiter.markedMs === null ? (arbiter.present ? 'alive' : 'no lease') : 'marked out';
-  const third = {medium: arbiter.medium, says: arbiter.fault ?? says, ageMs: arbiter.markedMs};
-  return [...links, ...disks, third];
+  const witness = {medium: arbiter.medium, says: arbiter.fault ?? says, ageMs: arbiter.markedMs};
+  return [...links, ...disks, witness];
 }

@@ -18,6 +18,7 @@ import {claimOf, type Engine} from '../state/state.ts';
  */
 export function outSince(engine: Engine, peer: PeerRuntime): {readonly outSinceMs?: number} {
   const {state, stateSinceMs, passedMs} = peer;
+  // `left` means that the peer's daemon has announced its shutdown.
   if (isAlive(peer) || state === 'left') return {};
   // `passedMs` is when this node last began a takeover from the peer, and `stateSinceMs` is when
   // the peer entered its current state, such as unreachable.
@@ -28,7 +29,7 @@ export function outSince(engine: Engine, peer: PeerRuntime): {readonly outSinceM
 
 /**
  * Returns true if the peer last reported that it runs the service, but another node has started the
- * service since then under a higher epoch.
+ * service since then. The epoch shows this, because it grows with each start.
  */
 function wasTakenFrom(service: ServiceRuntime, peer: PeerRuntime): boolean {
   if (!claimsToRun(service, peer)) return false;

@@ -3,6 +3,10 @@
  * against split brain. Each other node of the service must either be reachable and report that it
  * does not run the service, or be proven to have stopped it. The verdict on an unreachable node
  * comes from src/judge.
+ *
+ * A *verdict* says whether the service may be taken over from that node (the decision `take`), and
+ * on which proof, such as fencing or an expired lease. `reading` holds the current evidence, and
+ * computes the verdicts. The *witness* (`arbiter` in the code) is an etcd that stores the leases.
  */
 
 import type {Verdict} from '../judge/types.ts';
@@ -34,6 +38,8 @@ export function checkPeersStopped(
   service: ServiceRuntime,
   reading: TurnEvidence,
 ): Refusal | {readonly ok: true; readonly over: readonly StoppedPeer[]} {
+  // First this node must know all of the operators' cluster-wide instructions (directives), such as
+  // a freeze or a stop, that the reachable nodes have.
   const missingDirectives = refuseIfDirectivesMissing(engine);
   if (missingDirectives !== null) return missingDirectives;
   const over: StoppedPeer[] = [];
@@ -145,7 +151,8 @@ export function checkPeerStopped(question: PeerQuestion): PeerAnswer {
   const {verdict} = judged;
   noteVerdict(engine, {service, peer, judged});
   const {reason} = verdict.cause;
-  // If the verdict waits for a lease to expire, a takeover claim on the witness will be needed.
+  // If the verdict waits for a lease to expire, a takeover claim will be needed. That is a record
+  // on the witness which tells the peer not to resume its services.
   if (reason === 'arbiter-wait' || reason === 'disk-wait') requestTakeoverClaim(engine, peer);
   // After a stall of this daemon, the refusal carries a timer, because an unreachable peer sends no
   // heartbeat that would trigger the next check.

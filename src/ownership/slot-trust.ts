@@ -29,7 +29,11 @@ export function savedSlots({facts}: Engine, node: NodeName): Map<DiskId, SlotTru
   );
 }
 
-/** Returns why the peer's slot on this disk proves nothing, or null if it can be relied on. */
+/**
+ * Returns why the peer's slot on this disk proves nothing, or null if it can be relied on. Besides
+ * a stuck slot, the reason can be that the disk has failed the test of whether all nodes read the
+ * same data, or has not passed it yet (medium-trust.ts).
+ */
 export function slotDoubt(engine: Engine, peer: PeerRuntime, disk: DiskId): string | null {
   return (
     disqualifiedFor(engine, disk, peer) ??
@@ -44,12 +48,9 @@ export function slotDoubt(engine: Engine, peer: PeerRuntime, disk: DiskId): stri
  */
 function stuckSlotText({name, slots}: PeerRuntime, disk: DiskId): string | null {
   const trust = slots.get(disk);
-  if (
-    trust === undefined ||
-    !(trust.isStill || (trust.expectedChange !== null && !trust.hasSeenWrite))
-  ) {
-    return null;
-  }
+  if (trust === undefined) return null;
+  const awaitsFirstWrite = trust.expectedChange !== null && !trust.hasSeenWrite;
+  if (!trust.isStill && !awaitsFirstWrite) return null;
   return (
     `the slot of ${name} did not change while ${name} was heard, so the two nodes may not have ` +
     'the same disk'
@@ -90,9 +91,10 @@ export function forgetPeerWritesSeen({slots}: PeerRuntime): void {
 }
 
 /**
- * Notes that the peer's slots are expected to change. Call this for each current heartbeat that
- * arrives on a network link. Nothing is expected of a peer that reports failing disk writes
- * (`diskless`), because that peer knows that it has no lease.
+ * Notes that the peer's slots are expected to change, and flags a change as overdue once it has
+ * been expected for the disk's dead time. Call this for each current heartbeat that arrives on a
+ * network link. Nothing is expected of a peer that reports failing disk writes (`diskless`),
+ * because that peer knows that it has no lease.
  */
 export function expectSlots({config, nowMs}: Engine, peer: PeerRuntime, diskless: boolean): void {
   for (const {id, deadMs} of config.disks) {

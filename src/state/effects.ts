@@ -79,8 +79,11 @@ export type Effect =
       readonly service: ServiceName;
       /** Absent if all resources are probed. */
       readonly round?: Round;
+      /** True if `record` names no replica. */
       readonly alone?: boolean;
+      /** Says which replicas must have a write before the primary may acknowledge it. */
       readonly record?: CopyRecord;
+      /** For a promotable service, which node is the primary, or is being promoted or demoted. */
       readonly roles?: Roles;
     }
   | RunCommand
@@ -118,7 +121,10 @@ export type Effect =
   | {readonly type: 'run-plan'; readonly plan: ActionPlan}
   /** Cancels the running action of the service. A cancelled start of the service is undone. */
   | {readonly type: 'abort-plan'; readonly plan: PlanId; readonly service: ServiceName}
-  /** Asks the daemon to read all queued packets. The result is the input `drained`. */
+  /**
+   * Asks the daemon to read all queued packets. The result is the input `drained`. This has nothing
+   * to do with `ha drain`.
+   */
   | {readonly type: 'drain'}
   | {
       readonly type: 'notice';
@@ -218,6 +224,7 @@ export interface RunCommand {
   readonly type: 'run-command';
   readonly service: ServiceName;
   readonly id: number;
+  /** The service's epoch, a number that grows with each start, like a term in Raft. */
   readonly epoch: number;
   /** A `[track#N]` check, or a command such as `on_passive`. */
   readonly kind: 'check' | 'role';

@@ -12,7 +12,10 @@ import {createRecord, markOfDigest, type OrderRecord} from './order-record.ts';
 import type {OrderRow} from './saved-state.ts';
 import type {Answer, CommandSender, Command} from './commands.ts';
 
-/** The directives that this node knows, and the progress of their replication. */
+/**
+ * The directives that this node knows (its "standing orders"), and the progress of their
+ * replication.
+ */
 export interface Standing {
   readonly record: OrderRecord;
   /** What is known about the record of each peer that has announced one. */
@@ -51,6 +54,7 @@ export interface Standing {
 
 /** What this node knows about a peer's record. */
 export interface PeerRecord {
+  /** The number of the run of the peer's daemon to which this entry applies. */
   readonly incarnation: number;
   digest: number;
   /** When `digest` last changed, or was last equal to ours. */
@@ -83,6 +87,7 @@ export interface Inbox {
   readonly bytes: Uint8Array;
   /** Holds 1 for each byte that has arrived. */
   readonly have: Uint8Array;
+  /** How many bytes have not arrived yet. */
   missing: number;
   /** The digest of the sender's record. */
   readonly digest: number;

@@ -1,7 +1,8 @@
 /**
  * Responds to DRBD's `fence-peer` handler. DRBD calls the handler when it has lost its peer, to ask
- * whether this node may continue writing alone. This needs the same proof as a takeover of class
- * `data`, regardless of the service's class. A positive answer is recorded before DRBD receives it.
+ * whether this node may continue writing alone. That needs proof that the peer is powered off or
+ * was reset. This is what a takeover of a service of class `data` needs, and it applies here
+ * whatever the service's own `class` is. A positive answer is recorded before DRBD receives it.
  */
 
 import {exitCodes} from '../../base/common/exit-codes.ts';
@@ -17,7 +18,10 @@ import type {Command, CommandSender} from '../../state/commands.ts';
 /** The handler's request. `node` is the lost peer, and `writes` is true if this node is primary. */
 export type Vouch = Command & {readonly verb: 'vouch'};
 
-/** Replies with success if DRBD may write on this node without the peer, and otherwise refuses. */
+/**
+ * Replies with success if DRBD may write on this node without the peer, and otherwise refuses. If
+ * this node is primary, it also records that replication is interrupted, whatever the reply.
+ */
 export function vouch(
   engine: Engine,
   service: ServiceRuntime,

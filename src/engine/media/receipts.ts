@@ -9,10 +9,10 @@
  * read at once. A medium that fails can be *disqualified*, and then grants no leases.
  *
  * For example, node1 writes heartbeat 57 to the disk and sends the receipt 57. If node2 then reads
- * 56 from node1's slot, the two nodes do not see the same disk.
+ * 56 from node1's area of that disk, the two nodes do not see the same disk.
  *
  * For each peer, `peerStateOnMedium` holds its latest receipt (`reported`) and the receipt that the
- * next read must confirm (`awaited`).
+ * next read is checked against (`awaited`).
  */
 
 import type {DiskId} from '../../base/common/ids.ts';
@@ -175,6 +175,8 @@ function noteMiss(
 ): void {
   const {peer, receipt, position} = miss;
   const onMedium = peerStateOnMedium(trust, peer.name);
+  // An earlier pass counts only if the peer does not itself ask for a test, and the read has
+  // returned an entry of the peer's current daemon (a position above 0).
   const hadPassed = onMedium.hasPassed && trust.verified.has(peer.name);
   const wasVerified = hadPassed && !receipt.wantsTest && position > 0;
   // `missedAt` is the position that the medium showed when it last failed a test.

@@ -2,6 +2,11 @@
  * Loads and saves `MediumTrust`, which is what this node has verified about each *medium* that
  * stores leases (a heartbeat disk, a bucket or the witness). The saved data lets the next daemon
  * detect a medium that was replaced or restored in the meantime (history.ts).
+ *
+ * Each node writes its own entry on a medium, which on a disk is called its *slot*. An entry's
+ * *version* grows with each write. `seen` holds the newest version that this node has read from
+ * each writer, so an older one reveals a restore. `brokenMs` is when such a loss of data was last
+ * found. `verified` lists the peers whose writes this node has been shown to see (receipts.ts).
  */
 
 import {hashName} from '../../base/common/hash.ts';
@@ -34,8 +39,8 @@ export function adoptMedia(engine: Engine): void {
   }
   for (const [id, known] of trust) {
     if (wanted.get(id) !== known.location) trust.delete(id);
-    // Discard the peers' pending receipts, because they may refer to a disk or an etcd that was
-    // used before the reload.
+    // Discard the peers' unchecked reports of their last write (receipts), because they may refer
+    // to a disk or an etcd that was used before the reload.
     for (const onMedium of known.peers.values()) onMedium.awaited = null;
     forgetRemovedNodes(engine, known);
   }
@@ -127,6 +132,8 @@ function isSaveDue(engine: Engine, trust: MediumTrust): boolean {
   if (saved === undefined) return trust.seen.size > 0;
   if (saved.isBroken === true && !doesBreakMatter(engine, trust)) return true;
   const {fault} = media.find(({id}) => id === trust.id) ?? arbiter;
+  // If the interval is over or the medium has failed, a newer version from any writer needs a save.
+  // Otherwise only one from an unreachable peer does.
   const coversAllWriters = nowMs >= trust.nextSaveMs || fault !== null;
   for (const [writer, version] of trust.seen) {
     const peer = peers.get(writer as NodeName);

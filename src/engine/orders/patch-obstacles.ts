@@ -74,6 +74,7 @@ export function patchOrder(scene: PatchClusterStatus): readonly NodeName[] {
   // The factor 2 makes the number of services count for more than being the local node.
   const weight = ({name, local}: NodeView): number =>
     2 * servicesOn(scene, name).length + Number(local);
+  // Only the instances of a promotable service, such as a database, have a `role`.
   const primaries = ({name}: NodeView): number =>
     servicesOn(scene, name).filter(({instances}) => instances.some(({role}) => role)).length;
   return scene.nodes
@@ -90,8 +91,8 @@ export function isUpAndStaying({state, local, keeping, leaving}: NodeView): bool
 }
 
 /**
- * Returns true if the node is reachable, but runs a release that is too old for cluster-wide
- * directives such as a drain.
+ * Returns true if the node is reachable, but runs a release that is too old for the cluster-wide
+ * instructions of an operator (`orders`), such as a drain.
  */
 export function runsTooOldRelease(node: NodeView): boolean {
   return node.takesNoOrders === true && isUpAndStaying(node);

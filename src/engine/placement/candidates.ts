@@ -1,7 +1,8 @@
 /**
- * Decides which nodes could start a service, and which of them comes first: the node that last
- * started the service, then the others in the order of `nodes`. All nodes with the same information
- * get the same result.
+ * Decides which nodes could start a service, and which of them comes first. Nodes that clients can
+ * reach are preferred, and then those that are best prepared. Among these, the node that last
+ * started the service comes first, and the others follow in the order of `nodes`. All nodes with
+ * the same information get the same result.
  */
 
 import {isDisasterNode} from '../../config/times/sites.ts';
@@ -28,6 +29,7 @@ export function isCandidate(engine: Engine, service: ServiceRuntime, peer: PeerR
 export function isAble(engine: Engine, service: ServiceRuntime, peer: PeerRuntime): boolean {
   // `proven` means that heartbeats pass in both directions.
   if (!isAlive(peer) || !peer.proven) return false;
+  // An `unfit` peer cannot start any service now, for example because it cannot save its state.
   if (acceptsNoServices(peer) || peer.unfit) return false;
   const claim = claimOf(service, peer);
   // A peer can start the service if it reports the state STOPPED and has not set the flag `unable`.
@@ -56,13 +58,13 @@ export function firstByOrder(
 }
 
 /**
- * Returns the peer that should start the service instead of this node. The node that last started
- * the service has priority, then the order of `nodes` decides. Returns null if this node itself
- * comes first, or if no node can start the service.
+ * Returns the peer that should start the service instead of this node. Returns null if this node
+ * itself comes first, or if no node can start the service.
  */
 export function betterPlaced(engine: Engine, service: ServiceRuntime): PeerRuntime | null {
   const owner = lastOwner(engine, service);
   const {nodes} = service.config;
+  // The node that last started the service has priority, so it is put at the head of the list.
   const able = (owner === null ? nodes : [owner, ...nodes]).filter((node) => {
     const peer = engine.peers.get(node);
     return peer === undefined ? node === engine.node : isCandidate(engine, service, peer);

@@ -88,6 +88,7 @@ function readiest(
     const claim = readyOn(engine, service, node);
     return claim?.isUnproved === true ? 'not-ready' : (claim?.word ?? 'unknown');
   };
+  // The epoch is 0 until the service's first start.
   if (service.epoch === 0 || !able.some((node) => wordOn(node) === 'ready')) return able;
   return able.filter((node) => node === owner || ['ready', 'unknown'].includes(wordOn(node)));
 }

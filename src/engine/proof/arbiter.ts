@@ -6,6 +6,11 @@
  * Each node holds a lease in the witness, and renews it regularly. Before node2 takes over from an
  * unreachable node1, it writes a takeover claim (a `mark`) against node1. That claim keeps node1
  * from getting a new lease while it may still run a service (see `mayAcquire`).
+ *
+ * Besides its lease, each node has a `member` record in the witness, with what the others must know
+ * before a takeover, such as the services that would outlive its lease. With `lease = short`, a
+ * healthy node has a short lease and requests the long one when it is in trouble. Its entry `term`
+ * says which of the two applies.
  */
 
 import type {
@@ -235,12 +240,15 @@ function mayAcquire(engine: Engine): boolean {
   const {markedUs} = arbiter;
   if (isNameInUseElsewhere(engine)) return false;
   if (markedUs === null) return true;
+  // A service is harmless if it has no other node, if it may start elsewhere without a proof
+  // anyway, or if it is known that it cannot be both running here and taken over.
   const isIdle = services.every(
     (service) =>
       service.config.nodes.length < 2 ||
       needsNoProof(service) ||
       (service.state !== 'UNKNOWN' && !mayRunAndBeTakenOver(engine, service)),
   );
+  // `echoSentMs` is when we sent the newest heartbeat that the peer has acknowledged.
   return (
     isIdle || [...peers.keys()].every((peer) => (peerView.echoSentMs(peer) ?? -1) > markedUs.seenMs)
   );
@@ -248,7 +256,8 @@ function mayAcquire(engine: Engine): boolean {
 
 /**
  * True if a daemon on another machine holds the lease under this node's name. A lease left by our
- * own previous daemon does not count.
+ * own previous daemon does not count. It is recognized by a lower `life` (incarnation), the number
+ * that grows with each start of a node's daemon.
  */
 function isNameInUseElsewhere({arbiter, node, incarnation, nonce}: Engine): boolean {
   const present = arbiter.rows.get(node)?.present ?? null;

@@ -2,8 +2,10 @@
  * Feeds the hardware watchdog while this node may run its services, and resets the node if a
  * service is still active when it should have stopped (docs/reference/rules.md).
  *
- * Another node may take over a service of class `data` once our lease has expired and our watchdog
- * must have fired. The code calls that proof P3, and `needsP3` is true for such a service.
+ * For a service of class `data`, an expired lease alone does not permit a takeover. Another node
+ * may take it over once our lease has expired and our watchdog must have fired. The code calls that
+ * proof P3, and `needsP3` is true for such a service.
+ *
  * `feedOrResetNode` examines each service that depends on the lease:
  * 1. With `no_quorum = self-fence`, it resets the node when the stop of an active service is due.
  * 2. If the service is still active at the end of the lease, it resets the node. The exception is a
@@ -49,6 +51,7 @@ export function feedOrResetNode(engine: Engine, nodeLease: NodeLease): void {
       return resetForLateStop(engine, service, nowMs);
     const resetsIfLate = isActiveState(service.state) && !willGuardEndInTime(engine, service);
     if (nowMs >= endMs && resetsIfLate) return resetForLateStop(engine, service, endMs);
+    // Remember the earliest time at which a reset may be due.
     if (resetsIfLate) watchdog.leaseEndsMs = Math.min(watchdog.leaseEndsMs, endMs);
     if (peersRelyOnWatchdog) untilMs = Math.min(untilMs, proven.mustBeStoppedMs(service));
   }
@@ -64,6 +67,8 @@ export function feedOrResetNode(engine: Engine, nodeLease: NodeLease): void {
 function willGuardEndInTime({guard, config}: Engine, service: ServiceRuntime): boolean {
   const {name} = service.config;
   const isHeld = guard.deadlines.has(name) || guard.expiredDeadlines.has(name);
+  // An `unguarded` service is one that the guard cannot end completely. If all nodes share one
+  // machine, as in a demo, the guard promises no more than the normal stop.
   return isHeld && !guard.unguarded.has(name) && !needsP3(service) && !sharesMachine(config);
 }
 

@@ -69,6 +69,7 @@ export function planTests(engine: Engine, {name, fence: {power}}: PeerRuntime): 
     const last = old?.last ?? null;
     const {wasSeenOn = false, error = null} = old ?? {};
     const test = {device, last, wasSeenOn, error, failures: 0, doubted: null};
+    // A device that cannot report the power state (`isBlind`) is never tested.
     return {...test, dueMs: isBlind(device) ? Infinity : 0};
   });
 }
@@ -91,6 +92,8 @@ export function onTested(engine: Engine, peer: PeerRuntime, report: PowerReport)
   power.testing = null;
   test.error = errorOf(report);
   if (!isAlive(peer)) return;
+  // Measure the response time of the peer's first device, and then that of our own. The fencing
+  // delay can depend on these times (call-times.ts).
   if (test === power.tests[0]) {
     noteCall(engine, power.calls, {askedMs, isGood: report.state === 'on'});
     if (report.state === 'on') timeOwnDevice(engine);
@@ -104,8 +107,10 @@ export function onTested(engine: Engine, peer: PeerRuntime, report: PowerReport)
   if (report.state !== 'on') return;
   test.last = withCheckResult(test.last, check, engine.nowMs);
   test.wasSeenOn = true;
-  // The node is alive and its device answers, so an earlier failed fencing no longer matters.
+  // The node is alive and its device answers, so an earlier failed fencing no longer matters,
+  // unless the device has reported "off" while the node kept running (`lied`).
   if (peer.fence.state === 'failed' && !peer.fence.lied) peer.fence.state = 'none';
+  // Tie the trust to the device's settings (`deviceMark`), so that it ends if they are changed.
   if (test.device === powerDeviceOf(engine.config, peer.name))
     power.known = deviceMark(test.device);
 }

@@ -70,8 +70,9 @@ export function onFenceCommand(engine: Engine, node: NodeName, asked: CommandSen
   }
   peer.fence.asked.push(asked.id);
   if (peer.fence.state === 'pending') return;
-  // `lied` is set if the fence device once reported "off" for a node that was still running. Clear
-  // it, because an operator's request to fence counts as confirmation that the device works.
+  // `lied` is set if the fence device once reported "off" for a node that was still running, and
+  // `strayMs` while that is only a suspicion. Clear both, because an operator's request to fence
+  // counts as confirmation that the device works.
   peer.fence.lied = false;
   peer.fence.strayMs = null;
   rememberFences(engine);
@@ -229,6 +230,7 @@ function onFenceResult(
   fence.recheck = null;
   const {off, detail, level, durationMs, before} = result.report;
   if (off) noteDeviceError(engine, {node: peer.name, level}, null);
+  // A cancelled attempt that did not power the node off is not a failure, and changes nothing.
   if (isRecalled && !off) {
     const why = cause('peer-alive', `${peer.name} was not seen to go off: ${detail}`);
     if (isSent) notice(engine, 'info', null, why);
@@ -280,6 +282,8 @@ function onFenceResult(
  */
 function mayHaveBootedSince(peer: PeerRuntime, offMs: number): boolean {
   const {fence, incarnation, latestIncarnation, daemonSinceMs} = peer;
+  // A daemon has appeared that is newer than both the peer's current one and any that was known
+  // when the attempt began.
   if (latestIncarnation > Math.max(fence.latestIncarnation, incarnation)) return true;
   return incarnation !== fence.incarnation && daemonSinceMs >= offMs;
 }

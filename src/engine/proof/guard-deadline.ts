@@ -111,6 +111,7 @@ function actionAtDeadline(
 ): Pick<ServiceDeadline, 'suspendMs' | 'isTaken'> {
   const suspendMs = suspendMsOf(engine, service);
   const {reason} = service.lease.suspension?.givenUpBy ?? service.cause;
+  // `higher-epoch` means that another node has started the service more recently than this one.
   if (reason === 'higher-epoch' && service.state !== 'STARTED') return {isTaken: true};
   return suspendMs > 0 ? {suspendMs} : {};
 }
@@ -144,6 +145,8 @@ function computeDeadline(
   const isStopping =
     (state === 'STOPPING' && plan?.awaitsDependents !== true) || plan?.aborted === true;
   if (isBound) {
+    // No lease is needed if an operator has confirmed that all other nodes are dead, and no disk or
+    // witness works on which their return could be seen.
     if (confirmationsReplaceLease(engine)) return null;
     // Only a lease that this daemon has obtained may move the deadline later than `lastMs`, which
     // is the previous deadline. That deadline may be pending, already enforced, or saved by the

@@ -6,9 +6,10 @@
  * means disarmed. It reports `failed` if the device cannot be used, and `counting` if the previous
  * daemon may have left it armed.
  *
- * The report `armed` says what the device is worth as a `proof`. Only `P3` lets another node take
- * over a service of class `data` without fencing. For example, after node1's daemon has reported
- * `armed` with `P3`, node1's next heartbeat tells node2 the watchdog's timeout.
+ * The report `armed` says what the device is worth as a `proof`. `P3` means that other nodes can
+ * rely on it to reset this node. Only then may they take over a service of class `data`, the class
+ * for which an expired lease is not enough, without fencing. For example, after node1's daemon has
+ * reported `armed` with `P3`, node1's next heartbeat tells node2 the watchdog's timeout.
  */
 
 import type {WatchdogReport} from '../../arbitration/watchdog.ts';
@@ -71,6 +72,8 @@ function onArmed(engine: Engine, report: WatchdogReport & {readonly state: 'arme
   const {watchdog, nowMs} = engine;
   const {stallMs} = engine.config.timing;
   const {timeoutMs, mayRelease} = report;
+  // `stallMs` is the longest pause of this daemon that must be tolerated, and `earlyMs` is how much
+  // earlier than its timeout the device may fire. `mayRelease` is false if it cannot be disarmed.
   const couldFireDuringStall = feedSlackMs(timeoutMs) - (report.earlyMs ?? 0) < stallMs;
   if (mayRelease && couldFireDuringStall) {
     engine.out.push({type: 'release-watchdog'});

@@ -54,5 +54,7 @@ export function isBusy({commandsInProgress, moves}: Engine, service: ServiceRunt
   // A freeze is pending, there is a split brain (`isSplitBrain`), or a switchover has begun
   // (`handTo`).
   const isChanging = freezeAfterStart !== null || isSplitBrain || handTo !== 0;
+  // `moves` lists the unfinished switchovers of groups of services, whichever services they
+  // concern.
   return hasOpenCommand || isActive || isChanging || moves.length > 0;
 }

@@ -5,6 +5,9 @@
  * the start, or null to let it proceed.
  *
  * If the machine agrees to the start, this file also composes the reason for the journal.
+ *
+ * A start has two steps. In START_READY the node announces its intention to the other nodes, and in
+ * STARTING it starts the resources.
  */
 
 import {isByOrder} from '../../config/options/placement.ts';
@@ -60,7 +63,8 @@ export const preferences: Preferences = {
 
 /**
  * Tries to advance a service from STOPPED to START_READY, or from START_READY to STARTING. Returns
- * the reason if a condition is not met, and otherwise null.
+ * the reason if a condition is not met, and otherwise null. `reading` is the evidence about the
+ * other nodes, from which the safety rules decide whether they have stopped the service.
  */
 export function proposeStart(
   engine: Engine,
@@ -216,6 +220,7 @@ function reasonToStart(engine: Engine, service: ServiceRuntime, verdict: Verdict
 function awaitPromotionScores(engine: Engine, service: ServiceRuntime): Refusal | null {
   const {ready, pendingStart, state, handTo} = service;
   const {election} = ready;
+  // A `handTo` other than 0 means that this node is handing the service over to another node.
   if (election === undefined || handTo !== 0 || pendingStart.isForced) return null;
   if (election.bids.get(engine.node)?.isFinal !== true) {
     return no('waiting-for-probe', 'the instance on this node is being started or checked');
@@ -254,6 +259,7 @@ function awaitOtherScores(
  * wait includes its whole start timeout. Before the first promotion, this applies to every node.
  */
 function scoreTimeoutMs(engine: Engine, service: ServiceRuntime, node: NodeName): number {
+  // The epoch grows with each start, so 0 means that the service has never been started.
   const mayHaveNewestData = service.epoch === 0 || lastOwner(engine, service) === node;
   return service.config.resources
     .filter(({part}) => part === 'instance')
@@ -271,6 +277,7 @@ function awaitSoftParents(engine: Engine, service: ServiceRuntime): Refusal | nu
     if (kind !== 'soft' || upNode(engine, parent.name) !== null) continue;
     const untilMs = parentExpectedUntilMs(engine, parent, service.sinceMs);
     if (nowMs >= untilMs) continue;
+    // Schedule the next attempt.
     service.relativesDueMs = Math.min(untilMs, nowMs + config.timing.beatMs);
     return no('parent-first', `${parent.name} is in soft_parents, and starts first`);
   }

@@ -29,6 +29,7 @@ const unclearMsMax = 120_000;
  */
 export function stopUnclear(engine: Engine, service: ServiceRuntime, probe: ServiceProbe): boolean {
   const {config, faults, failed} = service;
+  // `faults` holds what the last probes found wrong. The wait counts from the oldest of them.
   const sinceMs = Math.min(...faults.map((one) => one.sinceMs));
   if (engine.nowMs - sinceMs < unclearMsMax || failed !== null) return false;
   // Do not stop a service that this node started, because it may still be serving clients.
@@ -41,6 +42,8 @@ export function stopUnclear(engine: Engine, service: ServiceRuntime, probe: Serv
       one.state !== 'down' &&
       config.resources.some(({rid, standby}) => rid === one.rid && !standby),
   );
+  // A resource is `verifiable` if it has a check at all, and `missing` if the program for that
+  // check is not installed. `mayLiveUnseen` is true for scripts, applications and containers.
   const isUnclear = ({rid, state, verifiable, missing}: ResourceProbe): boolean =>
     state === 'unknown' &&
     verifiable &&

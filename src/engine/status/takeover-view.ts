@@ -31,6 +31,7 @@ import {typicalFenceCallTimes} from '../proof/call-times.ts';
 import {turnsOf} from '../service/fence-turn.ts';
 import {allMeans, type FenceTimes, type Means, type Takeover} from '../../config/times/takeover.ts';
 
+/** The forecast when no takeover is possible. The proof `P0` is the weakest on the scale. */
 const impossible: TakeoverView = {possible: false, source: 'none', proof: 'P0', worstMs: null};
 
 type Damping = NonNullable<TakeoverView['damping']>;
@@ -116,8 +117,9 @@ function usualMs({takeover, damping}: Forecast): number {
 type Fencings = readonly [FenceTimes, FenceTimes];
 
 /**
- * Returns the inputs for estimating the fencing time in each direction. `turns` is how long a node
- * lets the other one go first, so that the two do not fence each other at once.
+ * Returns the inputs for estimating the fencing time in each direction. `turns` is the number of
+ * fencing attempts for which a node waits before its own, so that the two do not fence each other
+ * at once.
  */
 function fencingWith(engine: Engine, peer: PeerRuntime): Fencings {
   if (engine.config.fences.length === 0) return [{}, {}];
@@ -177,7 +179,8 @@ function forecastOf(engine: Engine, service: ServiceRuntime, known: Known): Fore
   const means = common(
     (owner === undefined ? peers : [owner]).map((peer) => known.means.get(peer)!),
   );
-  const fencing = known.fencing.get(owner ?? peers[0]!)?.[owner === undefined ? 1 : 0] ?? {};
+  const [ofPeer, ofThisNode] = known.fencing.get(owner ?? peers[0]!) ?? [];
+  const fencing = (owner === undefined ? ofThisNode : ofPeer) ?? {};
   const unwatched = owner !== undefined && claimsToRun(service, owner) && owner.watchdogMs === 0;
   // A frozen or drained node takes nothing over, but a third node may.
   const isFrozenOrDrained = (engine.facts.frozen ?? engine.facts.drained) !== null;
@@ -191,8 +194,9 @@ function forecastOf(engine: Engine, service: ServiceRuntime, known: Known): Fore
   // If every passive peer reports that it lacks a proof, no takeover is possible. The active node's
   // own means do not help, because it is the one that would have failed.
   if (isActiveHere(service) && reported.length > 0 && reported.every(Boolean)) return null;
-  // If this node could not take over, assume working means, provided that some passive peer reports
-  // that it could.
+  // If this node could not take over, because it lacks the means or a readiness check forbids it,
+  // another one still may. Assume working means, provided that some passive peer reports that it
+  // has a proof.
   if (own === null || (owner !== undefined && isOnlyTakeoverHindered(engine, service))) {
     const takeover = forecastTakeover(engine, config, {
       means: allMeans,

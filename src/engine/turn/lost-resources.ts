@@ -31,12 +31,15 @@ export function onResourceLost(
 
 /**
  * Raises an alarm if another node has taken a resource of a frozen service, such as its disk. The
- * service is not stopped, but the operator must know that its writes are lost.
+ * service is not stopped, but the operator must know that its writes are lost. This also updates
+ * `service.waiting`, the reason that the status shows, so that the alarm is raised only once.
  */
 export function reportLost(engine: Engine, service: ServiceRuntime, probe: ServiceProbe): void {
   const why = lostResourcesCause(probe);
   const isKnown = service.waiting?.reason === 'reservation-lost';
   if (why === null) {
+    // Nothing is lost. Unless another reason is shown, name the resources that an operator has
+    // stopped, if there are any (`heldCause`).
     if (isKnown || service.waiting === null) service.waiting = heldCause(service);
     return;
   }

@@ -87,7 +87,9 @@ export class Server implements Site {
   readonly memory: Memory;
   readonly node: NodeName;
   readonly others: readonly NodeName[];
+  /** The runtime directory, which holds the generated settings and the password file. */
   readonly folder: string;
+  /** The node and epoch of the service's latest successful start, or null if none is known. */
   readonly lastRun: LastRun | null;
   /** True once the action may have changed the data or the server. */
   isTouched = false;
@@ -229,6 +231,7 @@ export class Server implements Site {
       const text = `${where}${hasRemedy ? ' does not admit ha' : ''}: ${hide(error.message)}`;
       return new PgFailure(codeFor(error), text + remedy, state);
     };
+    // Send the query, and wait for its result, its failure, the deadline or a cancellation.
     const end = new AbortController();
     this.throwIfCancelled();
     const question = {commands, signal: end.signal, isLong, kind, isFresh};
@@ -263,12 +266,17 @@ export class Server implements Site {
     this.#sessionsTo(target).drop();
   }
 
+  /**
+   * Returns a server's status, from the cache if the server is a primary on which nothing has
+   * changed.
+   */
   async #lookAt(target: Target): Promise<PgStatus> {
     const role = typeof target === 'string' ? null : this.resource.replicationUser;
     const {statusCache} = this.memory;
     const key = typeof target === 'string' ? target : '';
     const known = statusCache.get(key);
-    // A primary's cached status is reused while the cheap change-detection query returns the same.
+    // A primary's cached status (`look`) is reused while the cheap change-detection query returns
+    // the same result (`glance`).
     const glance = known === undefined ? null : await this.sql(target, [changeDetectionQuery]);
     if (known?.glance === glance && performance.now() - known.atMs < statusCacheMsMax)
       return known.look;
@@ -280,6 +288,8 @@ export class Server implements Site {
       parsePgStatus(facts + (await this.sql(target, ['IDENTIFY_SYSTEM'], {kind: 'replication'})));
     if (look === null)
       throw new PgFailure('unreadable', 'the answer of PostgreSQL is not understood');
+    // Only the status of a primary is cached. A primary also needs no replication connection from
+    // us, and would list one among its standbys, so `spareSenders` closes the idle ones.
     if (!look.writes) return look;
     this.#sessionsTo(target).spareSenders();
     statusCache.set(key, {glance, look, atMs: performance.now()});

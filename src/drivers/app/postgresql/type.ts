@@ -169,6 +169,9 @@ export const postgresqlKind: ResourceKind<PostgresqlResource> = defineType({
   },
   needs(resource) {
     const {part, data, programs, passwordFile, carried = {}} = resource;
+    // The section becomes two resources: the `instance`, which runs on every node, and the
+    // `primary`, whose start promotes it. Only the instance lists the files that the host must
+    // have.
     if (part === 'primary') return {};
     const scripts = [`${programs}/pg_ctl`, `${programs}/pg_waldump`];
     const secrets = [passwordFile];

@@ -1,5 +1,9 @@
 /**
  * Parses, evaluates and compares pg_hba.conf rules. The first rule that matches a client decides.
+ *
+ * The rules are examined for three faults: a standby would treat the primary's clients differently
+ * after a failover (`unmatchedRule`), no rule admits a standby (`missingReplicationRules`), or a
+ * rule rejects ha itself (`lockOuts`).
  */
 
 import {parseAddress, prefixOfMask, sameNetwork} from '../../../../base/common/ip-address.ts';
@@ -35,6 +39,7 @@ interface Client {
   readonly from: Parsed;
 }
 
+/** For each type of rule, the kinds of connection (channels) that it matches. */
 const channels: Readonly<Record<string, readonly string[]>> = {
   local: ['local'],
   host: ['tls', 'plain', 'gss'],
@@ -94,6 +99,9 @@ export interface Insiders {
   readonly hosts: readonly string[];
 }
 
+/**
+ * Returns true if the client uses the replication role, or its address is that of a single node.
+ */
 function isInsider({user, from: {address, network}}: Client, {role, hosts}: Insiders): boolean {
   if (user === role) return true;
   if (network === null) return hosts.some((host) => `${address}.`.startsWith(`${host}.`));
@@ -112,6 +120,8 @@ export function unmatchedRule(
 ): Rule | undefined {
   const meaningOf = (rule?: Rule): string => JSON.stringify({...rule, file: '', line: 0});
   const [theirs, own] = [primary.map(parsed), standby.map(parsed)];
+  // The rules before the first difference treat all clients alike, so only the later ones are
+  // tried.
   const first = primary.findIndex((rule, at) => meaningOf(rule) !== meaningOf(standby[at]));
   if (first === -1) return undefined;
   for (const client of [...theirs.slice(first), ...own.slice(first)].flatMap(clientsOf)) {
@@ -204,6 +214,8 @@ export function lockOuts(rules: readonly Rule[], {user, role, sources}: Logins):
       const [secure, plain] = ['tls', 'plain'].map((channel) =>
         rejecting({channel, database, user: role, from: node}),
       );
+      // A node is locked out only if it is rejected both with and without TLS. For the database
+      // `postgres`, the rule must also name the role, because it is otherwise a catch-all.
       if (!secure || !plain || (database === 'postgres' && !secure.users.includes(role))) continue;
       const remedy = 'remove it: ha admits only the nodes, and no client gets in without a line';
       if (!faults.has(secure)) faults.set(secure, `the replication from ${base.text}; ${remedy}`);

@@ -30,6 +30,7 @@ export const copyNames = {
   ident: 'pg_ident.conf',
 } as const;
 
+/** Who must be able to log in for ha's probes and for replication to work, and from where. */
 export interface Logins {
   /** The superuser as whom ha probes the local server. `role` is the replication user. */
   readonly user: string;
@@ -41,6 +42,7 @@ export interface Logins {
 /** Adds ha's rules to the user's pg_hba.conf. They come first, because the first match decides. */
 export function withOwnRules(text: string, {user, role, sources}: Logins): string {
   const networks = sources.flatMap((source) => {
+    // pg_hba.conf takes an IPv6 address without its zone, such as `%eth0`.
     const address = parseAddress(source.replace(/%.*/, ''));
     return address === null ? [] : `${address.text}/${address.bytes.length * 8}`;
   });
@@ -75,10 +77,14 @@ export function settingsFaultIn(
     /[A-Z]+: {2}(?!skipping)(.*?)(?:, near (?:token|end)|$)/m.exec(output) ?? [];
   const [place, number] = / in file "([^"]*)" line (\d+)/.exec(cause)?.slice(1) ?? [];
   if (place === tried) return `${file}:${number}: ${cause.replace(/ in file ".*/, '')}`;
+  // The error gives no line of this file. Blame the setting that it names, or else the `include`
+  // that it mentions, or else the first `include`.
   const entries = entriesIn(file, text);
   const named = entries.findLast(({name}) => cause.toLowerCase().includes(`"${name}"`));
   const includes = entries.filter(({name}) => name.startsWith('include'));
   const entry = named ?? includes.find(({value}) => cause.includes(value)) ?? includes[0];
+  // A relative `include` was looked up next to the temporary copy, whose directory is left out of
+  // the message.
   const folder = tried.slice(0, tried.lastIndexOf('/') + 1);
   const hint = cause.includes(folder) ? '; a file that it includes needs an absolute path' : '';
   return `${file}${entry ? `:${entry.line}` : ''}: ${cause.replaceAll(folder, '')}${hint}`;

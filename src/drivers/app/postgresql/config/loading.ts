@@ -1,4 +1,10 @@
-/** Determines whether a server's configuration files load, and whether ha's settings are active. */
+/**
+ * Determines whether a server's configuration files load, and whether ha's settings are active.
+ *
+ * The server reads a file that ha generates (`own`), which includes the user's `config_file`. If
+ * the user's file does not load, ha can include a fallback instead (the *stand-in*), which has only
+ * the settings that do load.
+ */
 
 /** One setting in a configuration file. Its value may be a secret. */
 export interface Entry {
@@ -17,11 +23,13 @@ interface Row extends Entry {
 
 interface Setting {
   readonly value: string;
+  /** PostgreSQL's built-in default. */
   readonly standard: string;
   /** The file that the active value came from. */
   readonly file: string | null;
   /** True if `value` may differ from what a client would get after the next start. */
   readonly isMasked: boolean;
+  /** True if a change of the setting is waiting for a restart. */
   readonly isPending: boolean;
 }
 
@@ -112,6 +120,7 @@ export function loadingFault(settings: Settings, own: string): string | null {
  */
 export function loadablePart({rows, inForce}: Settings, own: string): string {
   const isUsers = (one: Entry): boolean => one.file !== own && !isAltered(one);
+  // The active values are written first, so that each valid line of the files overrides them.
   const former = Object.entries(inForce).flatMap(([name, {value, file}]) =>
     file === null ? [] : [{name, value, file, line: 0}],
   );
@@ -128,6 +137,7 @@ export function loadablePart({rows, inForce}: Settings, own: string): string {
  * `standIn` is null, the user's file is included again.
  */
 export function withStandIn(text: string, standIn: string | null): string {
+  // The user's `include` stays on the same line as a comment, so that it can be restored.
   const before = standIn === null ? '' : `include = '${standIn}' # `;
   return text.replace(/^(?:include = '[^']*' # )?(?=include = )/m, () => before);
 }

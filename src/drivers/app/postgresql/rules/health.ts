@@ -1,4 +1,11 @@
-/** Decides when a running server counts as failed. All times are from the monotonic clock. */
+/**
+ * Decides when a running server counts as failed. All times are from the monotonic clock.
+ *
+ * A server can fail in two ways that leave its process running: it keeps rejecting connections
+ * (`Closed`), or, as a primary, it can no longer write WAL (`Flow`). An idle primary writes no WAL
+ * either, so the probe makes a test write when the flush position stands still, and times that
+ * write.
+ */
 
 import type {PgStatus} from './status.ts';
 
@@ -20,6 +27,10 @@ const probesMin = 3;
  * WAL is flushed, and `owing` if some is not.
  */
 const testAfterMs = {idle: 15_000, owing: 2_000};
+/** Every possible size of a WAL page is a multiple of this. */
+const walPageBytesMin = 1_024;
+/** The size of the longest header of a WAL page. */
+const walPageHeaderBytesMax = 40;
 
 /** Tracks a server that rejects connections because it is starting, recovering or shutting down. */
 export interface Closed {
@@ -42,12 +53,15 @@ export function closedFor({sinceMs, workedMs}: Closed, nowMs: number): Closure {
  */
 export function hasNewRules(former: PgStatus['rules'], now: PgStatus['rules']): boolean {
   if (former === null || now === null) return false;
+  // The server has reloaded, and its authentication files were changed after the previous load. The
+  // time of that load is rounded down, because the files' times are in whole seconds.
   const isLoaded = now.loaded !== former.loaded && now.changed >= Math.floor(former.loaded);
   return isLoaded || now.mayLogIn !== former.mayLogIn;
 }
 
 /** Tracks the progress of a primary's WAL flushes across probes. */
 export interface Flow {
+  /** The WAL flush position, in bytes. */
   readonly position: number;
   /** When the flush position last advanced, or a test write last began or ended. */
   readonly sinceMs: number;
@@ -62,7 +76,8 @@ export interface Flow {
  */
 export function dueTestWrite(own: PgStatus, flow: Flow, nowMs: number): 'commit' | 'write' | null {
   // At a page boundary, the insert position is ahead by the page header even if the page is empty.
-  const hasUnflushedWal = own.inserted > own.position + (own.position % 1_024 === 0 ? 40 : 0);
+  const headerBytes = own.position % walPageBytesMin === 0 ? walPageHeaderBytesMax : 0;
+  const hasUnflushedWal = own.inserted > own.position + headerBytes;
   if (nowMs - flow.sinceMs < testAfterMs[hasUnflushedWal ? 'owing' : 'idle']) return null;
   return hasUnflushedWal || !own.archivesByTime ? 'commit' : 'write';
 }
