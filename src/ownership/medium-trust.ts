@@ -2,12 +2,13 @@
  * Decides how far this node may rely on a lease medium, that is, on a shared disk, an S3 bucket or
  * the witness (`arbiter`) on which the nodes store their leases (docs/reference/rules.md). The same
  * rules apply to all three:
- * - A medium proves something about a peer only after it has passed a test: this node has read a
- *   write there that the peer reported as confirmed. A medium that has failed to show such a write,
- *   as a lagging replica or a cache would, is disqualified.
- * - The absence of a takeover claim, or of a newer record of the service's replicas, is evidence
- *   only if the medium has not been replaced or restored. `isUnbrokenSince` checks this before a
- *   suspended service is resumed, and before a replica is promoted.
+ * - A medium proves something about a peer only after it has passed a test. The peer reports a
+ *   completed write in its heartbeats (a *receipt*), and this node must then find that write on the
+ *   medium. A medium that fails to show it, as a lagging replica or a cache would, is disqualified.
+ * - Nodes record their takeovers and the state of their replicas on the medium. The absence of such
+ *   a record is evidence only if the medium has not been replaced or restored. `isUnbrokenSince`
+ *   checks this before a service that was suspended for lack of a lease is resumed, and before a
+ *   replica is promoted.
  */
 
 import type {MediumTrust} from '../state/medium-trust.ts';
@@ -74,6 +75,8 @@ export function needsTest({config}: Engine, trust: MediumTrust, peer: PeerRuntim
  * A restore that meets both conditions cannot be detected (docs/safety.md).
  */
 export function isUnbrokenSince({trust}: Engine, id: string, sinceMs: number): boolean {
+  // `brokenMs` is when the last break was found, or -Infinity if there was none. A medium of which
+  // nothing is known counts as broken.
   const brokenMs = trust.get(id)?.brokenMs ?? Infinity;
   return brokenMs === -Infinity || brokenMs < sinceMs;
 }

@@ -30,6 +30,8 @@ const stateNumber = new Map<ServiceState, number>(
  * it does not depend on the order in which a peer receives the reports.
  */
 export function digestPart(hash: number, sent: ChecksummedReport): number {
+  // Pack three fields into one number: `handTo` in the lowest four bits, `owner` in the fifth, and
+  // the state above them.
   const state = stateNumber.get(sent.state)! * 32 + (sent.owner ? 16 : 0) + sent.handTo;
   return mix32(mix32(hash, sent.epoch), state);
 }
@@ -58,6 +60,7 @@ export function ownClaim(engine: Engine, service: ServiceRuntime): ServiceClaim 
   // - `copy`: this node's replication report.
   // - `keeps`: release 0.3 has never managed this service, which affects the default of
   //   `parents_down`.
+  // - `unseen`: this node began without a saved state, and has not seen the service run since.
   const unable = isUnable(engine, service);
   const looks = service.reprobe.sent;
   const reach = reachToSend(service);
@@ -113,8 +116,8 @@ function reachToSend({reach, handTo}: ServiceRuntime): Reach {
  */
 function isUnable({nowMs, config}: Engine, service: ServiceRuntime): boolean {
   const {state, unableSinceMs} = service;
-  // peer 0.4: the peer may really run 0.3. For a running service, that release takes this flag to
-  // mean that its replica is behind.
+  // peer 0.4: a peer that seems to run release 0.4 may really run 0.3. For a running service, that
+  // release takes this flag to mean that its replica is behind.
   if (state === 'STARTED' || state === 'FROZEN_START') return service.copies.warnsOldPeer;
   if (state !== 'STOPPED') return false;
   if (trackFault(service, 'required') !== null) return true;

@@ -68,6 +68,7 @@ type News =
     }
   /** The fault of this node's end of a link. Null if there is none. */
   | {readonly type: 'link-state'; readonly link: LinkId; readonly fault: string | null}
+  /** The result of a read or write of a shared disk or bucket. */
   | ({readonly type: 'disk-state'} & DiskAccess)
   | {readonly type: 'tick'}
   /** The response to the effect `drain`: all packets that were waiting have been read. */
@@ -99,6 +100,7 @@ type News =
       readonly id: number;
       readonly fault: string | null;
     }
+  /** A scheduled transfer has brought a replica up to date. */
   | ({readonly type: 'copied'} & Copied)
   /** A response to `try-transfers`. It reports progress, and the final one has `faults`. */
   | ({readonly type: 'transfers'; readonly service: ServiceName} & Transfers)
@@ -137,8 +139,8 @@ type News =
       readonly report: FenceReport;
     }
   /**
-   * The fence device of this level reports that the power is on, and the fencing now waits for the
-   * effect `fence-word`.
+   * A fence device reports that the power is on, and the fencing now waits for the engine's
+   * decision, the effect `fence-word`. `level` identifies the device among those of the node.
    */
   | {
       readonly type: 'fence-ready';

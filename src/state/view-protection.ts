@@ -12,6 +12,7 @@ import type {NodeName} from '../base/common/ids.ts';
 
 /** The state of this node's guard. */
 export interface GuardView {
+  /** `holding` means that a guard is running, and `failed` that none can be started. */
   readonly state: 'holding' | 'failed';
   /** Why the guard has failed. */
   readonly detail: string;
@@ -85,6 +86,10 @@ export interface ArbiterView {
   readonly revision: number;
   readonly nodes: readonly {
     readonly node: NodeName;
+    /**
+     * `marked-out` means that the node has no lease, and that another node has recorded a takeover
+     * from it. `never-seen` means that the node has never joined the witness.
+     */
     readonly lease: 'held' | 'none' | 'marked-out' | 'never-seen';
   }[];
 }

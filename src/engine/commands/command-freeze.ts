@@ -40,7 +40,7 @@ type CommandWithVerb<Verb> = Command & {readonly verb: Verb};
 
 /**
  * Carries out a freeze, stop or drain command or its reversal. A reversal that must first wait for
- * the peers' orders is queued for `runPostponedLifts`.
+ * the peers' orders is queued in `standing.early` for `runPostponedLifts`.
  */
 export function onFreezeCommand(engine: Engine, command: Command, asked: CommandSender): void {
   if (mustWaitForPeerOrders(engine, command)) {
@@ -101,9 +101,10 @@ function refusalOf(engine: Engine, command: Command): Answer | null {
   const on = 'on' in command ? command.on : undefined;
   const scope = 'scope' in command ? command.scope : undefined;
   const isOfNode = scope?.kind === 'node' || command.verb === 'drain' || command.verb === 'undrain';
-  if (on === '*' ? isOfNode : on !== undefined && !engine.config.nodes.includes(on)) {
-    return answer(exitCodes.noSuch, `no node is called ${on}`);
-  }
+  // A command about a node must name one node, so `*` counts as an unknown name there.
+  const isUnknownNode =
+    on === '*' ? isOfNode : on !== undefined && !engine.config.nodes.includes(on);
+  if (isUnknownNode) return answer(exitCodes.noSuch, `no node is called ${on}`);
   if (scope?.kind === 'service' && !engine.byName.has(scope.service)) {
     return answer(exitCodes.noSuch, `no service is called ${scope.service}`);
   }

@@ -10,7 +10,8 @@ import type {CommandSender} from '../../state/commands.ts';
 
 /**
  * Refuses the command if other services need this one and must be stopped first. Returns true if it
- * was refused.
+ * was refused. `moves` says that the stop is part of a move, and `instance` that it stops only this
+ * node's instance of a service that runs on several nodes.
  */
 export function refuseIfNeeded(
   engine: Engine,

@@ -17,23 +17,30 @@ import {markAllDirty, type Engine} from '../../state/state.ts';
  * in each step, before anything reads this node's lease.
  */
 export function noteLongLeaseRequestDelivery(engine: Engine): void {
-  const {ownLease, peers, peerView, media, config} = engine;
-  if (ownLease.isShort) return;
-  for (const id of ownLease.unaware) {
-    const peer = peers.get(id as never);
-    const disk = media.find((medium) => medium.id === id);
-    // A peer must have acknowledged a heartbeat from a later step than the one that first carried
-    // the request. Third nodes rely on that when they compare sequence numbers (see
-    // `nonGrantingPeers` in ownership/short-lease.ts). A disk must have been written with the
-    // request. The witness is removed only by its response (arbiter.ts), and an id that is no
-    // longer configured is removed at once.
-    const isAware = peer
-      ? (peerView.echoSentMs(peer.name) ?? 0) > ownLease.askedMs || isExcludedAsDead(engine, peer)
-      : disk
-        ? (disk.writeSequence ?? 0) >= ownLease.askedSequence
-        : id !== config.arbiter?.id;
-    if (isAware) noteRequestStored(engine, id);
+  if (engine.ownLease.isShort) return;
+  for (const id of engine.ownLease.unaware) {
+    if (hasReceivedRequest(engine, id)) noteRequestStored(engine, id);
   }
+}
+
+/** Returns true if the peer or disk `id` has our request, or need not be waited for. */
+function hasReceivedRequest(engine: Engine, id: string): boolean {
+  const {ownLease, peers, peerView, media, config} = engine;
+  // A peer must have acknowledged a heartbeat from a later step than the one that first carried
+  // the request. Third nodes rely on that when they compare sequence numbers (see
+  // `nonGrantingPeers` in ownership/short-lease.ts). A peer that an operator has confirmed as dead
+  // is not waited for.
+  const peer = peers.get(id as never);
+  if (peer !== undefined) {
+    const hasAcknowledged = (peerView.echoSentMs(peer.name) ?? 0) > ownLease.askedMs;
+    return hasAcknowledged || isExcludedAsDead(engine, peer);
+  }
+  // A disk must have been written with the request.
+  const disk = media.find((medium) => medium.id === id);
+  if (disk !== undefined) return (disk.writeSequence ?? 0) >= ownLease.askedSequence;
+  // The witness is removed from `unaware` only by its response (arbiter.ts). Any other id is no
+  // longer configured, and is removed at once.
+  return id !== config.arbiter?.id;
 }
 
 /** Notes that the peer, disk or witness `id` has our request, and so grants the long lease. */
@@ -46,7 +53,7 @@ export function noteRequestStored(engine: Engine, id: string): void {
 /**
  * Returns the etcd transaction that stores in the witness whether our lease is short. The entry is
  * named `term`, in the sense of a lease's duration, not of an election term. Returns null if no
- * update is needed. The field `life` is this daemon's incarnation.
+ * update is needed. The field `life` is the start number of this daemon.
  */
 export function leaseLengthRequest(engine: Engine): ArbiterQuestion | null {
   const {ownLease, arbiter, config, incarnation: life} = engine;

@@ -33,7 +33,10 @@ const entryCharsMax = 12_000;
 export function wakeServicesAwaitingRecords(engine: Engine): void {
   for (const service of engine.services) {
     const {copies, waiting} = service;
+    // A *doubt* is the suspicion that a peer has a newer record than ours. End the doubts about
+    // nodes that are off or shut down, while their stored reports can still be read.
     if (copies.sent !== null) settleDoubts(engine, service);
+    // `copy-unheard` means that a start is waiting because of such a doubt.
     if (copies.sent?.stored === 'no' || waiting?.reason === 'copy-unheard')
       markDirty(engine, service);
   }
@@ -69,6 +72,8 @@ export function noteStored(engine: Engine, {copies: {sent}, config}: ServiceRunt
   if (sent?.stored !== 'no') return;
   const {disks, arbiter} = engine.config;
   const slots = engine.media.filter(({kind}) => kind === 'disk');
+  // `entry` is null without a witness, and undefined if the record is left out of our entry there.
+  // A disk `isCramped` if our area on it is too small for the reports of all services.
   const entry = arbiter === null ? null : storedCopies(engine)[config.name];
   const storesNoRecords =
     (disks.length === 0 && arbiter === null) || isLeasedByMajority(engine.config);
@@ -76,6 +81,7 @@ export function noteStored(engine: Engine, {copies: {sent}, config}: ServiceRunt
     sent.stored = 'never';
     return;
   }
+  // `sent.sequence` is the first heartbeat that carried the record, or 0 if none has yet.
   const written = slots.filter(
     ({writeSequence = 0}) => writeSequence >= (sent.sequence || Infinity),
   );

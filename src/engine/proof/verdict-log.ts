@@ -1,7 +1,9 @@
 /**
  * Writes takeover verdicts to the journal. A verdict is the decision whether services may be taken
  * over from an unreachable peer. Even verdicts that cause no action are written, so the journal
- * also shows why a node did not act.
+ * also shows why a node did not act. There is one verdict for each peer and service class, because
+ * a service's class determines which proof its takeover needs. A record includes the inputs of the
+ * decision (`question`), so that the decision can be replayed.
  *
  * A verdict is recorded only when it changes. The records are written at the end of the engine's
  * step, so that they delay no decision. They are rate-limited, and skipped records are counted.

@@ -48,10 +48,13 @@ export function resumeOrEndSuspended(
   if (suspension === null || !suspendable.includes(state)) return false;
   if (suspension.endedBy !== null) return cleanUpAfterKill(engine, service, suspension.endedBy);
   if (suspension.givenUpBy !== undefined) return true;
+  // A service is never resumed if a start or stop is running, has failed, or was interrupted by the
+  // end of the previous daemon. It is stopped instead.
   if (state === 'STARTING' || (plan ?? failed ?? interrupted) !== null) {
     const why = cause('lease-lost', 'the lease has ended in the middle of an action');
     return plan?.aborted !== true && stop(engine, service, why);
   }
+  // Record the suspension, turn the probes off, and try again after one heartbeat interval.
   abortSidePlan(engine, service);
   const why = cause('guard-suspended', 'its lease has ended');
   if (state !== 'UNKNOWN') sendEvent(engine, service, {type: 'suspend', cause: why});
@@ -62,10 +65,13 @@ export function resumeOrEndSuspended(
   // Wait until the drivers have told the guard which processes belong to the service, because a
   // newly started guard cannot resume them before that.
   if (service.sidePlan !== null || !engine.guard.measured.has(service.config.name)) return true;
+  // Ask the state machine for permission to resume.
   const request = new StartRequest(engine, service, reading);
   const permit = sendResume(request, resumed);
   if (permit !== null) return resume(engine, service, permit);
   const refusal = request.refusal!.cause;
+  // Two refusals are final: another node has started the service (`higher-epoch`), or a safe
+  // resumption can no longer be proved (`outcome-unknown`). Any other one is waited out.
   if (refusal.reason === 'higher-epoch' || refusal.reason === 'outcome-unknown')
     return killSuspended(engine, service, refusal);
   service.waiting = refusal;
@@ -82,8 +88,8 @@ export function stopIfLeftSuspended(
   service: ServiceRuntime,
   probe: ServiceProbe,
 ): boolean {
-  const isFrozen = probe.resources.some(({frozen}) => frozen === true);
-  if (!isFrozen || !isLeased(engine, service) || isUnderFreeze(engine, service)) return false;
+  const isPaused = probe.resources.some(({frozen}) => frozen === true);
+  if (!isPaused || !isLeased(engine, service) || isUnderFreeze(engine, service)) return false;
   stop(
     engine,
     service,

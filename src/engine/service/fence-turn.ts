@@ -27,7 +27,10 @@ import type {ServiceRuntime} from '../../state/service.ts';
 import {claimOf, type Engine} from '../../state/state.ts';
 import {callsSince} from '../proof/call-times.ts';
 
-/** How much a running service of each class counts when the nodes compare what they run. */
+/**
+ * How much a running service counts when the nodes compare what they run. A service's class says
+ * which proof its takeover needs. `data` needs the strongest proof, and `none` the weakest.
+ */
 const weights: Readonly<Record<ServiceClass, number>> = {
   data: 4,
   exclusive: 2,
@@ -37,8 +40,9 @@ const weights: Readonly<Record<ServiceClass, number>> = {
 
 /**
  * Returns the fencing delay in ms for a wait of `turns`, based on what this node knows now. As a
- * side effect, it may write a takeover claim to the etcd witness. The witness accepts that claim
- * once the peer's lease has expired, which ends the delay early.
+ * side effect, it may write a takeover claim to the witness, the etcd server that stores the
+ * leases. That claim announces a takeover from the peer. The witness accepts it once the peer's
+ * lease has expired, which ends the delay early.
  */
 export function turnMs(engine: Engine, peer: PeerRuntime, turns: Turns): number {
   const {config, node} = engine;
@@ -50,8 +54,9 @@ export function turnMs(engine: Engine, peer: PeerRuntime, turns: Turns): number 
   const delayMs = (ownCallMs?: number, peerCallMs?: number): number =>
     (turns > 0 ? biasMs(config, peer.name, ownCallMs) : 0) +
     (turns > 1 ? biasMs(config, node, peerCallMs) : 0);
-  // peer 0.4: Such a peer derives its delay only from the services and the configured timeouts, so
-  // this node must do the same.
+  // peer 0.4: A peer of release 0.4, which lacks `storesClaims`, derives its delay only from the
+  // services and the configured timeouts, so this node must do the same. The same plain delay
+  // applies to a peer that is still reachable.
   if (isAlive(peer) || !peer.storesClaims) return delayMs();
   // Without leases, the measured times can shorten the delay. With leases, the delay ends as soon
   // as the peer's lease has expired, unless the operator has set a `delay` on the peer's device.
@@ -90,6 +95,8 @@ export function turnEndsMs(engine: Engine, peer: PeerRuntime): number {
 export function lastOffMs(engine: Engine, peer: PeerRuntime): number {
   const {peerMs} = callsSince(engine, peer);
   const hasStalled = (engine.stall.history.lastMs ?? -Infinity) >= peer.fence.sinceMs;
+  // `peerMs` is Infinity if the calls were too few, too slow or failed. If this daemon has stalled,
+  // that may not be the device's fault, so it does not extend the limit.
   const callMs = hasStalled && peerMs === Infinity ? 0 : peerMs;
   return turnEndsMs(engine, peer) + beforeOffMs(engine.config.timing, callMs);
 }

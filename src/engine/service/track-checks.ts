@@ -44,6 +44,7 @@ export function tendChecks(engine: Engine, service: ServiceRuntime): void {
   const {nowMs} = engine;
   const {checks} = service.tracking;
   const {trackChecks = [], removed = false} = service.config;
+  // No checks run if the service, or this node's entry in its `nodes`, has been removed.
   const wanted = removed || !service.listed.includes(engine.node) ? [] : trackChecks;
   for (const id of checks.keys()) {
     if (wanted.some((one) => one.id === id)) continue;
@@ -116,7 +117,9 @@ interface Result {
  */
 function changesVerdict({state}: ServiceRuntime, {check, known, fault}: Result): boolean {
   if (known.fault === undefined && (fault === null || state === 'STOPPED')) return true;
-  const isAgainst = (typeof known.fault === 'string') === (fault === null);
+  const countsAsFailed = typeof known.fault === 'string';
+  const hasFailedNow = fault !== null;
+  const isAgainst = countsAsFailed !== hasFailedNow;
   known.against = isAgainst ? known.against + 1 : 0;
   return known.against >= (fault === null ? check.successes : check.failures);
 }

@@ -66,11 +66,11 @@ export function healthAlarms(engine: Engine, service: ServiceRuntime): readonly 
     // if the program runs but keeps failing its check. The alarm then shows that reason instead of
     // the faults.
     const isRestartUseless = ['thing-held', 'check-fails'].includes(service.waiting?.reason ?? '');
-    const waitCause = kind === 'broken' && isRestartUseless && service.waiting!;
-    const what = waitCause === false ? faults.map(faultText).join('; ') : waitCause.detail;
+    const waitCause = kind === 'broken' && isRestartUseless ? service.waiting : null;
+    const what = waitCause === null ? faults.map(faultText).join('; ') : waitCause.detail;
     const text = `${name} ${says} on ${engine.node}: ${what}`;
     const rids = faults.map(({rid}) => rid);
-    const helps = kind === 'broken' && !frozen && waitCause === false;
+    const helps = kind === 'broken' && !frozen && waitCause === null;
     const restart = helps ? commandsToRenew(engine, service, rids) : [];
     const remedies = commands({service: name, node: engine.node, rids: rids.join(','), restart});
     return [{code, severity, text, remedies, service: name}];

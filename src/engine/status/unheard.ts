@@ -28,14 +28,14 @@ export function isOut(engine: Engine, service: ServiceRuntime, peer: PeerRuntime
     name,
     serviceClass,
   ).verdict;
-  // A verdict that permits a takeover is not enough by itself. Some classes are taken over merely
-  // because heartbeats are missing, while clients may still reach the peer, so the proof is checked
-  // too.
-  const isProved = decision === 'take' || cause.reason === 'manual-takeover';
+  // A verdict that permits a takeover is not enough by itself. The service's class determines which
+  // proof a takeover needs, and for some classes missing heartbeats suffice, although clients may
+  // still reach the peer. So the strength of the proof is checked too.
+  const permitsTakeover = decision === 'take' || cause.reason === 'manual-takeover';
   // An expired lease (P2) normally suffices. But a service that has survived a stop may also
   // outlive the lease, so it requires at least a watchdog reset (P3).
   const needed = claimOf(service, peer)?.state === 'STOP_FAILED' ? 'P3' : 'P2';
-  return isProved && proofRank(proof) >= proofRank(needed);
+  return permitsTakeover && proofRank(proof) >= proofRank(needed);
 }
 
 /** Returns the unreachable nodes that may be running the service. */

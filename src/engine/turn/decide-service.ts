@@ -256,7 +256,7 @@ function freezeOnceStarted(engine: Engine, service: ServiceRuntime): void {
 /**
  * Returns true if the service must be stopped now because the lease is running out. A service on a
  * frozen node needs no lease once the peers know of the freeze (`isSpared`). A service that the
- * guard will suspend needs no time for a stop, so it runs until the very end of the lease.
+ * guard will suspend is not stopped either, because the guard pauses it when the lease ends.
  */
 function mustStop(engine: Engine, service: ServiceRuntime, {leaseLost, reading}: Review): boolean {
   if (service.lease.isSpared || willSuspend(engine, service)) return false;

@@ -120,7 +120,8 @@ export function onProbeResult(
   markDirty(engine, service);
   if (service.plan !== null) return;
   if (['part', 'resume', 'address'].includes(service.sidePlan?.purpose ?? '')) {
-    // Some resources are being started or stopped right now, so the probe result is unreliable.
+    // Selected resources are being started or stopped (`part`), or IP addresses are being added
+    // again (`resume`, `address`), so the probe result is unreliable.
     // Only check for the urgent case that another node has taken a resource, such as a disk.
     if (service.state === 'STARTED') onResourceLost(engine, service, probe);
     return;
@@ -177,6 +178,7 @@ function actOnProbe(engine: Engine, service: ServiceRuntime, probe: ServiceProbe
     case 'STOPPED':
     case 'START_READY':
     case 'START_FAILED':
+      // An instance that is found promoted here is not adopted, but demoted (stray-primary.ts).
       if (strayPrimary(engine, service) !== null) return;
       if (probe.verifiable && derived.state === 'up') onFoundRunning(engine, service);
       return;

@@ -3,7 +3,8 @@
  *
  * After a stall, timers fire before the queued packets are read, so healthy peers would look
  * unreachable. To avoid this, the daemon first reads (*drains*) all packets, and then gives each
- * peer a full dead time again.
+ * peer a full dead time again. A *grace time* follows, in which this node fences no node and starts
+ * no service, because its view of the peers may be outdated.
  *
  * This node's own leases are not extended in that way, because the peers' clocks kept running.
  * However, the separate guard process enforces the leases in any case, so the daemon can afford to
@@ -45,8 +46,7 @@ export function onDrained(engine: Engine): void {
   const {sinceMs} = engine.stall.history;
   engine.peerView.restartTimers({sinceMs, nowMs: engine.nowMs});
   for (const medium of engine.media) medium.watchedSinceMs = engine.nowMs;
-  // During the grace time after a stall, this node fences no node and starts no service. The grace
-  // time ends early once all peers have acknowledged a new heartbeat, so send one now.
+  // The grace time ends early once all peers have acknowledged a new heartbeat, so send one now.
   engine.nextBeatMs = engine.nowMs;
   engine.announce = true;
   const nodeLease = new NodeLease(engine);
@@ -60,6 +60,7 @@ export function onDrained(engine: Engine): void {
     service.lease.noteLost(isLate || nodeLease.mustBeginStop(service));
   }
   markAllDirty(engine);
+  // The recovery is over once all these services have been re-evaluated.
   engine.reviewLeft = engine.dirty.length;
 }
 
@@ -86,7 +87,8 @@ export function isInGrace({nowMs, stall}: Engine): boolean {
 
 /**
  * Ends the grace time as soon as every peer has acknowledged a heartbeat that we sent after the
- * stall. At that point, the peers' current state is known.
+ * stall, and its reports on all services have arrived (`complete`). At that point, the peers'
+ * current state is known.
  */
 export function endGraceEarly(engine: Engine): void {
   if (!isInGrace(engine) || isRecoveringFromStall(engine)) return;

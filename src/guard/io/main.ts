@@ -68,7 +68,9 @@ function accept(socket: Socket): void {
   guard.accept(daemon);
 }
 
+// Load now what the removal of an IP address needs, so that it needs no disk at the deadline.
 await prepareRemoval();
+// `deadMan` runs a call under a kernel timer, which resets the node if the call hangs.
 const deadMan = await openDeadMan();
 await urgency.hardenGuard();
 const guard = new GuardProcess({
@@ -111,4 +113,5 @@ server.on('error', (error) => {
   process.stderr.write(`${String(error)}\n`);
   process.exit(1);
 });
+// The empty line tells the daemon that has started this process that it can connect.
 server.listen(socketPath, () => process.stdout.write('\n'));

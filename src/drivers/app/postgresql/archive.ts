@@ -1,6 +1,11 @@
 /**
  * Keeps the WAL archive free of gaps, with either `archive_command` or `archive_library`.
  * rules/archive.ts explains the method and makes the decisions.
+ *
+ * Each node uses two replication slots for this. The *archive slot* retains the WAL that the
+ * primary has not archived yet, so that a promoted standby can archive it. The *gap slot* retains
+ * nothing and is only a flag: it exists if the archive has a gap, or would have one after this
+ * standby's promotion.
  */
 
 import {reload, type Postmaster} from './postmaster.ts';
@@ -10,6 +15,7 @@ import {gapWarning, stepOf, unarchivedFrom, wouldLeaveGap, type Archiver} from '
 import type {PgStatus} from './rules/status.ts';
 import type {Server} from './server.ts';
 
+/** Returns a query for the names of the WAL files that have this archive status. */
 const withStatus = (status: string): string =>
   `select left(name, -${status.length + 1}) from pg_ls_archive_statusdir()
     where name like '%.${status}' order by name collate "C"`;
@@ -30,12 +36,15 @@ export async function maintainArchive(
 ): Promise<string | null> {
   const {run} = server.memory;
   const from = own.slots[archiveSlot];
+  // The first time, queue the files that this server received as a standby and that the previous
+  // primary may not have archived.
   if (run.backlog === undefined && typeof from === 'number') {
     const received = (await server.sql(here, [withStatus('done')])).split('\n');
     await mark(server, here, inherited(received, own, from), 'ready');
   }
   run.backlog ??= noBacklog;
   const answer = (await server.sql(here, [archiverQuery])).trim();
+  // The query returns no row if archiving is off, and neither slot is needed then.
   if (answer === '') {
     await holdSlot(server, here, own, [archiveSlot, null]);
     await holdSlot(server, here, own, [gapSlot, null]);
@@ -43,13 +52,16 @@ export async function maintainArchive(
     return null;
   }
   const archiver = JSON.parse(answer) as Archiver;
+  // A rejected file that the archive may already have is set aside, so that it does not block the
+  // archiver, and is offered again later. Meanwhile it is listed in `doubted`.
   const step = stepOf(run.backlog, archiver, own, performance.now());
   await mark(server, here, step.offer, 'ready');
   await mark(server, here, step.setAside, 'done');
   run.backlog = step.backlog;
   for (const name of step.givenUp)
     server.context.log(`the archive accepts other files, but not ${name}: it seems to have it`);
-  // `pg_switch_wal()` does nothing unless a record has been written since the last switch.
+  // Complete a WAL segment to test whether the archive accepts other files. `pg_switch_wal()` does
+  // nothing unless a record has been written since the last switch.
   if (step.needsProof)
     await server.sql(here, [`select pg_create_restore_point('ha')`, 'select pg_switch_wal()']);
   const pending = [...archiver.ready, ...step.backlog.doubted.keys()];

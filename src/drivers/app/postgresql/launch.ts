@@ -27,9 +27,11 @@ const waitsForWalMs = 1_000;
 const replayMs = 60_000;
 
 /**
- * Starts the server, with the settings in `asked` on its command line. If a standby fails to start,
- * this retries with higher limits, and then without `restore_command`. If the log shows no cause
- * for a failure, one more attempt with plain logging is made to find it.
+ * Starts the server, with the settings in `asked` on its command line. It first removes any
+ * truncated WAL segment that would end the replay too early (see timelines.ts).
+ *
+ * If a standby fails to start, this retries with higher limits, and then without `restore_command`.
+ * If the log shows no cause for a failure, one more attempt with plain logging is made to find it.
  */
 export async function launch(server: Server, asked: readonly string[] = []): Promise<Postmaster> {
   await removeShortFiles(server);
@@ -139,15 +141,16 @@ const closed = Symbol('closed');
 async function watchStartup(server: Server): Promise<typeof hangs | typeof closed> {
   const isStuck = restoreWatch(server);
   const sinceMs = performance.now();
-  let [busyMs, isHanging] = [sinceMs, false];
+  let lastReplayingMs = sinceMs;
+  let isHanging = false;
   const isFinished = await server.until(Infinity, async () => {
     const here = await findPostmaster(server);
     if (here === null) return false;
     const {isWaiting, restorer} = await recoveryOf(here);
-    if (!isWaiting) busyMs = performance.now();
+    if (!isWaiting) lastReplayingMs = performance.now();
     isHanging = isStuck(restorer);
     const nowMs = performance.now();
-    return isHanging || nowMs - busyMs >= waitsForWalMs || nowMs - sinceMs >= replayMs;
+    return isHanging || nowMs - lastReplayingMs >= waitsForWalMs || nowMs - sinceMs >= replayMs;
   });
   if (!isFinished) throw new PgFailure('timed-out', 'PostgreSQL does not start in time');
   return isHanging ? hangs : closed;

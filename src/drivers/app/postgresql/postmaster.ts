@@ -138,15 +138,18 @@ async function terminate(server: Server, pid: number): Promise<void> {
     ['QUIT', quickStopMs],
     ['KILL', quickStopMs],
   ] as const;
+  // `heir` is the target of a switchover.
   const graceMs = server.context.roles?.heir === undefined ? archiveMs.stop : archiveMs.move;
-  const first = server.context.hangs === true ? 2 : server.memory.cannotCommit ? 1 : 0;
-  for (const [signal, withinMs] of steps.slice(first)) {
+  const skippedSteps = server.context.hangs === true ? 2 : server.memory.cannotCommit ? 1 : 0;
+  for (const [signal, withinMs] of steps.slice(skippedSteps)) {
     const pids = [pid, ...(signal === 'KILL' ? await system.processes.childrenOf(pid) : [])];
-    if (signal === 'KILL' && first > 0) server.memory.killed = pids;
+    // Remember the processes of a server that was in trouble, for `survivorsOf`.
+    if (signal === 'KILL' && skippedSteps > 0) server.memory.killed = pids;
     server.context.log(`sending SIG${signal} to PostgreSQL (process ${pid})`);
     // An error is ignored, because the process may just have exited. Only its absence matters.
     await server.run(['sh', '-c', `kill -s ${signal} ${pids.join(' ')}`]).catch(asPgFailure);
     const isOver = async () => !(await Promise.all(pids.map(isAlive))).includes(true);
+    // After `graceMs`, a fast shutdown is cut short as soon as its checkpoint has been sent.
     const dueMs = signal === 'INT' ? performance.now() + graceMs : Infinity;
     await server.until(
       Math.min(withinMs, server.remainingMs / 2),

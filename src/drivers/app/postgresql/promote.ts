@@ -60,17 +60,19 @@ export async function promote(server: Server): Promise<string> {
   if (obstacle !== null && (obstacle.code !== 'outdated' || !isForced)) {
     throw new PgFailure(obstacle.code, obstacle.detail);
   }
+  // These nodes are unreachable, powered off or shut down. If there are any, this is a takeover.
   const downNodes: readonly string[] = [...(context.gone ?? []), ...(context.roles?.out ?? [])];
   const staysOnTimeline =
     here === null && mayKeepTimeline(candidate, isForced && downNodes.length > 0);
-  // Commits wait for the standbys in the replication record. A restart in place gets no record if
-  // that is just changing, and commits then wait for all standbys until the next probe.
+  // Commits wait for the standbys in the replication record, which names the synchronous replicas.
+  // A restart in place is given no record while the record is being changed. Commits then wait for
+  // all standbys until the next probe.
   const awaited = context.record ?? allOf(server.others);
   server.isTouched = true;
   memory.shutDownPrimary = memory.pendingRepair = null;
-  // The primary marker (see rules/primary-marker.ts) must be on disk BEFORE the server accepts
-  // writes. It keeps the timeline and flags of an earlier promotion, if this data has not followed
-  // anyone since.
+  // The primary marker (`mark`) is a file which records that this data has run as the primary (see
+  // rules/primary-marker.ts). It must be on disk BEFORE the server accepts writes. It keeps the
+  // timeline and flags of an earlier promotion, if this data has not followed anyone since.
   await writeMark(server, {
     epoch: Math.max(1, context.epoch),
     timeline: own.mark?.timeline || (staysOnTimeline ? 0 : own.timeline + 1),

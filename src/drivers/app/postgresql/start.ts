@@ -3,6 +3,9 @@
  * the server starts, and is rewound or cloned again if it cannot follow the primary. That work is
  * done under a different directory name, so a power cut never leaves a half-finished data
  * directory.
+ *
+ * `leader` is the node of the current primary. The *primary marker* (`mark`) is a file in the data
+ * directory which records that this data has run as the primary (rules/primary-marker.ts).
  */
 
 import {dirname} from 'node:path';
@@ -58,9 +61,11 @@ export async function startInstance(server: Server): Promise<string> {
   await writePgpass(server);
   await installFilesForStart(server);
   if (found !== null) await endUnusedServer(server, found);
+  // Classify the contents of the data directory. This throws if no server may be started on them.
   const {data, leader} = await admit(server, true);
   server.isTouched = true;
   const isUnused = (await prepareNode(server, data !== 'none')) || data === 'unused';
+  // If fallback settings have replaced the user's broken files, and those load again, use them.
   await endStandIn(server);
   // Some data is replaced by a clone at once: a package's empty database, an empty directory, or a
   // replica of an older major version (`outgrown`).
@@ -146,7 +151,10 @@ async function follow(server: Server, own: StatusFromFiles, source: string): Pro
   writeSettings(server, {awaited: allOf(server.others), follows: source});
 }
 
-/** Rewinds or clones the replica, and starts it. A failed rewind falls back to a clone. */
+/**
+ * Rewinds or clones the replica, and starts it. A failed rewind falls back to a clone. The method
+ * `keep` is a clone that keeps the old data directory permanently.
+ */
 async function repairReplica(
   server: Server,
   leader: string,

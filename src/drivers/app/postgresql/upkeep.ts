@@ -40,6 +40,7 @@ export async function maintainStandby(
   own: PgStatus,
   primary: PgStatus,
 ): Promise<void> {
+  // A standby that streams shows that the backup from `fetch_command`, if one was used, works.
   if (own.receives) server.memory.isBackupUnproven = false;
   await prepareSlots(server, here, own, primary);
   await holdSlot(server, here, own, [archiveSlot, primary.slots[archiveSlot] ?? null]);
