@@ -73,10 +73,10 @@ export function onObstacle(service: ServiceRuntime, checks: readonly Check[]): v
   // Ignore a check that only reports an outdated replica. Whether such a replica may be used
   // depends on the proof for the takeover, so only an actual start can tell.
   const found = checks.find(({word, copy}) => word === 'not-ready' && copy === undefined);
-  const seen =
+  const seen: Partial<Obstacle> =
     found === undefined
       ? {isGone: true}
-      : {isGone: false, isSeen: true, detail: `${found.about}: ${found.detail}`};
+      : {isGone: false, wasDetected: true, detail: `${found.about}: ${found.detail}`};
   writable(service.retry).obstacle = {...obstacle, ...seen, isCheckPending: false};
 }
 

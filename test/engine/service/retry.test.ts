@@ -187,6 +187,15 @@ describe('a start that was refused before anything was touched', () => {
     expect([desk.state(), plans(desk)]).toEqual(['STARTING', 1]);
   });
 
+  it('is retried without a pause if a check has seen the obstacle come and go', () => {
+    const desk = waiting();
+    // The next check is due after 5 s, and the first pause would last 10 s.
+    desk.runUntil(desk.nowMs + 5_000);
+    expect(desk.take()).toContain('check-ready');
+    inTheWay(desk, null);
+    expect([desk.state(), plans(desk)]).toEqual(['STARTING', 1]);
+  });
+
   it('is checked at once if the system reports a change, or a node is known to be off', () => {
     const desk = waiting();
     desk.command({verb: 'probe', service: web});
