@@ -71,10 +71,7 @@ export class Daemon implements ShellProcess {
       ),
       perform: (effect) => this.#shell.perform(effect),
       dropped: (effect) => this.#shell.dropped(effect),
-      storageState: (failed, detail) => {
-        ports.observer.onStorage(machine.node, failed, ports.clock.nowMs());
-        this.give({type: 'storage-state', failed, detail});
-      },
+      storageState: (failed, detail) => this.give({type: 'storage-state', failed, detail}),
     });
     const leftovers = new SimLeftovers({
       life: this,

@@ -72,7 +72,6 @@ export interface Observer {
   onDaemon?(node: NodeName, event: DaemonEvent, atMs: number): void;
   /** The guard has acted, or the daemon has in its place. */
   onGuard?(node: NodeName, news: GuardNews, atMs: number): void;
-  onStorage?(node: NodeName, failed: boolean, atMs: number): void;
   /**
    * `onFenceBegin` is called before `node` runs a fence agent, and `onFenceEnd` after the agent has
    * exited. `over` is the node that the agent switches off.

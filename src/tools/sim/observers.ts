@@ -43,7 +43,6 @@ export function combine(observers: readonly Observer[]): Required<Observer> {
     onTruth: all('onTruth'),
     onDaemon: all('onDaemon'),
     onGuard: all('onGuard'),
-    onStorage: all('onStorage'),
     onFenceBegin: all('onFenceBegin'),
     onReadOff: all('onReadOff'),
     onSwitchOff: all('onSwitchOff'),

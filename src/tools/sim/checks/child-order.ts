@@ -32,12 +32,15 @@ export const hastyStop: readonly Excuse<AtService & {readonly reason: string}>[]
     covers: ({reason}) => safetyReasons.has(reason),
   },
   {
-    when: "The parent's probe has failed to give a clear result within the last 2 s.",
-    covers: ({ledger: {world}, node, service}) =>
+    when:
+      'The parent is already being stopped for another reason, and is waiting for its children, ' +
+      'when a probe finds that it has lost its SCSI reservation.',
+    covers: ({ledger: {world}, node, service, reason}) =>
+      reason !== 'reservation-lost' &&
       world
         .machine(node)
         .resourcesOf(service.name)
-        .some((one) => one.unaskableUntilMs > world.clock.nowMs() - toldMs),
+        .some((one) => one.isLost),
   },
 ];
 

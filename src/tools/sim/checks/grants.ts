@@ -80,12 +80,6 @@ export const heardLately: readonly Excuse<Passed>[] = [
     when: 'A fence device has wrongly reported a running node as powered off.',
     covers: ({ledger, other, reason}) => reason === 'fenced' && ledger.isLiedAbout(other),
   },
-  {
-    when:
-      'The takeover is based on P0 or P1, and a second machine with the same name masks the ' +
-      'heartbeats of the reachable node.',
-    covers: ({ledger, proof}) => (proof === 'P0' || proof === 'P1') && ledger.isCloneRemembered(),
-  },
 ];
 
 export const unstopped: readonly Excuse<Passed>[] = [

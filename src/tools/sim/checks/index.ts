@@ -27,7 +27,7 @@ import {
   unrecorded,
   unstopped,
 } from './grants.ts';
-import {NeedlessEnd, completed, doubtfulLease, unleased} from './needless-end.ts';
+import {NeedlessEnd, completed, doubtfulLease} from './needless-end.ts';
 import {idleDuties, idleExcuses} from './idle.ts';
 import {LeaseMonotony, earlyStart} from './lease.ts';
 import {Ledger} from './ledger.ts';
@@ -75,7 +75,7 @@ export const excusesOf: Readonly<Record<RuleId, readonly object[]>> = {
   S14: unordered,
   S15: [],
   S16: [...fenceExcuses, ...resetExcuses],
-  S17: [...doubtfulLease, ...unleased, ...completed],
+  S17: [...doubtfulLease, ...completed],
   S18: [],
   S19: [...excuses, ...unresolved],
   S20: [...excuses, ...unresolved],

@@ -7,7 +7,7 @@
 
 import {isLeased} from '../../../ownership/needs-lease.ts';
 import {NodeLease} from '../../../ownership/node-lease.ts';
-import type {ClusterConfig, ServiceConfig} from '../../../config/types.ts';
+import type {ServiceConfig} from '../../../config/types.ts';
 import type {NodeName} from '../../../base/common/ids.ts';
 import type {Observer, ScriptCall} from '../observer.ts';
 import type {Circumstances, Sight} from './circumstances.ts';
@@ -22,9 +22,7 @@ const leaseReasons: ReadonlySet<string> = new Set([
 ]);
 
 interface Holder {
-  readonly ledger: Ledger;
   readonly service: ServiceConfig;
-  readonly node: NodeName;
   /** How the starting node saw it. */
   readonly sight: Sight | undefined;
 }
@@ -32,13 +30,6 @@ interface Holder {
 /** Rule S1 judges what comes of these. */
 export const earlyStart: readonly Excuse<Holder>[] = [
   flexService,
-  {
-    when:
-      "The owner's daemon was paused or dead recently, that is, within the lease time plus the " +
-      'time that another node waits for the lease.',
-    covers: ({ledger, node}) =>
-      ledger.blind(node).untilMs > ledger.world.clock.nowMs() - returnMs(ledger.world.config),
-  },
   {
     when:
       'One of the nodes is attached to a copy of the shared disk, and the nodes have not had ' +
@@ -81,7 +72,7 @@ export class LeaseMonotony implements Observer {
       const start = this.#circumstances.start(world.machine(call.node), call.plan.service);
       const sight = start?.sights.get(world.machine(holder));
       const service = world.daemon(holder)!.engine.byName.get(call.plan.service)!.config;
-      if (isExcused(earlyStart, {ledger: this.#ledger, service, node: holder, sight})) return;
+      if (isExcused(earlyStart, {service, sight})) return;
     }
     noteJudged('S5');
     if (restMs <= 0) return;
@@ -95,7 +86,7 @@ export class LeaseMonotony implements Observer {
     });
   }
 
-  /** Returns how much longer the holder's lease lets it run the service. 0 if it does not run it. */
+  /** Returns how much longer the holder may run the service, or 0 if it does not run it. */
   #restMs(call: ScriptCall, holder: NodeName): number {
     const {world} = this.#ledger;
     const machine = world.machine(holder);
@@ -107,9 +98,4 @@ export class LeaseMonotony implements Observer {
     if (state !== 'STARTED' && state !== 'STARTING') return 0;
     return machine.virtualMs(new NodeLease(engine).mustBeStoppedMs(service)) - call.atMs;
   }
-}
-
-function returnMs({disks, arbiter, quorum}: ClusterConfig): number {
-  const ttlMs = Math.max(arbiter?.ttlMs ?? 0, quorum?.leaseMs ?? 0);
-  return Math.max(2 * ttlMs, ...disks.map((disk) => disk.leaseMs + disk.waitMs));
 }

@@ -92,7 +92,6 @@ export class Ledger implements Observer {
    */
   readonly #made = new Map<NodeName, Map<number, Made[]>>();
   readonly #blind = new Map<NodeName, Span>();
-  readonly #storageFailedMs = new Map<NodeName, number>();
   readonly #states = new Map<string, KnownState>();
   readonly #undoing = new Map<string, number>();
   readonly #facts = new Map<string, ServiceFacts>();
@@ -167,11 +166,6 @@ export class Ledger implements Observer {
    */
   blind(node: NodeName): Readonly<Span> {
     return this.#blind.get(node) ?? noSpan;
-  }
-
-  /** When the state directory of the node last became read-only or full. */
-  storageFailedMs(node: NodeName): number {
-    return this.#storageFailedMs.get(node) ?? -Infinity;
   }
 
   state(node: NodeName, service: ServiceName): KnownState | undefined {
@@ -286,10 +280,6 @@ export class Ledger implements Observer {
 
   onStateReplaced(node: NodeName): void {
     forget(this.#facts, node);
-  }
-
-  onStorage(node: NodeName, failed: boolean, atMs: number): void {
-    if (failed) this.#storageFailedMs.set(node, atMs);
   }
 
   onEffects({node, effects, atMs}: Turn): void {

@@ -32,10 +32,6 @@ export const doubtfulLease: readonly Excuse<AtNode>[] = [
   oldFiles,
   cloned,
   {
-    when: 'The cluster relies on quorum, and not all nodes are in stable contact.',
-    covers: ({ledger}) => ledger.world.config.quorum !== null,
-  },
-  {
     when:
       'etcd is the only place that stores leases, it holds a takeover claim against the node, ' +
       "and not all other nodes are able to acknowledge the node's heartbeats.",
@@ -43,15 +39,6 @@ export const doubtfulLease: readonly Excuse<AtNode>[] = [
       ledger.world.disks.length === 0 &&
       ledger.world.etcd?.isClaimed(node) === true &&
       ledger.world.nodes.some((other) => other !== node && ledger.contactMs(node, other) === 0),
-  },
-];
-
-export const unleased: readonly Excuse<Pick<GuardNews, 'kind'>>[] = [
-  {
-    when:
-      'The guard merely removes the addresses of a service of class `address`, ' +
-      'which has no lease.',
-    covers: ({kind}) => kind === 'unplugged',
   },
 ];
 
@@ -116,7 +103,6 @@ export class NeedlessEnd implements Observer {
     if (kind === 'stopping') this.#doomed.add(`${node}/${service}`);
     if (kind === 'stopped' || kind === 'resumed') return;
     const why = this.#whyMayRun(node, service, atMs);
-    if (why !== null && isExcused(unleased, {kind})) return;
     noteJudged('S17');
     if (why === null) return;
     this.#report({rule: 'S17', node, service, text: `the guard acts (${kind}) although ${why}`});

@@ -32,9 +32,6 @@ export interface Suspect {
   readonly nowMs: number;
 }
 
-/** The timeout for a write to the state directory, ms. */
-const commitMsMax = 5_000;
-
 /**
  * True if the rival took the service over because the lease of this node had ended. Once both run
  * it, either of them may be the one that fails to give way.
@@ -137,6 +134,19 @@ function isUnknownToDaemon(suspect: Suspect): boolean {
   return isUnknown && resources.some((one) => nowMs < one.unaskableUntilMs + noticeMs);
 }
 
+/**
+ * Returns how long the service has been in its current state on the node. The result is Infinity if
+ * the state has been UNKNOWN since the daemon started, and 0 if no daemon there manages it.
+ */
+function stateAgeMs({ledger, machine, service, nowMs}: Suspect): number {
+  const names = ledger.world.namesOf(service.name);
+  const changedMs = names.flatMap((name) => ledger.state(machine.node, name)?.sinceMs ?? []);
+  const isManaged = names.some((name) =>
+    ledger.world.daemon(machine.node)?.engine.byName.has(name),
+  );
+  return isManaged || changedMs.length > 0 ? nowMs - Math.max(...changedMs) : 0;
+}
+
 /** What lets a double run go on although the nodes hear each other again. */
 export const unresolved: readonly Excuse<Suspect>[] = [
   cloned,
@@ -145,12 +155,9 @@ export const unresolved: readonly Excuse<Suspect>[] = [
       'After a split brain, the two nodes have been back in contact, or the service has been in ' +
       'its current state, for less than 3 beats plus `stall` plus 1 s.',
     covers: (suspect) => {
-      const {ledger, machine, rival, service, nowMs} = suspect;
-      const changedMs = ledger.world
-        .namesOf(service.name)
-        .flatMap((name) => ledger.state(machine.node, name)?.sinceMs ?? []);
-      const ageMs = changedMs.length === 0 ? 0 : nowMs - Math.max(...changedMs);
-      return Math.min(ageMs, ledger.contactMs(machine.node, rival.node)) < settleMs(suspect);
+      const {ledger, machine, rival} = suspect;
+      const contactMs = ledger.contactMs(machine.node, rival.node);
+      return Math.min(stateAgeMs(suspect), contactMs) < settleMs(suspect);
     },
   },
   {
@@ -172,14 +179,6 @@ export const unresolved: readonly Excuse<Suspect>[] = [
       'After a split brain, one of the instances is UNKNOWN because its probe does ' +
       'not respond.',
     covers: isUnknownToDaemon,
-  },
-  {
-    when:
-      'After a split brain, a write to the state directory has failed within the ' +
-      'last few seconds.',
-    covers: (suspect) =>
-      suspect.nowMs <
-      suspect.ledger.storageFailedMs(suspect.machine.node) + commitMsMax + settleMs(suspect),
   },
 ];
 
