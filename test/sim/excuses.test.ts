@@ -32,7 +32,6 @@ function play(text: string, step: StepFunction = engineStep, quietMs = 0): Playe
 
 const up = 'boot node1; boot node2; run 20s';
 const isolate = 'cut * *>*; disk node1 * eio';
-const bothDead = 'kill-daemon node1; guard node1 kill';
 
 /** An engine that never stops a service, and gives its guard no orders. */
 const neverStops: StepFunction = (engine, input, nowMs) =>
@@ -44,30 +43,10 @@ const neverStops: StepFunction = (engine, input, nowMs) =>
   );
 
 describe('an excuse', () => {
-  it.each([
-    ['a split of class address', `cluster disks=0; service web class=address; ${up}; cut * *>*`],
-    ['a dead guard beside a dead daemon', `cluster; service web; ${up}; ${bothDead}`],
-    [
-      'a process that survives SIGKILL',
-      `cluster reset=no; service web unkillable=1; ${up}; ` +
-        'script node1 web stop fail; kill-daemon node1',
-    ],
-    ['a paused machine', `cluster; service web; ${up}; suspend node1`],
-    [
-      'a false confirmation',
-      `cluster disks=0; service web class=data; ${up}; cut * *>*; run 10s; ` +
-        'ha node2 confirm-dead node1 --unchecked',
-    ],
-    [
-      'a disk that is copied in a split',
-      `cluster; service web; ${up}; cut * *>*; copy-disks node2`,
-    ],
-    [
-      'a copied disk whose last slot is read after the split',
+  it('covers a copied disk whose last slot is read after the split', () => {
+    const text =
       'cluster links=1 dead=5s lease=short; service web; noise 10300247; boot node1; boot node2; ' +
-        'run 75116ms; cut * *>*; run 299ms; copy-disks node2',
-    ],
-  ])('covers %s', (_title, text) => {
+      'run 75116ms; cut * *>*; run 299ms; copy-disks node2';
     const takers: string[] = [];
     const watched: StepFunction = (engine, input, nowMs) => {
       const effects = engineStep(engine, input, nowMs);
@@ -91,10 +70,8 @@ describe('an excuse', () => {
     expect(play(`${text}; run 60s`, neverStops)).toEqual({broken: 'S1'});
   });
 
-  it('covers a stop and a check that are both wrong, but not a check alone', () => {
+  it('does not cover a wrong check if the stop command works', () => {
     const lying = `cluster; service web loose=1; ${up}; probe-answers node1 web down`;
-    const move = 'ha node1 switch web; run 30s';
-    expect(play(`${lying}; script node1 web stop fail; ${move}`)).toEqual({broken: null});
     expect(play(`${lying}; ${isolate}; run 60s`, neverStops).broken).toBe('S1');
   });
 

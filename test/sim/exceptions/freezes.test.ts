@@ -1,0 +1,4 @@
+import {freezes} from './freezes.ts';
+import {testNeeds} from './need.ts';
+
+testNeeds(freezes);

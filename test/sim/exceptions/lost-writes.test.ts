@@ -1,0 +1,4 @@
+import {lostWrites} from './lost-writes.ts';
+import {testNeeds} from './need.ts';
+
+testNeeds(lostWrites);

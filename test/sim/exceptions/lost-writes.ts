@@ -1,0 +1,20 @@
+/** Scenarios for the exceptions to rule S23, which forbids the loss of acknowledged writes. */
+
+import {up, type Need} from './need.ts';
+
+export const lostWrites: readonly Need[] = [
+  {
+    exception: 'the node that acknowledged the write has since been replaced',
+    scenario:
+      `cluster links=1 disks=0 fence=off; service db class=data copies=postgresql; ${up}; ` +
+      'run 5s; crash node2; run 25s; crash node1; state-back node1 30000; ' +
+      'script node1 db start fail; boot node1; boot node2; run 20s',
+  },
+  {
+    // node1 acknowledges writes on its own after the cut, and the backup predates that.
+    exception: 'was restored from a backup that is as new',
+    scenario:
+      `cluster disks=0 etcd=yes; service db copies=postgresql; ${up}; cut * *>*; ` +
+      'etcd node2 hang; run 20s; crash node1; rollback etcd 20000; etcd node2 ok; run 15s',
+  },
+];

@@ -1,0 +1,4 @@
+import {testNeeds} from './need.ts';
+import {needlessHarm} from './needless-harm.ts';
+
+testNeeds(needlessHarm);

@@ -1,0 +1,4 @@
+import {testNeeds} from './need.ts';
+import {permission} from './permission.ts';
+
+testNeeds(permission);
