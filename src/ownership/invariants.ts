@@ -14,6 +14,8 @@ import {activeStates} from '../base/common/words.ts';
 export function checkInvariants(engine: Engine, touched: readonly ServiceRuntime[]): void {
   engine.stall.check(engine.sequence);
   engine.arbiter.lease.check();
+  // An operator's `ha confirm-dead` refers to one run of the peer's daemon (an incarnation), and
+  // must be gone once a later run is known.
   for (const {confirmedDead, latestIncarnation} of engine.peers.values()) {
     const isLatest = (confirmedDead?.incarnation ?? latestIncarnation) === latestIncarnation;
     assert(isLatest, 'a confirmation has outlived the daemon that it is about');
@@ -33,11 +35,15 @@ function checkService(engine: Engine, service: ServiceRuntime): void {
   service.probes.check();
   service.reprobe.check();
   assert(state === stateOf(service.actor.getSnapshot()), 'a state is not that of its machine');
+  // While a start is running, the service must not be reported as down. A restart of failed
+  // resources (`repair`) is exempt.
   const mayRun = state === 'UNKNOWN' || activeStates.includes(state);
   assert(
     mayRun || plan?.kind !== 'start' || plan.repair,
     'a service starts, but is reported as down',
   );
+  // The epoch grows with each start, like a term in Raft. Ours must be at least the one in each
+  // peer's last report (`claimOf`).
   for (const peer of engine.peers.values()) {
     assert((claimOf(service, peer)?.epoch ?? 0) <= epoch, 'the epoch of a peer is ignored');
   }

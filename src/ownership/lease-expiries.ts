@@ -103,9 +103,12 @@ export function diskLeaseEndMs(
   unaware: ReadonlySet<string>,
 ): number {
   const {disks} = engine.config;
+  // Without disks, nothing limits the node if the cluster has no lease of any kind. If it has
+  // another kind, the disks contribute nothing.
   if (disks.length === 0) return leasesOf(engine.config).length === 0 ? Infinity : -Infinity;
-  // A disk in `unaware` grants nothing. Sorted latest first, the middle entry is the time until
-  // which a majority of the leases lasts.
+  // A disk in `unaware` grants nothing. `lastLease` is the extended lease that a node takes when
+  // all others have shut down. Sorted latest first, the middle entry is the time until which a
+  // majority of the leases lasts.
   const ends = disks.map((disk) =>
     unaware.has(disk.id)
       ? -Infinity
@@ -146,6 +149,8 @@ export function promiseEndTimes(engine: Engine, basis: LeaseBasis): ReadonlyMap<
   for (const peer of engine.peers.values()) {
     const {name, graceAfterReturn} = peer;
     const echoMs = engine.peerView.echoSentMs(name);
+    // A peer that has acknowledged nothing yet is presumed to have done so when this node began to
+    // listen (`viewSinceMs`).
     const untilMs = (echoMs ?? engine.viewSinceMs) + deadMs;
     const left = ({promisesMs}: LeasesLeft): number | undefined => promisesMs.get(name);
     const givenMs = capByExpiryAtReload(engine, untilMs, {renewedMs: echoMs, basis, left});
@@ -205,6 +210,7 @@ function capByExpiryAtReload(
   },
 ): number {
   const before = expiriesAtReload(engine, basis);
+  // Without any renewal, `endMs` is only presumed, so the old expiry time is all that is proven.
   if (renewedMs === null && basis === 'proven') {
     return before === null ? -Infinity : (left(before) ?? -Infinity);
   }

@@ -11,7 +11,8 @@
  *   one dead time (the heartbeat timeout).
  *
  * lease-expiries.ts computes when each condition ends. From these times, `NodeLease` derives three
- * for each service, all of which lie before another node may take over (timing rules I5 and I13):
+ * deadlines for each service, all of which lie before another node may take over (timing rules I5
+ * and I13 in docs/reference/rules.md):
  * 1. `stopBeginsMs`: the daemon must begin the normal stop, for which some time is reserved.
  * 2. `mustBeStoppedMs`: the last condition has ended, and the service must have stopped.
  * 3. `guardDeadlineMs`: the guard, a separate process, suspends or kills the service. This time has
@@ -59,6 +60,9 @@ import {mayAttestP3, contenders} from './needs-lease.ts';
 export class NodeLease {
   readonly #engine: Engine;
   readonly #leaseCount: number;
+  /**
+   * True if other nodes may rely on our watchdog to reset this node after the lease has expired.
+   */
   readonly #mayAttest: boolean;
   readonly #byMajority: boolean;
   /**

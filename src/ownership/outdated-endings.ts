@@ -10,6 +10,10 @@
  *    would start `db` too.
  *
  * The code calls the witness `arbiter`, and `promiseMs` is the dead time (the heartbeat timeout).
+ *
+ * A *confirmation* is an operator's `ha confirm-dead`. A node that was just added to the cluster
+ * also has one (`byAddition`), because it has not joined yet. The *class* of a service determines
+ * which evidence a takeover needs.
  */
 
 import {heardAgeMs, type Engine} from '../state/state.ts';
@@ -46,17 +50,22 @@ export function isEndingOutdated(
   const {config, nowMs} = engine;
   const leaseCount = leasesOf(config).length;
   if (!peer.left && !isOff(peer)) return false;
+  // `isExcludedAsDead` is true for a confirmation that was made during this machine's current boot.
   if (isExcludedAsDead(engine, peer) || seesLease(engine, peer)) return false;
+  // The fence state `confirmed` means that fencing has succeeded, and is no operator's
+  // confirmation.
   const isFenced = peer.fence.state === 'confirmed';
   // Only a confirmation is left, and it dates from an earlier boot or from the node's addition.
   if (!peer.left && !isFenced) return true;
+  // Without leases, a later daemon has no expired lease on which it could take over.
   if (leaseCount === 0) return false;
   // A recent ending is still valid, because a later daemon takes nothing over until it has listened
   // for one dead time (the heartbeat timeout).
   const ageMs = isFenced ? nowMs - peer.fence.sinceMs : (heardAgeMs(engine, peer) ?? Infinity);
   if (ageMs < promiseMs(config)) return false;
   // An older ending is outdated only if a service of this class can be taken over on an expired
-  // lease.
+  // lease. Two nodes, this one and the peer, are enough to ask that. `mayAttest` is true if a
+  // watchdog may enforce the lease.
   const leased = {
     leaseCount,
     mayAttest: mayAttestP3(engine),

@@ -6,6 +6,10 @@
  *
  * A node announces each start with the state START_READY, and waits for its peers to acknowledge
  * that. `claimOf` returns what a peer last reported about a service.
+ *
+ * To *refuse* is to return a `Refusal`, the reason why a start must wait. Null permits the start. A
+ * *proof* is the evidence that an unreachable peer has stopped a service, such as an expired lease
+ * (P2) or a power-off (P4). The *class* of a service determines which proof a takeover needs.
  */
 
 import {activeStates, plainStates, type ServiceState} from '../base/common/words.ts';
@@ -45,6 +49,7 @@ interface Rival extends Rivalry {
  */
 export function unrivalled(question: Question): Refusal | null {
   const {engine, service} = question;
+  // A switchover to this node (`handedBy`) counts as an announced start.
   const isAnnounced = service.state === 'START_READY' || handedBy(engine, service) !== null;
   return firstRefusalAmongRivals(question, (rival) => {
     const {other} = rival;
@@ -59,8 +64,9 @@ export function unrivalled(question: Question): Refusal | null {
     const there = rival.peers
       .map((peer) => refuseIfRivalMayRun(question, other, peer))
       .find(Boolean);
+    if (there != null) return there;
     // If both services have announced a start, the one whose name sorts first proceeds.
-    if (there != null || (isAnnounced && service.config.name < other.config.name)) return there;
+    if (isAnnounced && service.config.name < other.config.name) return null;
     // Otherwise a rival that has announced a start, or is in a switchover (`handTo`), goes first.
     const states = statesOf(rival);
     if (states.some(({state}) => state === 'START_READY'))
@@ -92,13 +98,14 @@ export function rivalsYield(question: Question): Refusal | null {
 }
 
 /**
- * Refuses to restart a shared resource of a service that runs here if a rival may hold that
+ * Refuses to restart a contested resource of a service that runs here if a rival may hold that
  * resource on another node. A rival on this node uses the very same resource, so it only blocks the
  * restart while it has an action in progress.
  */
 export function unshared(question: Question): Refusal | null {
   const {probe, announcement} = question.service;
   return firstRefusalAmongRivals(question, ({own, other, peers}) => {
+    // A resource that the last check (`probe`) found up here needs no restart.
     const isUp = probe?.resources.some(
       ({rid, state}) => rid === own.resource.rid && state === 'up',
     );
@@ -154,6 +161,8 @@ function refuseIfRivalMayRun(
     return conflictRefusal(`is ${plainStates(state)} on ${peer.name}`);
   const passed = checkPeerStopped({...question, service: other, peer});
   if (!passed.ok) return passed;
+  // If no verdict was needed, because the peer's own report was enough, that counts as the
+  // strongest proof.
   const proof = passed.judged?.verdict.proof ?? 'P4';
   // In two cases the rival may outlive the peer's lease, so that the peer must be proven to be off
   // (P4). First, a service may also run without a lease while its own nodes acknowledge the

@@ -36,6 +36,7 @@ export function instanceOn(engine: Engine, service: ServiceRuntime, node: NodeNa
   if (node === engine.node) return service.state;
   const peer = engine.peers.get(node);
   if (peer === undefined) return 'STOPPED';
+  // `claimOf` returns what the peer last reported about the service.
   const state = claimOf(service, peer)?.state ?? 'UNKNOWN';
   if (isAlive(peer)) return state;
   // The peer is unreachable. Its instance counts as stopped only if the peer is known to be powered

@@ -24,6 +24,7 @@ export interface ArbiterRuntime {
   /** When this daemon began to use the witness. */
   readonly bornMs: number;
   readonly lease: ArbiterLease;
+  /** Why the last request to the witness has failed. Null if it has not. */
   fault: {readonly kind: ArbiterFault; readonly detail: string} | null;
   /**
    * The last conclusive test of whether the witness accepts writes, and how many tests in a row
@@ -44,6 +45,7 @@ export interface ArbiterRuntime {
     readonly question: ArbiterQuestion;
     readonly untilMs: number;
   } | null;
+  /** Counts the requests to the witness. The count serves as the `id` of the newest one. */
   questions: number;
   /** The time when the lease is renewed or requested next. */
   nextMs: number;
@@ -90,6 +92,7 @@ export interface WatchdogRuntime {
    * watchdog is armed next.
    */
   config: WatchdogConfig | null;
+  /** When the watchdog was last fed. `nextFeedMs` is when it is fed next. */
   fedMs: number | null;
   nextFeedMs: number;
   /** When this node tries again to arm the watchdog after a failure. */
@@ -134,6 +137,7 @@ export interface LeasesLeft {
    */
   readonly promisedMs: number;
   readonly leases: Leases;
+  /** Until when quorum allows this node to run services. */
   readonly quorumMs: number;
   /** Until when the witness allows this node to run services. Null if there was no witness. */
   readonly arbiterMs: number | null;

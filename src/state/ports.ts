@@ -15,7 +15,7 @@ export interface EngineOptions {
   readonly config: ClusterConfig;
   /**
    * The configuration that was last active on this node, if `config` replaces it immediately,
-   * without the agreement of the other nodes.
+   * without the agreement of the other nodes. The engine reverts to it if they still use it.
    */
   readonly former?: ClusterConfig;
   readonly node: NodeName;
@@ -36,8 +36,9 @@ export interface EngineOptions {
    */
   readonly leftovers?: ReadonlyMap<ServiceName, LeftoverKind>;
   /**
-   * The configuration that was last active, if the daemon starts with a different one. It shows how
-   * the services that are already running were defined.
+   * The configuration that was last active, if the daemon starts with a different one. Unlike
+   * `former`, the engine never reverts to it. It shows how the services that are already running
+   * were defined.
    */
   readonly before?: ClusterConfig;
   /**

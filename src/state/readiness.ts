@@ -2,6 +2,9 @@
  * Holds the readiness of each node for one service. A passive node regularly checks whether it
  * could take the service over, for example whether the disks are visible, and reports the result in
  * its heartbeats.
+ *
+ * The result of a check is a `word`, such as `ready`, `not-ready` or `unknown`. A `ReadyClaim` is
+ * the summary of a node's results that its heartbeats carry.
  */
 
 import type {NodeName, ResourceId} from '../base/common/ids.ts';
@@ -38,8 +41,8 @@ export interface ReadyRuntime {
    */
   transfers: Transfers | null;
   /**
-   * Set if the resources were told to prepare for a likely start. `againMs` is when that is
-   * repeated.
+   * Set if the resources were told to prepare for a likely start. `holder` is the node that is
+   * about to hand the service over, if there is one, and `againMs` is when they are told again.
    */
   expected: {readonly holder?: NodeName; readonly againMs: number} | null;
   /** The readiness that our heartbeats report. */
@@ -120,7 +123,7 @@ export function createReady(): ReadyRuntime {
     asks: false,
     transfers: null,
     expected: null,
-    sent: readyClaimOf(1),
+    sent: readyClaimOf(1), // The bits that encode the word `unknown`, with no flags.
     heard: new Map(),
   };
 }

@@ -256,10 +256,7 @@ export interface ServiceRuntime {
    * again.
    */
   persisted: string;
-  /**
-   * Our last report about the service, as the heartbeats carry it.
-   * Null if there is none yet.
-   */
+  /** Our last report about the service, as the heartbeats carry it. Null if there is none yet. */
   lastReport: ServiceClaim | null;
   /** When the service must be re-evaluated, even without an event. */
   dueMs: number;

@@ -99,6 +99,7 @@ export function onDeclare(
     );
     return;
   }
+  // Like a real start, the declaration makes this node the service's owner, under a new epoch.
   if (running) takeOwnership(service);
   const changed = sendEvent(engine, service, {type: 'declare', running, cause: why});
   const exit = changed || service.state === word ? exitCodes.done : exitCodes.failed;

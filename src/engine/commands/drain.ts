@@ -56,7 +56,10 @@ export function beginDrain(
   if (!beginMovePreparation(engine, {...asked, command})) drainServices(engine, asked, command);
 }
 
-/** Moves the services that another node can take over. The others continue to run here. */
+/**
+ * Moves the services that another node can take over. The others continue to run here. The drain is
+ * then recorded in `engine.drains` until its reply is sent.
+ */
 export function drainServices(engine: Engine, asked: DrainRequest, {acceptsLoss}: Accepting): void {
   if (engine.facts.drained === null) {
     const text = `${engine.node} was undrained before its services moved`;
@@ -78,7 +81,8 @@ export function drainServices(engine: Engine, asked: DrainRequest, {acceptsLoss}
     }
     if (state !== 'STARTED') continue;
     if (config.flex !== undefined) {
-      // A clone's instance leaves a drained node by itself (clones/retire.ts).
+      // A clone's instance leaves a drained node by itself (clones/retire.ts), so it counts as
+      // moving. Only a dry run, in which no other node reacts, must predict whether it would stay.
       const reasonToStay = isDryRun(engine) ? whyInstanceStays(engine, service) : null;
       if (reasonToStay === null) moving.push(service);
       else staying.push(`${config.name} stays: ${reasonToStay}`);
@@ -179,8 +183,8 @@ export function replyToFinishedDrains(engine: Engine): void {
 }
 
 /**
- * Replies to the drain command if the drain is complete or has timed out. Returns true if it
- * replied.
+ * Replies to the drain command if the drain is complete or has timed out. Returns true if the drain
+ * can be forgotten, because the reply was sent or no command on this node waits for one.
  */
 function replyIfFinished(engine: Engine, drain: Drain): boolean {
   if (drain.id === null) return true;

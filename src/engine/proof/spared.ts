@@ -2,6 +2,11 @@
  * Decides when a running service is *spared*, which means that it keeps running even if this node's
  * lease expires. A freeze of this node or of the cluster has that effect, but only once the other
  * nodes know of the freeze. Until then one of them could take over, so the lease still applies.
+ *
+ * A daemon that shuts down with `--keep` also leaves its services running. That is announced in the
+ * same way as a freeze, so this file tracks both announcements, and tells whether the other nodes
+ * know of them. The *guard* is the process that ends services when the lease expires. The code
+ * calls the witness `arbiter`.
  */
 
 import {isReportOnDisks} from '../../ownership/deadline.ts';
@@ -42,6 +47,7 @@ export function updateLeaseExemption(engine: Engine, service: ServiceRuntime): v
   if (announcedFreezeOrKeep === null || isDown(state) || doomed.has(config.name))
     service.lease.spare(false);
   else if (state === 'STARTED' && !isSpared && !announcedFreezeOrKeep.isKeep) {
+    // Only a freeze makes a service spared. Once it is spared, the peers are not checked again.
     service.lease.spare(
       allPeersRespectFreeze(engine) && isAnnouncementKnown(engine, service, announcedFreezeOrKeep),
     );

@@ -25,6 +25,7 @@ export function switchOn(
   {name: node, fence}: PeerRuntime,
   {device, hasFailed}: {readonly device: FenceConfig; readonly hasFailed: boolean},
 ): void {
+  // Only a fence agent can power a node on.
   if (device.method.kind !== 'agent') return;
   const {nowMs} = engine;
   // `fence.failureStreak` counts the peer's consecutive failures, and holds the time of the last
@@ -63,6 +64,8 @@ export function whyStaysOff(engine: Engine, {name, fence}: PeerRuntime): string 
   const {boot, power} = fence;
   if (boot === null) return null;
   if (boot.staysOff) return staysOffText(name);
+  // `level` identifies one of the node's fence devices. Look up the last error of the device that
+  // was used.
   const error = power.tests.find(({device}) => device.level === boot.level)?.error ?? null;
   if (error !== null) return `${name} could not be switched on again: ${error}`;
   if (engine.nowMs - boot.sinceMs < bootMs(engine)) return null;

@@ -87,6 +87,7 @@ function standbyChecks({node, nowMs}: Engine, service: ServiceRuntime): readonly
 function requiredChecks({nowMs}: Engine, {config, tracking}: ServiceRuntime): readonly AgedCheck[] {
   return (config.trackChecks ?? []).flatMap(({id: about, required}): readonly AgedCheck[] => {
     const {fault, sinceMs = nowMs} = tracking.checks.get(about) ?? {};
+    // `fault` is null if the check passes, and undefined if it has no result yet.
     if (!required || fault === null) return [];
     const word = fault === undefined ? 'unknown' : 'not-ready';
     return [{about, word, detail: fault ?? notChecked, ageMs: nowMs - sinceMs}];
@@ -121,8 +122,8 @@ export function effectiveCheckResult({check, faults}: Answered, isOverdue: boole
 }
 
 /**
- * Reports a local replica that lacks the owner's last writes. The owner's report decides, because
- * it knows best whether its writes arrive here.
+ * Reports a local replica that lacks the last writes of the owner, the node that started the
+ * service last. The owner's report decides, because it knows best whether its writes arrive here.
  */
 function copyChecks({node}: Engine, service: ServiceRuntime): readonly AgedCheck[] {
   // A replica at the other site, for which the primary never waits, is not expected to be current.
@@ -162,8 +163,10 @@ function placementChecks(engine: Engine, {config}: ServiceRuntime): readonly Age
   const {placement} = config;
   if (isPlain(placement)) return [];
   const found = {about: 'placement', word: 'not-ready', ageMs: 0} as const;
-  // Services named in `hard_affinity` are taken over too, so they need not run here yet. Likewise,
-  // it is no fault that the primary's node has no standby, and a standby reports its own faults.
+  // Leave out the rules that need not hold yet (`awaited`). Services named in `hard_affinity` are
+  // taken over too, so they need not run here now. `hardStandby` names services whose standby must
+  // run on the same node. It is no fault that the primary's node has no such standby, and a standby
+  // reports its own faults.
   const awaited = [...placement.hardAffinity, ...(placement.hardStandby ?? [])];
   const barred = whyAffinityForbids(engine, config, engine.node, awaited);
   if (barred !== null) return [{...found, detail: barred}];
@@ -181,6 +184,8 @@ function whyDependencyWouldBeLost(engine: Engine, {name, placement}: ServiceConf
     if (engine.byName.get(other)?.config.nodes.includes(engine.node) === true) continue;
     return `hard_affinity requires ${other}, which is not configured for ${engine.node}`;
   }
+  // A parent on the owner's node (`active`) fails with that node. It must be able to fail over too,
+  // so it must not be required on one particular `node`.
   for (const text of active === null ? [] : placement.parents) {
     const {service: other, node} = parentOf(text);
     if (upNode(engine, other) !== active) continue;

@@ -1,7 +1,12 @@
 /**
  * Collects the faults that probes find. In a running service these are resources that are broken,
  * do not answer or do not work. In a stopped service they are resources that are still up. Each
- * fault becomes an alarm. This file does not start or stop anything, which is the job of repair.ts.
+ * fault becomes an alarm, unless it is only a `note`. This file does not start or stop anything,
+ * which is the job of repair.ts.
+ *
+ * A *probe* checks the state of the service's resources, and a `rid` is the id of a resource.
+ * `service.plan` is a running action on the whole service, and `service.sidePlan` one on individual
+ * resources.
  */
 
 import {countsAtAll} from '../../failover/merge-probes.ts';
@@ -37,6 +42,8 @@ export function noteHealth(engine: Engine, service: ServiceRuntime, probe: Servi
     const {rid, detail, removal} = seen;
     const known = service.faults.find((one) => one.rid === rid && one.kind === kind);
     const sinceMs = known?.sinceMs ?? engine.nowMs;
+    // A probe may repeat a resource's earlier result. Only a result that has just arrived is
+    // counted.
     const isFresh = service.checks.get(rid)?.atMs === engine.nowMs;
     const probeCount = (known?.probeCount ?? 0) + (isFresh ? 1 : 0);
     const way = removal === undefined ? {} : {removal};
@@ -56,11 +63,13 @@ function kindOf(service: ServiceRuntime, seen: ResourceProbe): FaultKind | null 
   const {state, stoppedByOperator} = service;
   if (stoppedByOperator.has(seen.rid) || !seen.verifiable) return null;
   if (seen.state === 'down' && !isWanted(service, seen.rid)) return null;
+  // `countsAtAll` is false for a resource that does not affect the state of the service.
   const isUnclear = countsAtAll(seen) && seen.state === 'unknown';
   // If it is unknown whether the service runs here, no other node starts the service. A resource
   // with an unclear probe result then blocks the service, so report that resource as a fault.
   if (state === 'UNKNOWN') return isUnclear ? 'unknown' : null;
   if (state !== 'STARTED' && state !== 'FROZEN_START') return null;
+  // The resource has failed, is up but unusable (`isUnfit`), or was taken by another node (`lost`).
   if (isDead(seen) || isUnfit(seen) || seen.lost === true) return 'broken';
   if (isUnclear) return 'unknown';
   return seen.impaired === true ? 'impaired' : null;
@@ -117,5 +126,6 @@ function severityOf(
   // broken resource stays critical, because a freeze does not mean that the service should be down.
   const isFrozen = (freeze ?? engine.facts.frozen ?? engine.facts.clusterFrozen) !== null;
   const isMild = kind === 'impaired' || (isFrozen && kind !== 'broken');
+  // `idleBy` is `optional` for a resource that the service can run without.
   return isMild || idleBy === 'optional' ? 'warning' : 'critical';
 }

@@ -67,8 +67,8 @@ export function repairStateOf(
 }
 
 /**
- * Returns how many times the resource may still be restarted here, and when the next restart is
- * allowed.
+ * Returns the same as `repairStateOf`, with a type that has only the policy and the restart
+ * figures.
  */
 export function restartsOf(
   engine: Engine,
@@ -82,7 +82,8 @@ export function restartsOf(
 export function countRestart(engine: Engine, service: ServiceRuntime, rid: ResourceId): void {
   const {count} = repairStateOf(engine, service, rid);
   const known = service.checks.get(rid);
-  // `hasFailed` stays false while these are only the initial starts of a standby resource.
+  // `hasFailed` records that the resource has really failed. It stays false while the counted
+  // attempts are only the initial starts of a standby resource, which has not been up yet.
   const hasFailed =
     isRunning(service) || known?.wasUp === true || service.restarts.get(rid)?.hasFailed === true;
   service.restarts.set(rid, {count: count + 1, atMs: engine.nowMs, hasFailed});

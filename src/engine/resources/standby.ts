@@ -10,6 +10,10 @@
  *
  * `service.plan` is a running action on the whole service, and `service.sidePlan` one on individual
  * resources. `service.stoppedByOperator` lists the resources that an operator has stopped.
+ *
+ * A *probe* checks which resources are up, and a `rid` is the id of a resource. This file also
+ * stops the standby resources, when the daemon shuts down or an operator stops the service with
+ * `--force`.
  */
 
 import type {PlanOutcome} from '../../failover/types.ts';
@@ -41,14 +45,8 @@ import {pauseAfter} from '../service/retry-pace.ts';
 export function startStandbyResources(engine: Engine, service: ServiceRuntime): void {
   const standby = standbyOf(service);
   const {probe, plan, sidePlan, probes} = service;
-  if (
-    standby.length === 0 ||
-    probe === null ||
-    probes.isRunning ||
-    plan !== null ||
-    sidePlan !== null
-  )
-    return;
+  const isBusy = probes.isRunning || plan !== null || sidePlan !== null;
+  if (standby.length === 0 || probe === null || isBusy) return;
   // Start nothing if, for example, the service is frozen or this node is drained.
   if (forbidden(engine, service) !== null) return;
   resetAttemptsOnNewStart(engine, service, standby);
@@ -84,12 +82,14 @@ function nextTryMs(engine: Engine, service: ServiceRuntime, rid: ResourceId): nu
   const {left, dueMs} = restartsOf(engine, service, rid);
   const known = service.restarts.get(rid);
   // If the last start left the program running but failing its check, another start would probably
-  // do the same, so use the longest pause.
+  // do the same, so use the longest pause. A service with a primary and standbys (`hasRoles`) is
+  // exempt from this.
   const wouldFailAgain = service.checks.get(rid)?.isAiling === true && !wasUp(service, rid);
   if (wouldFailAgain && known !== undefined && !hasRoles(service.config)) {
     return known.atMs + (service.config.retry ?? retryDefaults).retryDelayMaxMs;
   }
   if (left > 0 || known === undefined) return dueMs;
+  // No restarts are left, so back off. The first two attempts do not lengthen the pause.
   return Math.max(
     dueMs,
     known.atMs + pauseAfter(Math.max(0, known.count - 2), service.config.retry),
@@ -98,6 +98,7 @@ function nextTryMs(engine: Engine, service: ServiceRuntime, rid: ResourceId): nu
 
 /**
  * Resets the standby resources' count of start attempts when another node has started the service.
+ * To notice that, it keeps the name of the node that runs the service in `service.activePeer`.
  */
 function resetAttemptsOnNewStart(
   engine: Engine,
@@ -115,8 +116,9 @@ function resetAttemptsOnNewStart(
 }
 
 /**
- * Starts the standby resources `due`, if the state machine permits it. Standby resources that must
- * be restarted together with one of them (its `followers`) are included.
+ * Starts the standby resources `due` if the ownership rules permit it (`askPermit`), and counts the
+ * attempt as a restart. Standby resources that must be restarted together with one of them (its
+ * `followers`) are included.
  */
 function startStandby(engine: Engine, service: ServiceRuntime, due: readonly ResourceId[]): void {
   const answered = askPermit(
@@ -160,10 +162,10 @@ export function stopStandby(engine: Engine, service: ServiceRuntime): void {
 }
 
 /**
- * Called before the standby resources are stopped. Another action on individual resources may still
- * be running. If that action is a start, it is cancelled. If it is a stop, it runs to its end,
+ * Clears the way for a stop of the standby resources, if another action on individual resources is
+ * still running. If that action is a start, it is cancelled. If it is a stop, it runs to its end,
  * because it may be marking a replica as outdated. In both cases, the command that requested the
- * action gets its response now.
+ * action (its `order`) gets its response now.
  */
 function settleRunningAction(
   engine: Engine,
@@ -188,8 +190,10 @@ function settleRunningAction(
  */
 export function forceStandby(engine: Engine, service: ServiceRuntime): void {
   for (const rid of standbyOf(service)) service.stoppedByOperator.add(rid);
-  // A promotable instance is not marked as stopped by the operator, because the freeze already
-  // keeps it down. It then starts again on every node when the service does.
+  // The `instance` part of a promotable resource is the program that runs on every node, as the
+  // primary or as a standby. If the service is frozen, that part is not marked as stopped by the
+  // operator, because the freeze already keeps it down. It then starts again on every node when the
+  // service does.
   for (const {rid, part} of service.config.resources) {
     if (part !== 'instance' || service.freeze === null) continue;
     service.stoppedByOperator.delete(rid);

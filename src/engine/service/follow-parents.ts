@@ -4,6 +4,7 @@
  * implements the child's side of that ordering, and children-first.ts implements the parent's side.
  *
  * In this file, `service` is always the child, and a `tie` is its dependency on one parent.
+ * `reading` holds what this step of the engine knows about the other nodes and the leases.
  */
 
 import {tiesToParents} from '../../config/service/order.ts';
@@ -68,6 +69,8 @@ export function followParents(
 export function resumeChild(engine: Engine, service: ServiceRuntime, reading: TurnEvidence): void {
   if (service.resumes !== true) return;
   const {config} = service;
+  // A node at the disaster recovery site never starts a service automatically. A service with
+  // `flex` runs on several nodes, so an instance elsewhere does not replace the one here.
   const startsByRule = config.orchestrate === 'ha' && !isDisasterNode(config, engine.node);
   const isElsewhere = config.flex === undefined && upNode(engine, config.name) !== null;
   if (startsByRule || isElsewhere) {

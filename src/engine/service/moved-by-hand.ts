@@ -6,6 +6,10 @@
  *
  * To find out where the service runs, the daemons probe it again, because an earlier report could
  * be from before the move.
+ *
+ * A *probe* checks whether the service's resources are up. `service.reprobe` tracks the requests
+ * for a new probe, and its field `owed` is set while this node has yet to run one. A service with
+ * `flex` runs on several nodes at once, so the other nodes are not asked where it has gone.
  */
 
 import type {ServiceProbe} from '../../failover/types.ts';
@@ -118,7 +122,8 @@ export function awaitOtherProbes(
 /**
  * Returns true while the other nodes are checking whether they run a frozen service that is
  * completely down here. Such a service has probably been moved by hand, so no alarm is raised until
- * they have answered.
+ * they have answered. This function also sends the request to them if necessary, and schedules an
+ * early probe on this node.
  */
 export function isBeingLocated(
   engine: Engine,

@@ -3,6 +3,10 @@
  * in progress. Scripts, containers and the like on this host still know it by its old name
  * (`startedAs`), so that name is used for them until the service is down. See
  * state/renamed-services.ts.
+ *
+ * The *epoch* counts the service's starts, like a term in Raft. A peer's `claim` is its last report
+ * about the service. The *inventory* lists the resources that this node has started, and *triggers*
+ * are the user's scripts that run around an action.
  */
 
 import {
@@ -39,6 +43,8 @@ export function renameService(engine: Engine, service: ServiceRuntime, next: Ser
   engine.byOldName.set(from, service).set(service.startedAs.name, service);
   engine.byName.delete(from);
   engine.byHash.delete(service.hash);
+  // Keep the removed nodes in `nodes`, because they may still run the service. `listed` has only
+  // the configured ones.
   service.config = {...next, nodes: [...new Set([...next.nodes, ...service.config.nodes])]};
   renameInventory(engine, service, {from, next});
   service.hash = hashName(to);
@@ -125,6 +131,8 @@ export function followFolders(engine: Engine, proposed: ClusterConfig): void {
     const service = engine.byName.get(name)!;
     const rename = renames.get(name);
     if (rename === undefined && service.inventory.moving === null) continue;
+    // `inventory.moving` records the proposed rename. If that is no longer proposed, `next` is
+    // undefined, and the original triggers are restored.
     const next = proposed.services.find((one) => one.name === rename?.to);
     const moved = triggers && (next ? withFolderMoved(triggers, next, rename!) : triggers);
     service.config = {...service.config, ...(moved && {triggers: moved})};
@@ -140,6 +148,7 @@ export function adoptNewNameIfDown(engine: Engine, service: ServiceRuntime): voi
   if (service.startedAs === null) return;
   const {state, config, probe} = service;
   if (!isDown(state) && state !== 'START_READY') return;
+  // Wait while an action of this daemon, or one left by the previous daemon, may be running.
   if ((service.plan ?? service.sidePlan ?? service.leftover ?? service.interrupted) !== null)
     return;
   // Standby resources run even while the service is down, and may still use the old name.
@@ -196,6 +205,7 @@ export function findNameConflict(
       ];
     }
     const other = engine.byOldName.get(name);
+    // A new name also conflicts with another service that still runs under it as its old name.
     if (other?.startedAs?.name !== name || engine.byName.has(name)) continue;
     const holder = other.config.name;
     if (holder === from) continue;

@@ -2,6 +2,9 @@
  * Checks the local server's client environment, that is, the authentication rules, settings,
  * libraries and certificates on which clients depend. The primary checks its own and publishes it,
  * and a standby compares its own with the published one (see rules/client-environment.ts).
+ *
+ * `here` is the running local server, and an `offer` is the client environment that a server
+ * provides.
  */
 
 import {X509Certificate} from 'node:crypto';
@@ -75,6 +78,7 @@ async function inspectEnvironment(server: Server, here: Postmaster): Promise<Ins
     certified: namesValidFor(facts.certificate, serviceAddresses(server)),
     addresses: addressesOf(server),
   };
+  // PostgreSQL shows a line of pg_hba.conf that it cannot parse as a rule without a type.
   const bad = facts.rules.find(({type}) => type === null);
   const fault =
     loading ??
@@ -143,9 +147,9 @@ async function missingFile(
 
 /**
  * Starts the primary's review of its own files in the background if one is due, and publishes the
- * result for the standbys. Returns the fault that the previous review found, so the probe never
- * waits. `isUrgent` means that one of ha's settings is not active, and `loaded` is the time of the
- * last reload.
+ * result for the standbys. Returns the fault that the previous review found, so the probe (the
+ * periodic health check) never waits. `isUrgent` means that one of ha's settings is not active, and
+ * `loaded` is the time of the last reload.
  */
 export function reviewInBackground(
   server: Server,
@@ -206,6 +210,8 @@ export async function whyClientsWouldFail(
   // a library is missing here. An inserted row might define the first function that uses that
   // library.
   const isThorough = missingLibraries.length > 0 || context.isForMove === true;
+  // Check what each database needs from this host. `changeKey` changes when a database must be
+  // inspected again.
   const databases = found.facts.databases.map(({oid, name, stamp}): Database => ({
     name,
     changeKey: `${oid} ${stamp} ${missingLibraries.length}`,

@@ -1,6 +1,10 @@
 /**
  * Reads and writes the files in the data directory, and the files that ha generates for the server
  * in its runtime directory.
+ *
+ * The *primary marker* (`mark`) is a file that ha writes into the data directory of a primary
+ * (rules/primary-marker.ts). The *managed* (`carried`) files are the service's `settings_file`,
+ * `hba_file` and `ident_file`, which ha copies into the runtime directory (`server.folder`).
  */
 
 import * as fs from 'node:fs';
@@ -101,6 +105,7 @@ export async function seemsStandby(server: Server): Promise<boolean> {
 /** Overwrites the primary marker in place, and flushes it to disk. */
 export async function writeMark(server: Server, mark: PrimaryMarker): Promise<void> {
   const marker = `"$1/${primaryMarkerFile}"`;
+  // The redirection `1<>` opens the file without truncating it.
   const script = `printf %s "$2" 1<>${marker} && sync ${marker} "$1"`;
   await server.run(['sh', '-c', script, 'sh', server.resource.data, markText(mark)]);
 }
@@ -202,6 +207,7 @@ export const standInFile = ({folder}: Server): string => `${folder}/stand-in.con
  * are omitted, because a reference to one would make every reload fail.
  */
 function copiesOf({resource: {carried}, folder}: Server): Copies {
+  // `both` is the file that includes `config_file` and then the copy of `settings_file`.
   const names = (['both', 'hba', 'ident'] as const).filter(
     (name) => carried !== undefined && (name === 'both' || carried[name] !== undefined),
   );
@@ -234,17 +240,17 @@ export const readSettings = (server: Server): string => textOf(settingsFile(serv
  */
 export function writeSettings(server: Server, wanted: SettingsInputs): boolean {
   server.throwIfCancelled();
-  // The address is stored with the other inputs, because a change of address would restart
-  // streaming.
-  const course = {...(wanted.follows && {via: server.hostOf(wanted.follows)}), ...wanted};
+  // `follows` is the primary from which a standby streams. Its address (`via`) is stored with the
+  // other inputs, because a change of address would restart streaming.
+  const inputs = {...(wanted.follows && {via: server.hostOf(wanted.follows)}), ...wanted};
   const before = readSettings(server);
   const {memory} = server;
-  memory.lastSettingsInputs = course;
+  memory.lastSettingsInputs = inputs;
   const plain = settingsText(server, {
     hasFailoverSlots: hasFailoverSlotsIn(before),
     senderTimeoutMs: memory.senderTimeoutMs,
     copies: copiesOf(server),
-    ...course,
+    ...inputs,
   });
   const standIn = standInFile(server);
   const text = withStandIn(plain, fs.existsSync(standIn) ? standIn : null);
@@ -296,6 +302,7 @@ export function put(path: string, text: string, onlyReader: number | null): void
   fs.renameSync(draft, path);
 }
 
+/** Creates a directory if necessary, and lets every user read it. */
 function makeOpenFolder(path: string): void {
   fs.mkdirSync(path, {recursive: true});
   fs.chmodSync(path, 0o755);

@@ -24,6 +24,7 @@ const heldBytesMax = 16 * 2 ** 20;
  */
 const delayedBytesMax = 256 * 2 ** 20;
 
+/** The advice for the operator, for each cause that can block replay. */
 const heldBy = {
   reader: 'a query there holds that up: end it, or lower max_standby_streaming_delay',
   delay: 'recovery_min_apply_delay holds that up: lower it, or list the node in drpnodes',
@@ -53,15 +54,18 @@ export async function slowReplay(server: Server, here: Postmaster): Promise<Read
   const first = await ask();
   const sinceMs = performance.now();
   // A standby at the other site may be delayed on purpose.
-  const isFar = isAcross(server.context.service, server.node, server.remotePrimary!);
+  const isAtOtherSite = isAcross(server.context.service, server.node, server.remotePrimary!);
   let last = first;
-  const isSoon = ({received, replayed, awaits}: Replay): boolean =>
+  // Replay is no obstacle if it has reached what had arrived at the first query, if it waits for
+  // more WAL, or if a promotion would remove what blocks it and the backlog is tolerable.
+  const isTolerable = ({received, replayed, awaits}: Replay): boolean =>
     replayed >= first.received ||
     awaits === 'wal' ||
-    (awaits === 'delay' && (isFar || received - replayed <= delayedBytesMax)) ||
+    (awaits === 'delay' && (isAtOtherSite || received - replayed <= delayedBytesMax)) ||
     (awaits === 'reader' && received - replayed <= heldBytesMax);
-  if (isSoon(first) || (await server.until(watchMs, async () => isSoon((last = await ask())))))
-    return null;
+  if (isTolerable(first)) return null;
+  if (await server.until(watchMs, async () => isTolerable((last = await ask())))) return null;
+  // Estimate the time for the backlog from the observed rate. Without progress it is infinite.
   const bytes = last.received - last.replayed;
   const needsMs = (bytes / (last.replayed - first.replayed)) * (performance.now() - sinceMs);
   if (needsMs <= replayMsMax) return null;

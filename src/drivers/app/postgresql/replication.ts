@@ -1,6 +1,9 @@
 /**
  * Maintains what a standby needs on the primary, namely the replication role, and a physical slot
  * that retains its WAL.
+ *
+ * `own` is the status of the server `here`, on which the SQL runs. WAL positions are byte offsets,
+ * and `server.others` are the service's other nodes.
  */
 
 import {createHash, createHmac, pbkdf2} from 'node:crypto';
@@ -55,9 +58,12 @@ export async function holdSlot(
   [name, to]: readonly [string, number | null],
 ): Promise<void> {
   const from = own.slots[name];
+  // A slot cannot be advanced beyond the WAL that a primary has flushed or a standby has replayed.
+  const furthest = own.writes ? own.position : own.applied;
+  // `from` is undefined if the slot does not exist, and null if it retains no WAL.
   if (to === null) await dropSlots(server, here, from === undefined ? [] : [name]);
   else if (typeof from !== 'number') await server.sql(here, renew([name]));
-  else if (from < Math.min(to, own.writes ? own.position : own.applied))
+  else if (from < Math.min(to, furthest))
     await server.sql(here, [`select pg_replication_slot_advance('${name}', '${lsnOf(to)}')`]);
 }
 
@@ -97,8 +103,8 @@ export async function limitSlots(server: Server, here: Target, own: PgStatus): P
 }
 
 /**
- * Drops the slots of nodes that have left the service. Only the slots in `slotsFile` are dropped,
- * because a user's slot could also have a name that starts with `ha_`.
+ * Drops the slots of nodes that have left the service, and updates `slotsFile`. Only the slots in
+ * that file are dropped, because a user's slot could also have a name that starts with `ha_`.
  */
 export async function dropFormerSlots(server: Server, here: Target, own: PgStatus): Promise<void> {
   const {run} = server.memory;
@@ -117,7 +123,7 @@ export async function dropFormerSlots(server: Server, here: Target, own: PgStatu
 
 /**
  * Creates the replication role, or updates its password. The role is also granted the functions
- * that pg_rewind calls.
+ * that pg_rewind calls. As a side effect, the password is written to the `pgpass` file.
  */
 export async function ensureReplicationRole(
   server: Server,
@@ -125,8 +131,11 @@ export async function ensureReplicationRole(
   own: PgStatus,
 ): Promise<void> {
   const verifier = await verifierOf(await writePgpass(server), own.system);
+  // `login` is a checksum of the role's stored password, so a match means that nothing has changed.
   if (own.login === sha256(verifier).toString('hex')) return;
   const role = `"${server.resource.replicationUser}"`;
+  // Keep the verifier out of the server's log, and do not wait for a standby, which may be unable
+  // to log in yet.
   const quiet = `set log_statement = none; set log_min_error_statement = panic;
     set log_min_duration_statement = -1; set synchronous_commit = local`;
   const change = `begin read write;

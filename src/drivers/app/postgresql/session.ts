@@ -19,6 +19,7 @@ export interface Local {
   readonly database?: string;
 }
 
+/** A TCP connection to another node's server. */
 export interface Remote {
   readonly user: string;
   readonly host: string;
@@ -65,11 +66,14 @@ export function stateOf(error: unknown): string | null {
   return error instanceof pg.DatabaseError ? (error.code ?? null) : null;
 }
 
+/** A connection that has logged in. It keeps the frequent statements prepared. */
 export class Session {
   readonly kind: Kind;
   readonly #client: pg.Client;
   readonly #socket: Socket;
-  readonly #names = new Map<string, string>();
+  /** The name of the prepared statement for each command that begins with `preparedPrefix`. */
+  readonly #statementNames = new Map<string, string>();
+  /** How many bytes have arrived since the last command was sent. */
   #bytes = 0;
 
   /**
@@ -86,8 +90,11 @@ export class Session {
       new Session(socket, place, {kind, hasTls}).#logIn(signal);
     if ('path' in place) return logIn(await connectAs(place, signal), false);
     return logIn(reached ?? (await reach(place, signal)), true).catch(async (first: unknown) => {
-      if (signal.aborted || (stateOf(first) ?? states.notAdmitted) !== states.notAdmitted)
-        throw first;
+      // Try again without TLS if the error did not come from the server, as when it does not
+      // support TLS, or if pg_hba.conf has rejected the login.
+      const state = stateOf(first);
+      const mayWorkWithoutTls = state === null || state === states.notAdmitted;
+      if (signal.aborted || !mayWorkWithoutTls) throw first;
       return logIn(await reach(place, signal), false);
     });
   }
@@ -121,8 +128,8 @@ export class Session {
     this.#client = new pg.Client(config);
     this.#client.on('error', () => this.close());
     const {connection} = this.#client;
-    this.#guard(socket);
-    connection.on('sslconnect', () => this.#guard(connection.stream));
+    this.#protectStream(socket);
+    connection.on('sslconnect', () => this.#protectStream(connection.stream));
   }
 
   get isOpen(): boolean {
@@ -136,11 +143,16 @@ export class Session {
   async ask(command: string, signal: AbortSignal): Promise<string> {
     this.#bytes = 0;
     // The replication protocol does not support prepared statements.
-    if (command.startsWith(preparedPrefix) && this.kind === 'ordinary' && !this.#names.has(command))
-      this.#names.set(command, `ha${this.#names.size}`);
-    const query = {text: command, name: this.#names.get(command), rowMode: 'array' as const};
+    const shouldPrepare = command.startsWith(preparedPrefix) && this.kind === 'ordinary';
+    if (shouldPrepare && !this.#statementNames.has(command))
+      this.#statementNames.set(command, `ha${this.#statementNames.size}`);
+    const query = {
+      text: command,
+      name: this.#statementNames.get(command),
+      rowMode: 'array' as const,
+    };
     const answer = this.#client.query<(string | null)[]>(query);
-    const results = [await this.#heed(answer, signal)].flat();
+    const results = [await this.#awaitUnlessAborted(answer, signal)].flat();
     return results.flatMap(({rows}) => rows.map((row) => `${row.join('|')}\n`)).join('');
   }
 
@@ -155,7 +167,7 @@ export class Session {
 
   async #logIn(signal: AbortSignal): Promise<Session> {
     try {
-      await this.#heed(this.#client.connect(), signal);
+      await this.#awaitUnlessAborted(this.#client.connect(), signal);
       if (this.kind !== 'physical') await this.ask(newerOptions, signal);
       return this;
     } catch (error) {
@@ -167,7 +179,7 @@ export class Session {
   }
 
   /** Waits for `work`, but destroys the connection and rejects if the signal is aborted. */
-  async #heed<Value>(work: Promise<Value>, signal: AbortSignal): Promise<Value> {
+  async #awaitUnlessAborted<Value>(work: Promise<Value>, signal: AbortSignal): Promise<Value> {
     const end = Promise.withResolvers<never>();
     const cut = (): void => {
       end.reject(signal.reason);
@@ -184,7 +196,7 @@ export class Session {
    * Limits the size of responses, and catches exceptions from the pg library's data listener. That
    * listener throws on a message that it does not know, such as a Kerberos request.
    */
-  #guard(stream: Duplex): void {
+  #protectStream(stream: Duplex): void {
     const emit = stream.emit.bind(stream);
     stream.on('error', () => undefined); // The library reports it, once it listens.
     stream.emit = (name: string, ...values: unknown[]): boolean => {
@@ -201,6 +213,7 @@ export class Session {
   }
 }
 
+/** Builds an error that looks as if the server had sent it, with the SQLSTATE `code`. */
 function refusal(code: string, message: string): Error {
   return Object.assign(new pg.DatabaseError(message, 0, 'error'), {code});
 }

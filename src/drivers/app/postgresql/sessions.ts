@@ -9,11 +9,14 @@ import {endsSession, states} from './rules/sqlstates.ts';
 import type {Route} from './route.ts';
 import {Session, stateOf, type Kind, type Local, type Remote} from './session.ts';
 
+/** The local server, or another node's. For the latter, `route` chooses among its addresses. */
 export type Place = Local | (Omit<Remote, 'host'> & {readonly node: string; readonly route: Route});
 
+/** A query, which consists of commands that run in one session. */
 export interface Question {
   readonly commands: readonly string[];
   readonly signal: AbortSignal;
+  /** True if later queries should not wait for this one. */
   readonly isLong: boolean;
   /** The required kind of connection, or undefined if any kind will do. */
   readonly kind?: Kind | undefined;
@@ -35,9 +38,12 @@ const remoteMsMax = 60_000;
 
 export class Sessions {
   readonly #place: Place;
+  /** The idle connections, the most recently used one last. Some may have been closed. */
   #free: Session[] = [];
+  /** The remote connections that have exceeded `remoteMsMax`, and are closed after their query. */
   readonly #old = new WeakSet<Session>();
   #isClosed = false;
+  /** The most recent short query. The next query waits for it, for at most `turnMs`. */
   #last: Promise<unknown> = Promise.resolve();
 
   constructor(place: Place) {
@@ -60,8 +66,8 @@ export class Sessions {
     const kept = isFresh ? undefined : this.#take(kind);
     const session = kept ?? (await this.#open(signal, kind));
     const answers: string[] = [];
-    // Such a session is not reused, because the next query must not inherit a setting or a
-    // transaction.
+    // A session that runs `set` or `begin` is not reused, because the next query must not inherit a
+    // setting or a transaction.
     const changesSession = commands.some((one) => /^\s*(?:set|begin)\b/i.test(one));
     try {
       for (const command of commands) answers.push(await session.ask(command, signal));
@@ -89,6 +95,7 @@ export class Sessions {
     for (const one of this.#free) if (one.kind === 'replication') one.close();
   }
 
+  /** Closes the idle connections now, and the busy ones when their queries end. */
   close(): void {
     this.#isClosed = true;
     this.drop();
@@ -99,6 +106,7 @@ export class Sessions {
     for (const one of this.#free) one.close();
   }
 
+  /** Removes an idle connection from the pool. Without `kind`, an ordinary one is preferred. */
   #take(kind?: Kind): Session | undefined {
     const open = this.#free.filter((one) => one.isOpen);
     // The most recently used connection has the prepared plans of the frequent queries.
@@ -108,6 +116,7 @@ export class Sessions {
     return taken;
   }
 
+  /** Returns a connection to the pool, or closes it if it may not be used again. */
   #keep(session: Session): void {
     if (this.#isClosed || this.#old.has(session)) session.close();
     this.#free = [...this.#free, session].filter((one) => one.isOpen);

@@ -3,6 +3,10 @@
  * server can parse pg_hba.conf, so this creates an empty scratch cluster. That server runs in
  * single-user mode, so no client can connect. It never gets the user's settings, because they could
  * make it write to the real archive.
+ *
+ * `resource.carried` holds the paths of the managed files, and `texts` their contents. The scratch
+ * directory has one file for each, named `settings`, `hba` and `ident`. This file also finds the
+ * changed settings that need a restart (`needingRestart`).
  */
 
 import {printable} from '../../../base/host/output.ts';
@@ -16,8 +20,9 @@ import type {Postmaster} from './postmaster.ts';
 import {asPgFailure, PgFailure, type Server} from './server.ts';
 
 /**
- * Returns the errors in the files, each prefixed with its file and line. Throws if PostgreSQL
- * cannot perform the validation.
+ * Returns the errors in the files, each prefixed with its file and line. `sources` are the nodes'
+ * IP addresses, whose logins pg_hba.conf must not reject. Throws if PostgreSQL cannot perform the
+ * validation.
  */
 export async function faultsOf(
   server: Server,
@@ -66,6 +71,7 @@ async function inScratch<Value>(
       });
     return await work(folder);
   } finally {
+    // The cleanup has its own time limit and signal, so that it also runs after a cancellation.
     const lasting = server.forBackground(10_000, new AbortController().signal);
     await lasting.run(['rm', '-rf', folder]).catch(asPgFailure);
   }
@@ -77,6 +83,7 @@ async function loadingFaults(server: Server, folder: string, {settings: text}: C
   const {programs, carried} = server.resource;
   const tried = `${folder}/settings`;
   const words = [...trialWords(tried), '-c', 'lc_messages=C', '-c', 'log_min_messages=warning'];
+  // The script prints only the error output, adds the line `loads` on success, and never fails.
   const script = '"$@" 2>&1 >/dev/null && echo loads; :';
   const output = await server.run(['sh', '-c', script, 'sh', `${programs}/postgres`, ...words]);
   if (/^loads$/m.test(output)) return [];
@@ -88,6 +95,9 @@ interface Failure {
   readonly error: string;
 }
 
+/**
+ * The scratch server's report. `rules` are the valid lines of pg_hba.conf, and `hba` its errors.
+ */
 interface Read {
   readonly rules: readonly Rule[];
   readonly hba: readonly Failure[];
@@ -111,6 +121,7 @@ async function parseInScratchCluster(server: Server, folder: string): Promise<Re
       'databases', database, 'users', user_name, 'address', address, 'mask', netmask,
       'method', auth_method) from pg_hba_file_rules where type is not null),
     'libraryFolder', (select setting from pg_config where name = 'PKGLIBDIR'))`;
+  // The result is hex-encoded, so that it is easy to find in the output of single-user mode.
   const query = `select encode(convert_to(${facts}::text, 'SQL_ASCII'), 'hex') answer`;
   const files = ['-c', `hba_file=${folder}/hba`, '-c', `ident_file=${folder}/ident`];
   const words = ['--single', '-F', '-D', data, ...files, '-c', 'exit_on_error=on', 'template1'];
@@ -141,9 +152,8 @@ async function missingFiles(entries: readonly Entry[], libraryFolder: string) {
   const folders = ['$libdir', ...path].map((one) => one.replace(/^\$libdir/, libraryFolder));
   const faults: string[] = [];
   for (const {name, value, file, line} of last.values()) {
-    for (const library of /^(?:shared|session)_preload_libraries$/.test(name)
-      ? listIn(value)
-      : []) {
+    const isPreloadList = /^(?:shared|session)_preload_libraries$/.test(name);
+    for (const library of isPreloadList ? listIn(value) : []) {
       if (!(await hasLibrary(library, folders)))
         faults.push(`${file}:${line}: the library ${library} is missing: install its package`);
     }
@@ -175,6 +185,8 @@ export async function needingRestart(
     }
     return found;
   });
+  // Adding or removing `hba_file` or `ident_file` changes the file's path, which needs a restart.
+  // The server uses a managed file if that path is in ha's runtime directory (`server.folder`).
   const moved = (['hba', 'ident'] as const).filter(
     (kind) => (after[kind] !== undefined) !== running[`${kind}_file`]!.startsWith(server.folder),
   );

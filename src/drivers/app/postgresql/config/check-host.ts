@@ -1,5 +1,10 @@
 /**
  * Validates an `[app#N]` section with `type = postgresql` against PostgreSQL's files on this host.
+ *
+ * This file reads nothing itself. It examines a `DatabaseFact`, which holds what was found on the
+ * host for one data directory. `carried` names the managed files (`settings_file`, `hba_file` and
+ * `ident_file`) that `ha apply` distributes to every node, and `addresses` has one entry for each
+ * node of the service.
  */
 
 import type {ResourceBase} from '../../../../config/declare/base.ts';
@@ -28,6 +33,8 @@ interface Fault {
 
 /** Reports the problems with each database's password, settings, rules, data and systemd units. */
 export function checkDatabases(all: readonly Database[], facts: HostFacts, report: Report): void {
+  // Each section yields two resources, the server (`instance`) and its promotion (`primary`). Skip
+  // the second, so that each fault is reported once.
   for (const resource of all.filter(({part}) => part !== 'primary')) {
     const {rid, place, data} = resource;
     const fact = facts.databases?.get(data);
@@ -44,12 +51,14 @@ export function checkDatabases(all: readonly Database[], facts: HostFacts, repor
     }
     const faults = [
       ...settingFaults(resource, fact),
-      ...admissionFaults(resource, fact),
+      ...hbaFaults(resource, fact),
       ...dataFaults(resource, fact),
       ...carriedFaults(resource, fact),
     ];
-    // For a database that ha has already run, faults are only warnings. A mistake in its files must
-    // not keep the daemon from managing its services.
+    // A fatal fault is an error (`HA_CONF_DATABASE_UNFIT`) only if the data exists (it has a
+    // `major` version) and ha has not run it yet. For a database that ha has already run, faults
+    // are only warnings, because a mistake in its files must not keep the daemon from managing its
+    // services.
     const isNew = fact.major !== null && !fact.hasRun;
     for (const {message, hint, isFatal} of faults) {
       const code = isFatal && isNew ? 'HA_CONF_DATABASE_UNFIT' : 'HA_CONF_DATABASE';
@@ -77,33 +86,34 @@ export function unitsOf(data: string): readonly string[] {
 }
 
 /** Checks the value of one setting, and returns its fault or null. */
-type Judge = (value: string, resource: Database) => Fault | null;
+type SettingCheck = (value: string, resource: Database) => Fault | null;
 
-const unfit = (message: string, hint: string): Fault => ({message, hint, isFatal: true});
+const fatal = (message: string, hint: string): Fault => ({message, hint, isFatal: true});
 
 /**
  * Returns a check for a limit on WAL senders or slots. The standbys need one each, and `spare` is
  * the additional number that backups and health checks use.
  */
-function requireCapacity(spare: number): Judge {
+function requireCapacity(spare: number): SettingCheck {
   return (value, {addresses}) => {
     const needed = addresses.size - 1;
     const hint = 'Remove the line: ha then sets 32.';
-    if (Number(value) < needed) return unfit(`is too low for ${addresses.size} nodes`, hint);
+    if (Number(value) < needed) return fatal(`is too low for ${addresses.size} nodes`, hint);
     if (needed === 0 || !(Number(value) < needed + spare)) return null;
     return {message: 'leaves too little while a copy is fetched', hint};
   };
 }
 
-const unsafe: Judge = (value) =>
+const requireOn: SettingCheck = (value) =>
   isOn(value) ? null : {message: 'lets a power cut damage the database', hint: 'Remove the line.'};
 
-const leftover: Judge = (value) =>
+const requireNoRecoveryTarget: SettingCheck = (value) =>
   value === ''
     ? null
     : {message: 'is left from a recovery, and ha overrules it', hint: 'Remove the line.'};
 
-const judges: Readonly<Record<string, Judge>> = {
+/** The check for each PostgreSQL setting. Its message continues the text `name = 'value'`. */
+const settingChecks: Readonly<Record<string, SettingCheck>> = {
   port: (value, {port}) =>
     Number(value) === port
       ? null
@@ -112,29 +122,33 @@ const judges: Readonly<Record<string, Judge>> = {
           hint: 'Write the same port into that line, and into the key "port" of this section.',
         },
   wal_level: (value) =>
-    /^minimal$/i.test(value) ? unfit('allows no standby', 'Remove the line.') : null,
+    /^minimal$/i.test(value) ? fatal('allows no standby', 'Remove the line.') : null,
   max_wal_senders: requireCapacity(3),
   max_replication_slots: requireCapacity(0),
-  fsync: unsafe,
+  fsync: requireOn,
   unix_socket_directories: (value, {carried}) =>
-    carried && value === '' ? unfit('locks out the check of ha', 'Remove the line.') : null,
+    carried && value === '' ? fatal('locks out the check of ha', 'Remove the line.') : null,
   synchronous_commit: (value, {addresses}) =>
     addresses.size === 1 || isOn(value) || /^remote_apply$/i.test(value)
       ? null
       : {message: 'lets commits pass without a standby, so none takes over', hint: 'Write "on".'},
   listen_addresses: (value, {addresses}) =>
     addresses.size > 1 && listIn(value).every((one) => /^(?:localhost|127\.0\.0\.1|::1)$/.test(one))
-      ? unfit('keeps the other nodes out', "Write '*'.")
+      ? fatal('keeps the other nodes out', "Write '*'.")
       : null,
   ...Object.fromEntries(
-    ['', '_time', '_xid', '_lsn', '_name'].map((end) => [`recovery_target${end}`, leftover]),
+    ['', '_time', '_xid', '_lsn', '_name'].map((end) => [
+      `recovery_target${end}`,
+      requireNoRecoveryTarget,
+    ]),
   ),
 };
 
-function judged(resource: Database, entries: readonly Entry[]): readonly Fault[] {
+/** Checks the lines of the settings files. If a setting is repeated, only its last line counts. */
+function faultsInEntries(resource: Database, entries: readonly Entry[]): readonly Fault[] {
   const last = new Map(entries.map((entry) => [entry.name, entry]));
   return [...last.values()].flatMap(({file, line, name, value}) => {
-    const fault = Object.hasOwn(judges, name) ? judges[name]!(value, resource) : null;
+    const fault = Object.hasOwn(settingChecks, name) ? settingChecks[name]!(value, resource) : null;
     if (fault === null) return [];
     return [{...fault, message: `${file}:${line}: ${name} = '${value}' ${fault.message}`}];
   });
@@ -142,11 +156,12 @@ function judged(resource: Database, entries: readonly Entry[]): readonly Fault[]
 
 /** Returns an error text for each line with which the service cannot work. */
 export function unfitSettings(resource: Database, entries: readonly Entry[]): readonly string[] {
-  return judged(resource, entries).flatMap(({message, hint, isFatal}) =>
+  return faultsInEntries(resource, entries).flatMap(({message, hint, isFatal}) =>
     isFatal ? `${message}. ${hint}` : [],
   );
 }
 
+/** Reports the managed files that the section names, but that cannot be read. */
 function carriedFaults({carried = {}}: Database, fact: DatabaseFact): readonly Fault[] {
   return carriedKinds
     .filter((kind) => carried[kind] !== undefined && fact.carried?.[kind] === undefined)
@@ -156,12 +171,20 @@ function carriedFaults({carried = {}}: Database, fact: DatabaseFact): readonly F
     }));
 }
 
+/** Reports bad settings, and the error with which PostgreSQL refuses the files (`loading`). */
 function settingFaults(resource: Database, {entries, loading}: DatabaseFact): readonly Fault[] {
   const hint = 'Correct that, or PostgreSQL does not start and ignores each reload.';
-  return [...judged(resource, entries), ...(loading === null ? [] : [{message: loading, hint}])];
+  return [
+    ...faultsInEntries(resource, entries),
+    ...(loading === null ? [] : [{message: loading, hint}]),
+  ];
 }
 
-function admissionFaults(resource: Database, {admission}: DatabaseFact): readonly Fault[] {
+/**
+ * Reports the replication rules that pg_hba.conf (`admission`) lacks. A managed `hba_file` is not
+ * checked here.
+ */
+function hbaFaults(resource: Database, {admission}: DatabaseFact): readonly Fault[] {
   if (resource.carried?.hba !== undefined) return [];
   const rules = admission && rulesIn(admission.file, admission.text);
   if (rules === null || resource.addresses.size === 1) return [];
@@ -171,12 +194,15 @@ function admissionFaults(resource: Database, {admission}: DatabaseFact): readonl
   }));
 }
 
+/**
+ * Reports misplaced or missing tablespaces, and data of another major version than the programs.
+ */
 function dataFaults({data, programs}: Database, fact: DatabaseFact): readonly Fault[] {
   const faults = fact.tablespaces.flatMap(({link, target, exists}) => {
     if (`${target}/`.startsWith(`${data}/`)) {
       const why = 'lies in the data directory, so no copy can be fetched';
       const hint = `Stop PostgreSQL, move that folder out of it, and correct the link ${link}.`;
-      return [unfit(`the tablespace ${target} ${why}`, hint)];
+      return [fatal(`the tablespace ${target} ${why}`, hint)];
     }
     const message = `the tablespace ${target} is missing`;
     return exists ? [] : [{message, hint: `Mount it, or correct the link ${link}.`}];
@@ -184,5 +210,5 @@ function dataFaults({data, programs}: Database, fact: DatabaseFact): readonly Fa
   const {major, programsMajor} = fact;
   if (major === null || programsMajor === null || major === programsMajor) return faults;
   const message = `${data} is of PostgreSQL ${major}, but ${programs} has ${programsMajor}`;
-  return [...faults, unfit(message, 'Correct "data" or "programs".')];
+  return [...faults, fatal(message, 'Correct "data" or "programs".')];
 }

@@ -1,6 +1,8 @@
 /** Normalises and validates the replication user's password. */
 
+/** The non-ASCII spaces, which SASLprep replaces with an ordinary space. */
 const spaces = /[\u00a0\u1680\u2000-\u200b\u202f\u205f\u3000]/gu;
+/** The invisible characters, such as the soft hyphen, which SASLprep removes. */
 const invisible =
   /[\u00ad\u1806\u2060\ufeff]|\u034f|[\u180b-\u180d]|\u200c|\u200d|[\ufe00-\ufe0f]/gu;
 

@@ -5,6 +5,8 @@
  * - which error in its log explains why a standby is not streaming.
  *
  * A replica has a primary marker (`mark`) from its promotion until it follows another primary.
+ *
+ * The *replication record*, like Patroni's `/sync` key, names the last primary (`writer`).
  */
 
 import type {NodeName} from '../../../../base/common/ids.ts';
@@ -122,6 +124,7 @@ function hasDivergentTimeline(own: PgReplicaStatus, primary: PgReplicaStatus): b
 /** Returns true if `own` has replayed beyond the end of its timeline in the primary's history. */
 function isPastFork(own: PgReplicaStatus, primary: PgReplicaStatus): boolean {
   const ends = [...primary.history, {timeline: primary.timeline, end: primary.position}];
+  // If the primary's history lacks the timeline, -1 makes every position count as beyond its end.
   return own.applied > (ends.find(({timeline}) => timeline === own.timeline)?.end ?? -1);
 }
 
