@@ -216,7 +216,7 @@ export const defaultKeys = {
     {range: [0, 100], default: 1},
   ),
   restart: key.integer(
-    'An alias of `restarts`, for files from OpenSVC. If both are set, `restarts` wins.',
+    'An alias of `restarts`, for files from OpenSVC. If `[DEFAULT]` has both, `restarts` wins.',
     {
       range: [0, 100],
       otherwise: '`restarts`',
