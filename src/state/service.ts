@@ -227,6 +227,11 @@ export interface ServiceRuntime {
    */
   resumes?: boolean;
   /**
+   * When the guard began to stop the service, according to the notes that this daemon found at its
+   * start. It is -Infinity if the notes also show the end of that stop.
+   */
+  guardStopSinceMs?: number;
+  /**
    * True if the service was ever managed by release 0.3, on any node. This changes the default of
    * the key `parents_down`.
    */

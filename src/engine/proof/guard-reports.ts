@@ -62,6 +62,8 @@ export function onGuard(engine: Engine, report: GuardReport): void {
     const service = engine.byName.get(name);
     if (isSuspended === true && service !== undefined) noteSuspended(engine, service, endMs);
     else if (isDoomed) guard.doomed.add(name);
+    // The guard's note also says that the service must start again, but it may not have been saved.
+    if (service !== undefined && guard.doomed.has(name)) service.resumes = true;
   }
   // If a guard was running before, this one has replaced it.
   if (previousPid === null) return;
@@ -116,7 +118,10 @@ function onGuardAction(engine: Engine, report: GuardReport & {readonly kind: 'ne
   // The guard has ended the service or begun to, or has removed only its addresses (`unplugged`).
   service.lease.noteKilled(why);
   // A service that the guard ended while no daemon was running is also started again later.
-  if (date !== undefined && kind !== 'unplugged') service.resumes = true;
+  if (date !== undefined && kind !== 'unplugged') {
+    service.resumes = true;
+    service.guardStopSinceMs = kind === 'stopping' ? atMs : -Infinity;
+  }
   // The rest concerns a deadline that this daemon is still tracking.
   if (date !== undefined || endMs === undefined) return;
   markDirty(engine, service);

@@ -167,6 +167,8 @@ function actOnProbe(engine: Engine, service: ServiceRuntime, probe: ServiceProbe
     case 'STARTED':
       if (onResourceLost(engine, service, probe)) return;
       if (handleStopDuringFreeze(engine, service, probe)) return;
+      // A resource that the guard has stopped has not failed. The next evaluation stops the rest.
+      if (engine.guard.doomed.has(service.config.name)) return;
       if (probe.state !== 'down') service.reprobe.noteUp();
       // An adopted service (`isFound`) counts as properly started once no peer can be running it.
       if (service.announcement.isFound)

@@ -35,6 +35,7 @@ import {ranHere, sendEvent} from '../service/machine.ts';
 import {failedResourceProbes} from '../resources/dead-resources.ts';
 import {passOthers} from '../../ownership/instance.ts';
 import {mustStayUnknownWhileHeld} from '../inventory/effective-resources.ts';
+import {finishGuardStop} from '../resources/guard-stop.ts';
 import {stopIfLeftSuspended} from '../resources/suspension.ts';
 import {askWhereItIs, isUnderFreeze, stopRemainingResources} from '../service/moved-by-hand.ts';
 import {stopUnclear} from '../service/unclear.ts';
@@ -66,6 +67,7 @@ export function resolveUnknownState(
   if (finishInterrupted(engine, service, probe)) return;
   if (handleStrayPrimaryAtStartup(engine, service)) return;
   if (stopIfLeftSuspended(engine, service, probe)) return;
+  if (finishGuardStop(engine, service, probe)) return;
   if (resolveBrokenResources(engine, service, probe)) return;
   if (stopIfNeverStopped(engine, service, probe)) return;
   if (stopRemainingResources(engine, service, probe)) return;
