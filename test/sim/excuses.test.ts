@@ -244,32 +244,6 @@ describe('a reset of a node that is heard', () => {
   });
 });
 
-describe('a start by force after the repair', () => {
-  const text = (fault: string): string =>
-    `cluster; service db copies=postgresql; ${up}; ${fault}; run 30s; crash node1; repair-all`;
-  /** An engine that starts nothing by itself if its daemon began with a record. */
-  const idle: StepFunction = (engine, input, nowMs) => {
-    for (const one of engine.services) {
-      if (one.replica.record === null || !one.replica.mayHaveMissed()) continue;
-      one.config = {...one.config, orchestrate: 'no'};
-    }
-    return engineStep(engine, input, nowMs);
-  };
-  const twoRecords = 'kill-daemon node2; copy node2 cut; run 30s; copy node2 ok; run 30s';
-
-  it.each([
-    [null, 'two records', twoRecords],
-    ['L19', 'one record', 'copy node2 cut; run 30s; kill-daemon node2; copy node2 ok'],
-    [
-      'L19',
-      'two, and has caught up',
-      `${twoRecords}; start-daemon node2; run 9s; kill-daemon node2`,
-    ],
-  ])('breaks %s if the standby has missed %s', (broken, _title, fault) => {
-    expect(play(text(fault), idle, 20_000)).toEqual({broken});
-  });
-});
-
 it('excuses a skew that the status does not show only while the files differ', () => {
   // An engine that starts nothing, and takes its peer for skewed.
   const stuck: StepFunction = (engine, input, nowMs) => {

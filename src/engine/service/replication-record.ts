@@ -11,7 +11,8 @@
  *
  * Each time the service is evaluated on its primary, `maintainReplicationRecord` takes these steps:
  * 1. It checks that this node may write the next record (replication-writer.ts).
- * 2. It computes the quorum that the drivers' reports guarantee now (replication-quorum.ts).
+ * 2. It computes the quorum that the drivers' reports guarantee now (replication-quorum.ts), and
+ *    leaves out the standbys that have not received the current record (replication-gaps.ts).
  * 3. If that quorum differs from the record, or the record is not yet that of the current start, it
  *    publishes a new record. The record is saved, and sent in the heartbeats and to the heartbeat
  *    disks and the witness. The replaced quorum is added to `earlierQuorums`, because a peer that
@@ -56,6 +57,7 @@ import {noteStored, requestStoreRead} from '../proof/stored-records.ts';
 import {otherNodes, runs, updateCopyReport} from '../proof/copy-reports.ts';
 import {copyingOf} from './replication-status.ts';
 import {quorumOfFeed, intersectQuorums} from './replication-quorum.ts';
+import {quorumWithoutGaps} from './replication-gaps.ts';
 import {nextEpochAndWriter} from './replication-writer.ts';
 import {dropHarmlessEarlierQuorums} from './replication-earlier-quorums.ts';
 
@@ -167,9 +169,14 @@ function updateRecord(engine: Engine, service: ServiceRuntime, copying: Copying)
   const assumedUpToDate = record === null && copying.kind === 'scheduled' ? others : [];
   const base = isNewStart ? allOf(copies.start?.successors ?? assumedUpToDate) : record;
   const feeds = copying.feeds.filter(({kind}) => kind === copying.kind || kind === 'mirror');
-  const quorum = intersectQuorums(feeds.map((feed) => quorumOfFeed(engine, service, {feed, base})));
+  const reported = intersectQuorums(
+    feeds.map((feed) => quorumOfFeed(engine, service, {feed, base})),
+  );
   // Version 0 marks a record that was restored after a failed start.
   const isFirstOwnRecord = isNewStart || record.version === 0;
+  const quorum = isFirstOwnRecord
+    ? reported
+    : quorumWithoutGaps(engine, service, {record, reported});
   if (isFirstOwnRecord || !isSameQuorum(quorum, record)) {
     // A peer that has not seen the new record could still be promoted under the replaced one, so
     // remember the replaced quorum. If it is unknown, assume the worst case, in which each replica

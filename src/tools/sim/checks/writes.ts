@@ -5,7 +5,6 @@
  * - L20: a writer that has its disk or its witness goes on, whatever becomes of its only standby.
  */
 
-import {isNewer, type CopyRecord} from '../../../base/common/copy-record.ts';
 import type {NodeName} from '../../../base/common/ids.ts';
 import type {Command} from '../../../state/commands.ts';
 import type {Action} from '../actions.ts';
@@ -13,7 +12,6 @@ import type {Copy} from '../copies/copy.ts';
 import {commonOf, lackOf, origin, type Point} from '../copies/history.ts';
 import type {Client, Replication} from '../replication.ts';
 import type {DaemonEvent, Observer} from '../observer.ts';
-import type {DurableEffect} from '../storage.ts';
 import type {World} from '../world.ts';
 import {ByHand} from './by-hand.ts';
 import {Circumstances} from './circumstances.ts';
@@ -49,15 +47,6 @@ const forgotten: Excuse<ReadonlySet<NodeName>> = {
   covers: (nodes) => nodes.size > 0,
 };
 
-const outrun: Excuse<readonly number[]> = {
-  when:
-    'A synchronous standby of the last primary has missed two or more updates of the record of ' +
-    'up-to-date replicas, because its daemon was down. That looks like a restored state ' +
-    'directory, so `ha start --force` on that primary is needed, and must bring the service ' +
-    'back.',
-  covers: (missed) => missed.some((count) => count >= 2),
-};
-
 type Loss = 'old' | 'empty' | undefined;
 
 interface Traces {
@@ -83,7 +72,7 @@ export const untraced: readonly Excuse<Traces>[] = [
   },
 ];
 
-export const unwritten = [switchedOff, forgotten, outrun];
+export const unwritten = [switchedOff, forgotten];
 
 /** The other rules take each node to be able to start the service. */
 export function checksOfCopies(world: World, replication: Replication, report: Report) {
@@ -119,9 +108,6 @@ class Writes implements Observer, Client {
   readonly #forgetful = new Set<NodeName>();
   /** The nodes on which no daemon has run since their state directory was replaced. */
   readonly #replaced = new Set<NodeName>();
-  #record: CopyRecord | null = null;
-  /** How many records each node could not hear, since it last knew the newest and was sure. */
-  readonly #missed = new Map<NodeName, number>();
   /** When each node last was no healthy writer. */
   readonly #unfitMs = new Map<NodeName, number>();
 
@@ -156,20 +142,6 @@ class Writes implements Observer, Client {
     const isUnsaved = event === 'down' && this.#world.machine(node).storage.mode === 'full';
     if (isUnsaved && this.#needs(node)) this.#forgetful.add(node);
     if (event === 'up') this.#replaced.delete(node);
-  }
-
-  onDurable(node: NodeName, effect: DurableEffect): void {
-    const saved = effect.type === 'persist-service' ? effect.facts.copies : undefined;
-    if (saved === undefined) return;
-    if (isNewer(saved.record, this.#record)) {
-      this.#record = saved.record;
-      for (const other of this.#world.nodes) {
-        const isAwake = this.#world.daemon(other)?.paused === false;
-        if (other === node || (isAwake && this.#world.connects(node, other))) continue;
-        this.#missed.set(other, (this.#missed.get(other) ?? 0) + 1);
-      }
-    }
-    if (saved.unsure !== true && !isNewer(this.#record!, saved.record)) this.#missed.delete(node);
   }
 
   onPromoted(copy: Copy): void {
@@ -212,8 +184,7 @@ class Writes implements Observer, Client {
   }
 
   #mayAskForForce(): boolean {
-    const missed = this.#writer?.awaited.copies.map((node) => this.#missed.get(node) ?? 0);
-    return isExcused([forgotten], this.#forgetful) || isExcused([outrun], missed ?? []);
+    return isExcused([forgotten], this.#forgetful);
   }
 
   #needs(node: NodeName): boolean {

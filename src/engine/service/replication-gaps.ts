@@ -1,0 +1,62 @@
+/**
+ * Keeps a standby out of a new replication record until its daemon has received the current one.
+ *
+ * A new daemon that learns of a record which lists its node, but which does not directly follow its
+ * saved record, assumes that its state directory was restored from a backup. The standby may then
+ * have been promoted and have forgotten that, so no node starts the service without `--force`. The
+ * primary must therefore never create such a gap itself.
+ *
+ * For example, the daemon on node2 is down and has saved version 2. Its database disconnects, so
+ * version 3 drops node2. When the database has caught up again, version 4 would list node2, whose
+ * next daemon would then look restored. So the primary keeps version 3 until node2 repeats it. This
+ * is safe, because a record that lists fewer replicas permits fewer promotions.
+ */
+
+import {allOf, isSameQuorum, type CopyRecord, type Quorum} from '../../base/common/copy-record.ts';
+import type {NodeName} from '../../base/common/ids.ts';
+import type {ServiceRuntime} from '../../state/service.ts';
+import type {Engine} from '../../state/state.ts';
+import {copyingOf, isReachable} from './replication-status.ts';
+
+/**
+ * Returns the quorum for the successor of `record`, which the primary on this node has written.
+ * `reported` is the quorum that the drivers guarantee.
+ */
+export function quorumWithoutGaps(
+  engine: Engine,
+  service: ServiceRuntime,
+  {record, reported}: {readonly record: CopyRecord; readonly reported: Quorum},
+): Quorum {
+  if (copyingOf(service)!.kind !== 'awaited' || isSameQuorum(reported, record)) return reported;
+  const informed = reported.copies.filter((node) => knowsRecord(engine, service, node, record));
+  if (informed.length === reported.copies.length) return reported;
+  // Each replica that is left out may be one of those that have acknowledged a write.
+  const acks = reported.acks - (reported.copies.length - informed.length);
+  const reduced = acks > 0 ? {copies: informed, acks} : allOf([]);
+  // If the drivers only want to add replicas, the current record stays. It remains true, because a
+  // driver never waits for less than the record says.
+  const isAddition =
+    reported.acks >= record.acks && record.copies.every((node) => reported.copies.includes(node));
+  const quorum = isAddition ? {copies: record.copies, acks: record.acks} : reduced;
+  // Only a new report may add the other replicas. A driver that is given this quorum may stop
+  // waiting for them, so the present report may no longer be true when they repeat the record.
+  const {reports} = service.copies;
+  for (const rid of reports.keys()) reports.set(rid, quorum);
+  return quorum;
+}
+
+/** Returns true if the node repeats `record` in its heartbeats or in its entry on the witness. */
+function knowsRecord(
+  engine: Engine,
+  {copies, config}: ServiceRuntime,
+  node: NodeName,
+  record: CopyRecord,
+): boolean {
+  const report = copies.heard.get(node);
+  // peer 0.4: An older peer may run release 0.3, which neither sends nor compares records.
+  if (report === undefined && isReachable(engine, node)) return true;
+  const stored = engine.arbiter.rows.get(node)?.member?.copies?.[config.name];
+  return [report?.record, stored?.record].some(
+    (one) => one?.epoch === record.epoch && one.version === record.version,
+  );
+}
