@@ -73,7 +73,7 @@ _ha() {
     report) flags="--conf --state --run --nodename --help --platform --json" words="" ;;
     completion) flags="--help" words="bash zsh fish" ;;
     help) flags="--conf --state --run --nodename --help --all" words="alert apply array carp check clear completion config confirm-dead daemon demo dr drain drill events explain fence freeze freeze-start freeze-stop hb help history hook import init invite join key links metrics mon monitor node patch proxy relocate replay report restart run schedule simulate st start status stop switch sync takeover thaw timeline undrain unfreeze version web why witness" ;;
-    simulate) flags="--conf --state --run --nodename --help --json --kill --power-off --panic --pause --cut --deafen --disk-fail --arbiter-fail --fence-fail --ping-fail --stop-fail --start-fail --during --seeds --from --nodes --dense --keep-going --save" words="" ;;
+    simulate) flags="--conf --state --run --nodename --help --json --kill --power-off --panic --pause --cut --deafen --disk-fail --arbiter-fail --fence-fail --ping-fail --stop-fail --start-fail --during --seeds --from --nodes --dense --keep-going --coverage --save" words="" ;;
     drill) flags="--conf --state --run --nodename --help --json --all --dry-run --yes --force --during --save --cut --deafen --disk-fail --pause --kill --power-off --panic" words="" ;;
     replay) flags="--conf --state --run --nodename --help --json --all --limit --service" words="" ;;
     version) flags="--conf --state --run --nodename --help --json" words="" ;;

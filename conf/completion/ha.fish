@@ -570,6 +570,7 @@ complete -c ha -n '__fish_seen_subcommand_from simulate' -l from -r -d 'the firs
 complete -c ha -n '__fish_seen_subcommand_from simulate' -l nodes -r -d 'names of the nodes'
 complete -c ha -n '__fish_seen_subcommand_from simulate' -l dense -d 'inject three times as many random faults'
 complete -c ha -n '__fish_seen_subcommand_from simulate' -l keep-going -d 'go on after a seed that breaks a rule, and count them'
+complete -c ha -n '__fish_seen_subcommand_from simulate' -l coverage -d 'show what each rule has judged, and which exceptions applied'
 complete -c ha -n '__fish_seen_subcommand_from simulate' -l save -r -d 'save the failed simulation run, or the drill report, to this file'
 complete -c ha -n '__fish_seen_subcommand_from drill' -l conf -r -d 'configuration directory (HA_CONF)'
 complete -c ha -n '__fish_seen_subcommand_from drill' -l state -r -d 'state directory (HA_STATE)'

@@ -22,12 +22,14 @@ import {requests} from './shell/requests.ts';
 import {resources} from './shell/resources.ts';
 import {shortLease} from './short-lease.ts';
 import {starts} from './starts.ts';
+import {takeovers} from './takeovers.ts';
 import {things} from './things.ts';
 import {verdicts} from './verdicts.ts';
 import {words} from './words.ts';
 
 export const catalogue: readonly Defect[] = [
   ...verdicts,
+  ...takeovers,
   ...starts,
   ...clients,
   ...memory,

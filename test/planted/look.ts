@@ -16,32 +16,16 @@ async function load<T>(path: string): Promise<T> {
 }
 
 async function swarm(from: number, seeds: number): Promise<Outcome> {
-  const {drawSchedule} =
-    await load<typeof import('../../src/tools/sim/swarm.ts')>('tools/sim/swarm.ts');
-  const {drawEdits, isEditSeed} =
-    await load<typeof import('../../src/tools/sim/edits/draw.ts')>('tools/sim/edits/draw.ts');
+  const {runsOf} = await load<typeof import('../../src/tools/sim/runs.ts')>('tools/sim/runs.ts');
   const {runSchedule} =
     await load<typeof import('../../src/tools/sim/explore.ts')>('tools/sim/explore.ts');
-  const {drawCopies, isCopySeed} = await load<typeof import('../../src/tools/sim/copy-faults.ts')>(
-    'tools/sim/copy-faults.ts',
-  );
-  const {drawMeddling, isMeddlingSeed} =
-    await load<typeof import('../../src/tools/sim/meddling.ts')>('tools/sim/meddling.ts');
-  const {drawMediumRun, isMediumSeed} = await load<
-    typeof import('../../src/tools/sim/medium-runs.ts')
-  >('tools/sim/medium-runs.ts');
-  const kinds = [
-    [isMediumSeed, drawMediumRun],
-    [isCopySeed, drawCopies],
-    [isEditSeed, drawEdits],
-    [isMeddlingSeed, drawMeddling],
-  ] as const;
   for (let seed = from; seed < from + seeds; seed += 1) {
-    const draw = kinds.find(([isOfKind]) => isOfKind(seed))?.[1] ?? drawSchedule;
-    const violation = runSchedule(draw(seed, {nodes: null}));
-    if (violation === null) continue;
-    const {rule, text} = violation;
-    return {kind: 'found', rule, text, seeds: seed - from + 1};
+    for (const schedule of runsOf(seed, {nodes: null})) {
+      const violation = runSchedule(schedule);
+      if (violation === null) continue;
+      const {rule, text} = violation;
+      return {kind: 'found', rule, text, seeds: seed - from + 1};
+    }
   }
   return {kind: 'missed'};
 }

@@ -188,9 +188,9 @@ describe('a rule with a time limit', () => {
   const asking = 'ha node2 probe web; run 20s; '.repeat(6);
 
   it.each([
-    ['L7', 'service web', 'ha-all node1 stop web; run 5s; ha-all node1 unfreeze web', manual],
+    ['L23', 'service web', 'ha-all node1 stop web; run 5s; ha-all node1 unfreeze web', manual],
     ['L11', 'service web track=10s', 'clients node1 cut', manual],
-    ['L12', 'service web class=data', 'crash node1; run 20s; ha node2 confirm-dead node1', manual],
+    ['L23', 'service web class=data', 'crash node1; run 20s; ha node2 confirm-dead node1', manual],
     ['L13', 'service web; service db anti=web', 'ha node1 switch web --to node2', plain],
     [
       'L17',
@@ -254,7 +254,7 @@ it('excuses a skew that the status does not show only while the files differ', (
   };
   const story = (edit: string): string => `cluster; service web; ${up}; ${edit}; run 120s`;
   expect(play(story('skew node2'), stuck)).toEqual({broken: null});
-  expect(play(story('run 1s'), stuck)).toEqual({broken: 'L7'});
+  expect(play(story('run 1s'), stuck)).toEqual({broken: 'L23'});
 });
 
 describe('a copy that was started by hand on a frozen node', () => {

@@ -54,7 +54,7 @@ describe('a chore', () => {
 /** Each breaks a promise that only the operator's work puts to the test. */
 const planted: Readonly<Record<string, StepFunction>> = {
   // A confirmation is answered, and then forgotten.
-  L12: (engine, input, nowMs) => {
+  L23: (engine, input, nowMs) => {
     if (input.type !== 'command' || input.command.verb !== 'confirm-dead') {
       return engineStep(engine, input, nowMs);
     }

@@ -105,7 +105,7 @@ export const slices: readonly Slice[] = [
   ...byFiles('search', {
     models: 'model',
     proofs: 'etcd fence quorum',
-    promises: 'power-cut seeds operator',
+    promises: 'power-cut seeds operator coverage',
   }),
   ...numbered('planted/', 4, (number) => `sim:planted --shard ${number}/4`),
   {name: 'mutants/machine', steps: ['mutants fsm/']},

@@ -87,6 +87,10 @@ export const options = {
   'seeds': {takes: 'value', value: 'N', help: 'number of runs; default: 100'},
   'from': {takes: 'value', value: 'SEED', help: 'the first seed; default: 1'},
   'dense': {takes: 'nothing', help: 'inject three times as many random faults'},
+  'coverage': {
+    takes: 'nothing',
+    help: 'show what each rule has judged, and which exceptions applied',
+  },
   'keep-going': {takes: 'nothing', help: 'go on after a seed that breaks a rule, and count them'},
   'kill': {
     takes: 'values',

@@ -359,7 +359,7 @@ export const setupCommands: readonly CommandSpec[] = [
       ...(['json', 'kill', 'power-off', 'panic', 'pause', 'cut', 'deafen', 'disk-fail'] as const),
       ...(['arbiter-fail', 'fence-fail', 'ping-fail'] as const),
       ...(['stop-fail', 'start-fail', 'during'] as const),
-      ...(['seeds', 'from', 'nodes', 'dense', 'keep-going', 'save'] as const),
+      ...(['seeds', 'from', 'nodes', 'dense', 'keep-going', 'coverage', 'save'] as const),
     ],
     examples: [
       [
@@ -373,6 +373,7 @@ export const setupCommands: readonly CommandSpec[] = [
       ['ha simulate --seeds 1000', 'simulate 1000 runs of ten minutes each, with random faults'],
       ['ha simulate --dense --seeds 1000', 'simulate 1000 runs at triple the normal fault rate'],
       ['ha simulate --keep-going', 'play all 100 seeds, and list those that break a rule'],
+      ['ha simulate --coverage', 'also show how much each rule has judged'],
       ['ha simulate --from 7 --seeds 1', 'repeat only the run with seed 7'],
       ['ha simulate --save seed.txt', 'if a random run breaks a rule, save its faults to seed.txt'],
       ['ha simulate night.txt', 'simulate your own scenario'],

@@ -55,8 +55,12 @@ export class SimEtcd {
 
   /** True if etcd answers this node in time, and has given no reason to distrust it. */
   serves(node: NodeName): boolean {
-    const isReached = this.#hasMajority && (this.#modes.get(node) ?? 'ok') === 'ok';
+    const isReached = this.#hasMajority && this.mode(node) === 'ok';
     return isReached && this.faults.past.size === 0;
+  }
+
+  mode(node: NodeName): ArbiterMode {
+    return this.#modes.get(node) ?? 'ok';
   }
 
   isClaimed(node: NodeName): boolean {
@@ -129,7 +133,7 @@ export class SimEtcd {
     reply: (answer: ArbiterAnswer) => void,
   ): void {
     const {timeoutMs} = this.#config;
-    const mode = this.#modes.get(node) ?? 'ok';
+    const mode = this.mode(node);
     let isAnswered = false;
     const answer = (outcome: ArbiterOutcome): void => {
       if (isAnswered) return;

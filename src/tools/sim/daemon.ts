@@ -234,6 +234,11 @@ export class Daemon implements ShellProcess {
     for (const run of this.#waiting.splice(0)) this.#turn(run);
   }
 
+  /** True while the daemon provokes rare events. */
+  get isRough(): boolean {
+    return this.#rough.isActive;
+  }
+
   /** Stops provoking rare events (see rough.ts). */
   smooth(): void {
     this.#rough.end();

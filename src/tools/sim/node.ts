@@ -124,6 +124,11 @@ export class SimNode {
     return this.#daemon;
   }
 
+  /** True if the cable of at least one link is plugged in. */
+  get hasCarrier(): boolean {
+    return this.#inForce.config.links.some(({id}) => !this.#unplugged.has(id));
+  }
+
   get files(): Files {
     return this.#history.at(-1)!.files;
   }

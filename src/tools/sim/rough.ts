@@ -44,6 +44,10 @@ export class Roughness {
     this.#chance = null;
   }
 
+  get isActive(): boolean {
+    return this.#chance !== null;
+  }
+
   get packetsMax(): number {
     return this.#chance === null ? packetsMax.smooth : packetsMax.rough;
   }

@@ -60,6 +60,11 @@ export class StateDirectory {
     return this.#incarnation;
   }
 
+  /** The saved state that concerns the node as a whole. */
+  get node(): NodeFacts {
+    return this.#node;
+  }
+
   facts(): DurableFacts {
     return {services: new Map(this.#services), node: this.#node};
   }

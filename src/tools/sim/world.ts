@@ -201,6 +201,14 @@ export class World {
     return this.#node(node).guards.running.some(({process}) => !process.isPaused);
   }
 
+  hasGuardFault(node: NodeName): boolean {
+    return this.#node(node).guards.hasFault;
+  }
+
+  hasCarrier(node: NodeName): boolean {
+    return this.#node(node).hasCarrier;
+  }
+
   /** Returns the node's fence device. Throws if the node has none. */
   bmc(node: NodeName): SimBmc {
     const {bmc} = this.#node(node);

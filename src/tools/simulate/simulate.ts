@@ -1,28 +1,24 @@
 /**
- * `ha simulate` runs clusters in memory with random faults. Each seed gives two runs: a storm of
- * short faults, and a workday of an operator amid lasting faults. Some ranges of seeds give runs of
- * other kinds instead. After every step it checks the rules of
- * docs/internals/safety-evidence.md. If a run breaks a rule, it searches for the shortest list of
- * faults that still breaks this rule, and prints the list as a scenario. With `--keep-going`
- * it plays all seeds instead, and counts. No real cluster is touched.
+ * `ha simulate` runs clusters in memory with random faults. Each seed gives one or more runs
+ * (sim/runs.ts), and after every step the rules of docs/internals/safety-evidence.md are checked.
+ * If a run breaks a rule, the command searches for the shortest list of faults that still breaks
+ * this rule, and prints the list as a scenario. With `--keep-going` it plays all seeds instead, and
+ * counts. No real cluster is touched.
  */
 
 import {readFile, writeFile} from 'node:fs/promises';
 import {performance} from 'node:perf_hooks';
 import {exitCodes} from '../../base/common/exit-codes.ts';
 import {plural} from '../../base/common/plural.ts';
+import {Coverage} from '../sim/checks/coverage.ts';
 import type {Violation} from '../sim/checks/index.ts';
-import {drawEdits, isEditSeed} from '../sim/edits/draw.ts';
+import {reportOf} from '../sim/coverage-report.ts';
 import {optionsOf, runSchedule, shrink} from '../sim/explore.ts';
-import {drawShort, isShortSeed} from '../sim/short-lease.ts';
-import {drawHiccups, isHiccupSeed} from '../sim/hiccups.ts';
-import {drawMeddling, isMeddlingSeed} from '../sim/meddling.ts';
-import {drawMediumRun, isMediumSeed} from '../sim/medium-runs.ts';
 import {parseScenario, playScenario} from '../sim/scenario.ts';
-import {drawCopies, isCopySeed} from '../sim/copy-faults.ts';
 import {formatSchedule, type Schedule} from '../sim/schedule.ts';
-import {denseDensity, drawSchedule} from '../sim/swarm.ts';
-import {drawWorkday} from '../sim/workday.ts';
+import {runsOf} from '../sim/runs.ts';
+import {denseDensity} from '../sim/swarm.ts';
+import {coverageText} from './coverage-text.ts';
 import {hasFaults} from '../drill/fault-options.ts';
 import type {Flags} from '../../cli/command-line/parse.ts';
 import type {Invocation} from '../../cli/command-line/invocation.ts';
@@ -96,9 +92,13 @@ export async function simulate(invocation: Invocation): Promise<number> {
   if (typeof plan === 'string') return misuse(world, command, plan);
   const isJson = flags['json'] === true;
   const startMs = performance.now();
-  const {seeds, virtualMs, findings} = playSeeds(plan, (finding) => {
-    if (!isJson) world.stdout.write(headline(finding));
-  });
+  const measured = new Coverage();
+  const {seeds, virtualMs, findings} = measured.measure(() =>
+    playSeeds(plan, (finding) => {
+      if (!isJson) world.stdout.write(headline(finding));
+    }),
+  );
+  const coverage = reportOf(measured);
   // The search for the shortest list takes as long as hundreds of seeds.
   const shortens = !plan.keepsGoing || flags['save'] !== undefined;
   const failure = findings[0] === undefined ? null : failureOf(findings[0], shortens);
@@ -110,8 +110,9 @@ export async function simulate(invocation: Invocation): Promise<number> {
   const result = {seeds, from, density, wallMs, virtualMs, speed, failure, ...counts, rules};
   const unsaved = await save(flags, failure);
   if (unsaved !== null) return misuse(world, command, unsaved);
-  if (isJson) printJson(world, result);
-  else world.stdout.write(textOf(plan, result));
+  const tables = flags['coverage'] === true ? coverageText(coverage) : '';
+  if (isJson) printJson(world, {...result, coverage});
+  else world.stdout.write(tables + textOf(plan, result));
   return failure === null ? exitCodes.done : exitCodes.failed;
 }
 
@@ -157,16 +158,6 @@ function commandFor({density, nodes}: Plan, seed: number): string {
   const dense = density === 1 ? '' : '--dense ';
   const size = nodes === null ? '' : `--nodes ${nodes} `;
   return `ha simulate ${dense}${size}--from ${seed} --seeds 1`;
-}
-
-function runsOf(seed: number, plan: Plan): readonly Schedule[] {
-  if (isShortSeed(seed)) return drawShort(seed, (plain) => runsOf(plain, plan));
-  if (isEditSeed(seed)) return [drawEdits(seed, plan)];
-  if (isHiccupSeed(seed)) return [drawHiccups(seed, plan)];
-  if (isMeddlingSeed(seed)) return [drawMeddling(seed, plan)];
-  if (isMediumSeed(seed)) return [drawMediumRun(seed, plan)];
-  if (isCopySeed(seed)) return [drawCopies(seed, plan)];
-  return [drawSchedule(seed, plan), drawWorkday(seed, plan)];
 }
 
 /** Returns the failure as a scenario, which `ha simulate FILE` can play. */

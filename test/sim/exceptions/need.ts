@@ -2,7 +2,7 @@
 
 import {expect, it} from 'vitest';
 import {Coverage} from '../../../src/tools/sim/checks/coverage.ts';
-import {excusesOf} from '../../../src/tools/sim/checks/index.ts';
+import {allExceptions, rulesOf, textOf} from '../../../src/tools/sim/coverage-report.ts';
 import {parseScenario, playScenario} from '../../../src/tools/sim/scenario.ts';
 
 export interface Need {
@@ -14,14 +14,6 @@ export interface Need {
 
 /** The usual beginning of a scenario, after which node1 runs the services. */
 export const up = 'boot node1; boot node2; run 20s';
-
-export const allExceptions: readonly object[] = [
-  ...new Set(Object.values(excusesOf).flat()),
-].filter((one) => 'covers' in one);
-
-export function textOf(exception: object): string {
-  return String('when' in exception ? exception.when : 'what' in exception && exception.what);
-}
 
 export function exceptionOf({exception: part}: Need): object {
   const found = allExceptions.filter((one) => textOf(one).includes(part));
@@ -41,8 +33,7 @@ function brokenLines({scenario: text}: Need, withdrawn: object | null): readonly
 export function testNeeds(needs: readonly Need[]): void {
   it.each(needs)('a scenario needs the exception $exception', (need) => {
     const exception = exceptionOf(need);
-    const rules = Object.entries(excusesOf).filter(([, own]) => own.includes(exception));
-    const ofItsRules = new RegExp(`^(?:${rules.map(([rule]) => rule).join('|')}):`);
+    const ofItsRules = new RegExp(`^(?:${rulesOf(exception).join('|')}):`);
     expect(brokenLines(need, null)).toEqual([]);
     expect(brokenLines(need, exception)).toContainEqual(expect.stringMatching(ofItsRules));
   });

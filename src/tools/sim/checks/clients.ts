@@ -35,7 +35,6 @@ export const unmoved: readonly Excuse<duties.AtService>[] = [
   duties.tied,
   ...duties.unable,
   duties.drained,
-  duties.otherVersion,
   duties.unsettled,
 ];
 

@@ -18,10 +18,16 @@ export interface Judged {
 }
 
 /**
- * The time during which services served nowhere, summed over all services. It is `judged` while
- * some node is obliged to end the outage, and `excused` if only an exception prevents that.
+ * Why a service serves nowhere, in the order in which rule L23 asks. Each second of downtime counts
+ * for the last of these stages that any node has reached:
+ * - `unwanted`: the configuration or an operator does not want an automatic start.
+ * - `unable`: no node is healthy and could start the service.
+ * - `unentitled`: no such node can know that the others are out and that its data is current.
+ * - `excused`: an exception releases the entitled nodes from their duty.
+ * - `judged`: a node is obliged to end the outage in time.
  */
-export type DowntimeKind = 'judged' | 'excused' | 'outside';
+export const downtimeKinds = ['unwanted', 'unable', 'unentitled', 'excused', 'judged'] as const;
+export type DowntimeKind = (typeof downtimeKinds)[number];
 
 let active: Coverage | null = null;
 
@@ -29,7 +35,8 @@ export class Coverage {
   readonly judged = new Map<RuleId, Judged>();
   /** How often each exception was the first of its list to cover a case. */
   readonly applied = new Map<object, number>();
-  readonly downtimeMs: Record<DowntimeKind, number> = {judged: 0, excused: 0, outside: 0};
+  /** The time during which services served nowhere, summed over all services. */
+  readonly downtimeMs = new Map<DowntimeKind, number>();
   /** An exception that covers nothing during this measurement, to show that a scenario needs it. */
   readonly withdrawn: object | null;
 
@@ -67,7 +74,7 @@ export function noteApplied(exception: object): void {
 }
 
 export function noteDowntime(kind: DowntimeKind, ms: number): void {
-  if (active !== null) active.downtimeMs[kind] += ms;
+  active?.downtimeMs.set(kind, (active.downtimeMs.get(kind) ?? 0) + ms);
 }
 
 export function isWithdrawn(exception: object): boolean {

@@ -6,15 +6,18 @@ import {isPlain} from '../../../config/options/placement.ts';
 import {view} from '../../../engine/index.ts';
 import type {World} from '../world.ts';
 import type {Contact} from './contact.ts';
+import {noteJudged} from './coverage.ts';
 import type {Ledger} from './ledger.ts';
 import {isExcused, type Excuse, type Report, type Violation} from './rule.ts';
 
 export interface Duty extends Omit<Violation, 'atMs'> {
   /** For how long it may stay open. Default: six dead times and three grace times. */
   readonly limitMs?: number;
+  /** The circumstances that the limit assumes. The time starts anew when they change. */
+  readonly situation?: string;
 }
 
-const checkEveryMs = 1_000;
+export const checkEveryMs = 1_000;
 
 /** Asks each second which duties are open, and reports one that has been for too long. */
 export function watchDuties(world: World, open: () => readonly Duty[], report: Report): void {
@@ -23,8 +26,9 @@ export function watchDuties(world: World, open: () => readonly Duty[], report: R
     const nowMs = clock.nowMs();
     const {deadMs, graceMs} = world.config.timing;
     const since = new Map<string, number>();
-    for (const {limitMs = 6 * deadMs + 3 * graceMs, ...duty} of open()) {
-      const key = `${duty.rule}/${duty.node}/${duty.service}`;
+    for (const {limitMs = 6 * deadMs + 3 * graceMs, situation, ...duty} of open()) {
+      const key = `${duty.rule}/${duty.node}/${duty.service}/${situation}`;
+      noteJudged(duty.rule, checkEveryMs);
       const sinceMs = before.get(key) ?? nowMs;
       if (nowMs - sinceMs > limitMs) report(duty);
       else since.set(key, sinceMs);
@@ -61,11 +65,6 @@ export const oldFiles: Excuse<AtNode> = {
     world.nodes.some((one) => world.configured(one).config !== world.config),
 };
 
-export const otherVersion: Excuse<AtNode> = {
-  when: 'The node sends heartbeats with a different protocol version.',
-  covers: ({ledger, node}) => ledger.world.version(node) !== 'same',
-};
-
 export const drained: Excuse<AtNode> = {
   when: 'The node is drained.',
   covers: ({ledger, node}) => ledger.world.machine(node).storage.facts().node.drained !== null,
@@ -98,26 +97,8 @@ export const tied: Excuse<AtService> = {
   covers: ({service}) => !isPlain(service.placement),
 };
 
-export const noInstance: Excuse<AtService> = {
-  when: 'The instance that the node would promote is down.',
-  covers: ({ledger, node, service}) => ledger.world.machine(node).lacksInstance(service.name),
-};
-
-export const unclearProbe: Excuse<AtService> = {
-  when: 'The last probe of the service gave no clear result on one of its nodes.',
-  covers: ({ledger, service}) =>
-    service.nodes.some((node) => {
-      const probe = ledger.world.daemon(node)?.engine.byName.get(service.name)?.probe;
-      return probe?.state === 'unknown' && probe.verifiable && !probe.partial;
-    }),
-};
-
 /** What keeps a node from every duty. */
 export const unable: readonly Excuse<AtNode>[] = [
-  {
-    when: "The node's daemon is paused or dead.",
-    covers: ({ledger, node}) => ledger.world.daemon(node)?.paused !== false,
-  },
   {
     when: 'The node or the cluster is frozen.',
     covers: ({ledger, node}) => ledger.isNodeFrozen(node),
@@ -126,15 +107,7 @@ export const unable: readonly Excuse<AtNode>[] = [
   cloned,
 ];
 
-export const outOfStep: readonly Excuse<AtNode>[] = [
-  ...unable,
-  otherVersion,
-  oldFiles,
-  {
-    when: "The node's daemon is shutting down with `--keep`.",
-    covers: ({ledger, node}) => ledger.world.daemon(node)?.engine.leaving === 'keeping',
-  },
-];
+export const outOfStep: readonly Excuse<AtNode>[] = [...unable, oldFiles];
 
 /** True if these nodes have heard each other well for two dead times, and none has an excuse. */
 export function areInStep(ledger: Ledger, contact: Contact, nodes: readonly NodeName[]): boolean {
@@ -143,9 +116,4 @@ export function areInStep(ledger: Ledger, contact: Contact, nodes: readonly Node
       !isExcused(outOfStep, {ledger, node}) &&
       contact.contactMs(node, nodes.slice(index + 1)) >= 2 * ledger.world.config.timing.deadMs,
   );
-}
-
-export function hasFaultyStart({ledger, node, service}: AtService): boolean {
-  const resources = ledger.world.machine(node).resourcesOf(service.name);
-  return resources.some(({behaviour}) => behaviour.start !== 'ok');
 }

@@ -12,6 +12,7 @@ import {ChildOrder, hastyStop} from './child-order.ts';
 import {Circumstances} from './circumstances.ts';
 import {Clients, unmoved} from './clients.ts';
 import {Contact} from './contact.ts';
+import {Downtime, unserved} from './downtime.ts';
 import {outOfStep, watchDuties} from './duties.ts';
 import {excuses} from './excuses.ts';
 import {Failbacks, failingBack} from './failbacks.ts';
@@ -28,7 +29,7 @@ import {
   unstopped,
 } from './grants.ts';
 import {NeedlessEnd, completed, doubtfulLease} from './needless-end.ts';
-import {idleDuties, idleExcuses} from './idle.ts';
+import {History} from './history.ts';
 import {LeaseMonotony, earlyStart} from './lease.ts';
 import {Ledger} from './ledger.ts';
 import {checkLiveness, unheard, untrue} from './liveness.ts';
@@ -40,7 +41,7 @@ import {OneOwner, checkNothingLeft} from './one-owner.ts';
 import {Orders} from './orders.ts';
 import {Outage, unjudged} from './outage.ts';
 import {outageExcuses, staysDown} from './outage-excuses.ts';
-import {Overdue, misplaced, unstarted} from './overdue.ts';
+import {affinityDuties, misplaced} from './affinity.ts';
 import {checkRecovery} from './recovery.ts';
 import {Restless, restarts} from './restless.ts';
 import {Restraint, undamped} from './restraint.ts';
@@ -89,12 +90,10 @@ export const excusesOf: Readonly<Record<RuleId, readonly object[]>> = {
   L4: [...unheard, ...untrue, failingBack],
   L5: [],
   L6: [...outageExcuses, ...staysDown, ...unjudged],
-  L7: idleExcuses,
   L8: restarts,
   L9: [],
   L10: [],
   L11: unmoved,
-  L12: unstarted,
   L13: misplaced,
   L14: [],
   L15: [],
@@ -105,13 +104,14 @@ export const excusesOf: Readonly<Record<RuleId, readonly object[]>> = {
   L20: [],
   L21: [],
   L22: [],
+  L23: unserved,
   X1: [],
   X2: [],
 };
 
 export interface Checks {
   /**
-   * The rule checks, in calling order. The first four entries only collect data for the others.
+   * The rule checks, in calling order. The first five entries only collect data for the others.
    */
   readonly observers: readonly Observer[];
   readonly violations: readonly Violation[];
@@ -138,12 +138,14 @@ export function createChecks(world: World, {hasAlerts = false} = {}): Checks {
   const failbacks = new Failbacks(report);
   const alerts = hasAlerts ? new Alerts(world, report) : null;
   const timed = [
-    new Overdue(ledger),
     new Clients(ledger, contact, report),
     new NumberKept(ledger, contact),
     new ChildOrder(ledger, contact, report),
   ];
-  const open = () => idleDuties(ledger, contact).concat(...timed.map((one) => one.duties()));
+  const history = new History(world, contact);
+  const downtime = new Downtime(ledger, contact, history);
+  const open = () =>
+    [downtime, ...timed].flatMap((one) => one.duties()).concat(affinityDuties(ledger));
   watchDuties(world, open, report);
   return {
     observers: [
@@ -151,6 +153,7 @@ export function createChecks(world: World, {hasAlerts = false} = {}): Checks {
       contact,
       byHand,
       circumstances,
+      history,
       new SingleEffect({ledger, byHand, circumstances}, report),
       new Grants(ledger, report),
       new BySite(ledger, report),

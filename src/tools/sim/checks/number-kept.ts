@@ -10,12 +10,12 @@ import {isDown} from '../../../state/claims.ts';
 import type {Command} from '../../../state/commands.ts';
 import type {Observer} from '../observer.ts';
 import type {Contact} from './contact.ts';
-import {areInStep, drained, notAutomatic, unclearProbe} from './duties.ts';
+import {areInStep, drained, notAutomatic} from './duties.ts';
 import type {AtService, Duty} from './duties.ts';
 import type {Ledger} from './ledger.ts';
 import {isExcused, type Excuse} from './rule.ts';
 
-export const uncounted = [notAutomatic, unclearProbe];
+export const uncounted = [notAutomatic];
 
 export const noPlace: readonly Excuse<AtService>[] = [
   drained,

@@ -16,6 +16,10 @@ import type {World} from '../world.ts';
 import {ByHand} from './by-hand.ts';
 import {Circumstances} from './circumstances.ts';
 import {noteJudged} from './coverage.ts';
+import {Contact} from './contact.ts';
+import {Downtime} from './downtime.ts';
+import {watchDuties} from './duties.ts';
+import {History} from './history.ts';
 import {Ledger} from './ledger.ts';
 import {checkLiveness} from './liveness.ts';
 import {Media} from './media.ts';
@@ -81,7 +85,11 @@ export function checksOfCopies(world: World, replication: Replication, report: R
   const orders = new Orders(ledger, report);
   const writes = new Writes(world, replication, report);
   const once = new SingleEffect(witnesses, report);
-  const more = [new Restless(world, report), new Media(world, report)];
+  const contact = new Contact(world);
+  const history = new History(world, contact);
+  const downtime = new Downtime(ledger, contact, history);
+  watchDuties(world, () => downtime.duties(), report);
+  const more = [contact, history, new Restless(world, report), new Media(world, report)];
   return {
     observers: [...Object.values(witnesses), once, ...more, orders, writes],
     checkEnd(quietMs: number): void {

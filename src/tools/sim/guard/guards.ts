@@ -51,6 +51,11 @@ export class Guards implements GuardMachine {
     return this.#guards.filter(({process}) => process.isAlive);
   }
 
+  /** True if a guard is paused, or no new one can start. */
+  get hasFault(): boolean {
+    return this.#isBroken || this.running.some(({process}) => process.isPaused);
+  }
+
   /** Null if no new guard can start. */
   start(): SimGuard | null {
     if (this.#isBroken) return null;

@@ -1,0 +1,69 @@
+/** Decides for rule L23 whether a start of a service is wanted on a node, and would succeed. */
+
+import type {NodeName, ServiceName} from '../../../base/common/ids.ts';
+import {parentOf} from '../../../config/options/placement.ts';
+import type {Candidate} from './entitlement.ts';
+
+/** True if the configuration and the operators want the node to start the service by itself. */
+export function isWanted(candidate: Candidate): boolean {
+  const {ledger, node, service} = candidate;
+  const {name, orchestrate, drpnodes} = service;
+  if (orchestrate !== 'ha') return false;
+  // Only an operator moves a service to or from the disaster recovery site.
+  if (drpnodes.some((one) => one === node || ledger.facts(one, name)?.owner === true)) return false;
+  const {frozen, clusterFrozen, drained, orders = []} = ledger.world.machine(node).storage.node;
+  if ((frozen ?? clusterFrozen ?? drained) !== null) return false;
+  const isForbidden = orders.some(
+    (order) =>
+      'kind' in order &&
+      (order.kind === 'freeze' || order.kind === 'stop') &&
+      (order.service ?? name) === name,
+  );
+  return !isForbidden && fitsOn(candidate);
+}
+
+/** True if the service's parents and hard affinities permit it on the node. */
+function fitsOn({ledger, node, service: {placement}}: Candidate): boolean {
+  const runs = (name: ServiceName, on: NodeName | null): boolean =>
+    (on === null ? ledger.world.nodes : [on]).some(
+      (one) =>
+        ledger.state(one, name)?.state === 'STARTED' && ledger.world.machine(one).isActive(name),
+    );
+  const isStopped = (name: ServiceName): boolean =>
+    (ledger.state(node, name)?.state ?? 'STOPPED') === 'STOPPED';
+  return (
+    placement.parents.map(parentOf).every((parent) => runs(parent.service, parent.node)) &&
+    (placement.softParents ?? []).every((parent) => runs(parent, null)) &&
+    placement.hardAffinity.every((friend) => runs(friend, node)) &&
+    placement.hardAntiAffinity.every(isStopped)
+  );
+}
+
+/** True if the node is healthy, and a start of the service would succeed there. */
+export function isAble({ledger, node, service}: Candidate): boolean {
+  const {world} = ledger;
+  const daemon = world.daemon(node);
+  const machine = world.machine(node);
+  if (daemon?.paused !== false || daemon.engine.leaving !== 'no') return false;
+  if (machine.storage.mode !== 'ok' || machine.lacksInstance(service.name)) return false;
+  const state = ledger.state(node, service.name)?.state ?? 'UNKNOWN';
+  const isLatched =
+    ledger.facts(node, service.name)?.tries?.latched === true ||
+    (service.retry === undefined && service.failureMemoryMs === 0);
+  const isAtRest = ['UNKNOWN', 'STOPPED', 'START_READY', 'STARTING'].includes(state);
+  const isSuspended =
+    state === 'STARTED' && machine.resourcesOf(service.name).some(({isFrozen}) => isFrozen);
+  if (!isAtRest && !isSuspended && (state !== 'START_FAILED' || isLatched)) return false;
+  const isSound = (one: NodeName): boolean =>
+    world.daemon(one) === null ||
+    world
+      .machine(one)
+      .resourcesOf(service.name)
+      .every(
+        ({behaviour, isBlocked, lingers}) => behaviour.probe === 'ok' && !isBlocked && !lingers,
+      );
+  return (
+    service.nodes.every(isSound) &&
+    machine.resourcesOf(service.name).every(({behaviour}) => behaviour.start === 'ok')
+  );
+}

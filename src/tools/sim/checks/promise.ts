@@ -1,0 +1,65 @@
+/** Computes the time within which rule L23 requires a node to bring a service back. */
+
+import {extraLeaseMs, leasesOf} from '../../../config/times/inequalities.ts';
+import {allMeans, takeoverOf} from '../../../config/times/takeover.ts';
+import {takeoverView} from '../../../engine/status/takeover-view.ts';
+import type {Candidate, Ground} from './entitlement.ts';
+
+/** With `rough=yes`, each of the responses that a start waits for may come 1.5 s late. */
+const roughMs = 10_000;
+
+/** The time for the decision, plus the time that the start scripts really take. */
+export function limitOf(candidate: Candidate, grounds: readonly Ground[]): number {
+  const {ledger, node, service} = candidate;
+  const {world} = ledger;
+  const {deadMs, graceMs} = world.config.timing;
+  const isTakeover = grounds.some((ground) => ['silence', 'lease', 'fencing'].includes(ground));
+  // If no proof is needed, the longest wait is that of a node that has lost its lease repeatedly.
+  const decisionMs = isTakeover ? promisedMs(candidate, grounds) : 4 * deadMs + 3 * graceMs;
+  // A node that runs few starts at a time may have to start the other services first.
+  const queued = world.shape.plans === undefined ? [service] : world.config.services;
+  const scripts = queued.flatMap(({name}) => world.machine(node).resourcesOf(name));
+  const startMs = scripts.reduce((sum, {behaviour}) => sum + behaviour.startMs, 0);
+  const lateMs = world.daemon(node)!.isRough ? roughMs : 0;
+  return lateMs + decisionMs + waitAfterBootMs(candidate, grounds) + retryMs(candidate) + startMs;
+}
+
+/**
+ * Returns the worst case that the node's status shows. If the status counts on a fence device that
+ * has failed unnoticed, the forecast for the lease alone applies instead. A status that promises
+ * nothing does not release an entitled node from its duty.
+ */
+function promisedMs(
+  {ledger: {world}, node, service}: Candidate,
+  grounds: readonly Ground[],
+): number {
+  const {config} = world;
+  const shownMs = takeoverView(world.daemon(node)!.engine).worstMs;
+  const means = {...allMeans, hasFence: grounds.includes('fencing')};
+  const forecastMs = takeoverOf(config, service.serviceClass, {means}).worstMs;
+  return Math.max(shownMs ?? 0, forecastMs ?? 0) || 12 * config.timing.deadMs;
+}
+
+/**
+ * A daemon that has just started has promised nothing yet. It first listens for its peers, and a
+ * peer that it has never met may hold the extended lease of the last node.
+ */
+function waitAfterBootMs(
+  {ledger: {world}, history, node}: Candidate,
+  grounds: readonly Ground[],
+): number {
+  const {config} = world;
+  const hasMetAll = config.nodes.every((peer) => peer === node || history.known(node, peer).hasMet);
+  if (hasMetAll || grounds.every((ground) => ground === 'report')) return 0;
+  const extrasMs = leasesOf(config).map(({leaseMs}) => extraLeaseMs(leaseMs));
+  return config.timing.deadMs + Math.max(30_000, ...extrasMs);
+}
+
+/** After a failed start, the node may wait for the longest retry delay. */
+function retryMs({ledger, node, service}: Candidate): number {
+  const {name, retry, failureMemoryMs} = service;
+  const hasFailed =
+    ledger.state(node, name)?.state === 'START_FAILED' ||
+    ledger.facts(node, name)?.tries !== undefined;
+  return hasFailed ? (retry?.retryDelayMaxMs ?? failureMemoryMs) : 0;
+}

@@ -1,0 +1,22 @@
+/** Selects the kinds of run that a seed produces (docs/internals/safety-evidence.md). */
+
+import {drawCopies, isCopySeed} from './copy-faults.ts';
+import {drawEdits, isEditSeed} from './edits/draw.ts';
+import {drawHiccups, isHiccupSeed} from './hiccups.ts';
+import {drawLosses} from './losses.ts';
+import {drawMeddling, isMeddlingSeed} from './meddling.ts';
+import {drawMediumRun, isMediumSeed} from './medium-runs.ts';
+import type {Schedule} from './schedule.ts';
+import {drawShort, isShortSeed} from './short-lease.ts';
+import {drawSchedule, type SwarmOptions} from './swarm.ts';
+import {drawWorkday} from './workday.ts';
+
+export function runsOf(seed: number, options: SwarmOptions): readonly Schedule[] {
+  if (isShortSeed(seed)) return drawShort(seed, (plain) => runsOf(plain, options));
+  if (isEditSeed(seed)) return [drawEdits(seed, options)];
+  if (isHiccupSeed(seed)) return [drawHiccups(seed, options)];
+  if (isMeddlingSeed(seed)) return [drawMeddling(seed, options)];
+  if (isMediumSeed(seed)) return [drawMediumRun(seed, options)];
+  if (isCopySeed(seed)) return [drawCopies(seed, options)];
+  return [drawSchedule(seed, options), drawWorkday(seed, options), drawLosses(seed, options)];
+}

@@ -1,0 +1,4 @@
+import {testNeeds} from './need.ts';
+import {duties} from './duties.ts';
+
+testNeeds(duties);
