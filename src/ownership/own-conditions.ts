@@ -39,7 +39,8 @@ export function forbidden(engine: Engine, service: ServiceRuntime): Refusal | nu
   if (freeze !== null) return freeze;
   if (facts.drained !== null)
     return frozen('node-drained', `this node is drained by ${facts.drained.by}`);
-  if (engine.storageFault !== null) return no('journal-refused', engine.storageFault);
+  if (engine.storageFault !== null)
+    return asLocalRefusal(no('journal-refused', engine.storageFault));
   if (engine.duplicateNode) {
     return no('duplicate-node', `another machine uses the name ${engine.node}`);
   }

@@ -307,7 +307,11 @@ function endSwitchoverIfOver(engine: Engine, service: ServiceRuntime): void {
     peer === undefined || !isAlive(peer) || (claim?.state === 'STOPPED' && acceptsNoServices(peer));
   const hasTimedOut = service.handUntilMs !== null && engine.nowMs >= service.handUntilMs;
   const hasStopFailed = service.state === 'STOP_FAILED';
-  const isTargetUnable = claim?.unable === true && isBarredOn(service, node!);
+  // A target may report `unable` while it only waits for a service that moves along. It is given up
+  // only if the cause is a fault of the whole node (`unfit`), such as a full state directory, or
+  // an instance that must not be promoted.
+  const isTargetUnable =
+    claim?.unable === true && (peer?.unfit === true || isBarredOn(service, node!));
   if (!isTargetUnable && !hasOutcome && !isTargetGone && !hasTimedOut && !hasStopFailed) return;
   // If the start failed on the target, the usual rules normally bring the service back. They do not
   // if the target is at the other site, or if the service is a clone (`flex`) that only an operator
