@@ -3,7 +3,9 @@
 import {readFileSync} from 'node:fs';
 import {join} from 'node:path';
 import {beforeEach, describe, expect, test, vi} from 'vitest';
+import {noteApplied, noteDowntime, noteJudged} from '../../src/tools/sim/checks/coverage.ts';
 import type {Violation} from '../../src/tools/sim/checks/index.ts';
+import {flexService} from '../../src/tools/sim/checks/rule.ts';
 import {runSchedule, shrink} from '../../src/tools/sim/explore.ts';
 import {Place} from './cli.ts';
 
@@ -82,4 +84,36 @@ test('--keep-going exits with 0 and counts, if no seed breaks a rule', async () 
   const {exit, stdout} = await new Place().ha(['simulate', '--seeds', '3', '--keep-going']);
   expect(exit).toBe(0);
   expect(withoutTimes(stdout)).toMatchSnapshot();
+});
+
+describe('the measurement of the checker', () => {
+  const oneSeed = ['simulate', '--from', '3000000', '--seeds', '1'];
+  beforeEach(() => {
+    vi.mocked(runSchedule).mockImplementation(() => {
+      noteJudged('L23', 2_000);
+      noteApplied(flexService);
+      noteDowntime('judged', 2_000);
+      noteDowntime('unable', 6_000);
+      return null;
+    });
+  });
+
+  test('is printed with --coverage, above the totals', async () => {
+    const {stdout} = await new Place().ha([...oneSeed, '--coverage']);
+    expect(stdout).toMatch(/^L23 +1 +2 s$/m);
+    expect(stdout).toMatch(/^S1 +0$/m);
+    expect(stdout).toMatch(/^ +1 {2}S2, [^:]*: The service is a clone/m);
+    expect(stdout).toMatch(/^ +25\.0 % {2}judged by rule L23\n\n1 seeds, /m);
+    expect((await new Place().ha(oneSeed)).stdout).toMatch(/^1 seeds, [^\n]*\n$/);
+  });
+
+  test('is always a part of the JSON', async () => {
+    const {stdout} = await new Place().ha([...oneSeed, '--json']);
+    expect(JSON.parse(stdout)).toMatchObject({
+      coverage: {
+        rules: expect.arrayContaining([{rule: 'L23', cases: 1, ms: 2_000}]) as unknown,
+        downtimeMs: {judged: 2_000, unable: 6_000, excused: 0},
+      },
+    });
+  });
 });

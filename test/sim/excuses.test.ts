@@ -245,16 +245,18 @@ describe('a reset of a node that is heard', () => {
 });
 
 it('excuses a skew that the status does not show only while the files differ', () => {
-  // An engine that starts nothing, and takes its peer for skewed.
+  // An engine that moves nothing, and takes its peer for skewed.
   const stuck: StepFunction = (engine, input, nowMs) => {
+    if (nowMs < 10_000) return engineStep(engine, input, nowMs);
     for (const one of engine.services) one.config = {...one.config, orchestrate: 'no'};
     const effects = engineStep(engine, input, nowMs);
     for (const peer of engine.peers.values()) peer.isSkewed = true;
     return effects;
   };
-  const story = (edit: string): string => `cluster; service web; ${up}; ${edit}; run 120s`;
+  const story = (edit: string): string =>
+    `cluster; service web track=10s; ${up}; ${edit}; clients node1 cut; run 150s`;
   expect(play(story('skew node2'), stuck)).toEqual({broken: null});
-  expect(play(story('run 1s'), stuck)).toEqual({broken: 'L23'});
+  expect(play(story('run 1s'), stuck)).toEqual({broken: 'L11'});
 });
 
 describe('a copy that was started by hand on a frozen node', () => {
