@@ -14,6 +14,9 @@
  * (deadline-enforcer.ts). A *kill target* describes the processes and addresses of one resource. A
  * *stall* is a period in which the guard itself did not run, for example in a paused machine.
  *
+ * This class runs twice. The *real guard* is the separate process. The daemon runs a *backup guard*
+ * with a clock that is set back, which therefore acts only if the real guard is late.
+ *
  * This code uses no clock and no operating system, so the simulator can run it too.
  */
 
@@ -58,13 +61,13 @@ export class Guard {
   #dueMs = Infinity;
   #resettableMs = Infinity;
   #stallCount = 0;
+  /** Set only while other nodes may believe that this node has the short lease. */
   #requestTimes: LeaseRequestTimes | undefined;
   /** When the node last changed from the long lease to the short one. */
   #shortSinceMs = -Infinity;
 
   /**
-   * `lagMs` is how far this guard's clock is set back. The daemon runs a second instance with such
-   * a lag as a backup guard, which acts only if the real guard is late.
+   * `lagMs` is how far the clock of the backup guard is set back. It is 0 for the real guard.
    */
   constructor(ports: GuardPorts, lagMs = 0) {
     this.#ports = ports;
@@ -180,9 +183,11 @@ export class Guard {
   /** Applies an order from the daemon, which sets, postpones or releases deadlines. */
   order({atMs, quietMs, mayReset, isAlone, ask, terms, resumed, released}: GuardOrder): void {
     this.#storeRequestTimes(ask);
+    // The daemon counts as absent if it sends no further order within `quietMs`.
     this.#situation.daemonAbsentMs = atMs + quietMs;
     this.#situation.isDaemonStarting = false;
     this.#situation.mayReset = mayReset;
+    // `isAlone` means that all other nodes are off.
     this.#situation.isAlone = isAlone === true;
     // Each entry of `terms` is one deadline, which several services may share.
     for (const deadline of terms) {

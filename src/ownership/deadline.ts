@@ -8,6 +8,10 @@
  *
  * `ownLease.unaware` lists the peers, disks and witness that may still believe that the lease is
  * short, because they have not confirmed our request for the long one.
+ *
+ * A service of class `address` needs no lease, so its deadline follows from this node's last
+ * heartbeat instead (`addressesEndMs`). The last function, `isReportOnDisks`, computes no deadline.
+ * It tells whether a node that takes over is certain to read what this node has announced.
  */
 
 import type {ServiceRuntime} from '../state/service.ts';
@@ -18,7 +22,8 @@ import {guardStopMs, addressHoldMs} from '../config/times/inequalities.ts';
 
 /**
  * Two views of this node's lease. `presumed` assumes that a new daemon obtained a lease when it
- * started, and `proven` counts only what it has really obtained.
+ * started, so that a restart of the daemon stops no service. `proven` counts only what it has
+ * really obtained.
  */
 export interface BothLeases {
   readonly presumed: NodeLease;

@@ -3,6 +3,11 @@
  * and how long quorum allows this node to run services. With `no_quorum = stop` or `self-fence`,
  * quorum acts as this node's lease.
  *
+ * Quorum is used in two directions. This node's own lease lasts while a majority acknowledges its
+ * heartbeats (`quorumLeaseEndMs`). A peer's lease has expired when a majority has received no
+ * heartbeat from it for long enough (`quorumEvidence`). To establish that, the nodes tell each
+ * other whose heartbeats they have received.
+ *
  * `peer.thirdNodeReports` holds a peer's reports of the heartbeats that it has received from third
  * nodes. It has nothing to do with the etcd witness. All times are measured with our own clock, and
  * such a report can arrive late. This errs on the safe side, because the third node then appears to
@@ -61,6 +66,7 @@ export function isLaterThanOurs(
   {incarnation, sequence}: ThirdNodeReport,
   peer: PeerRuntime,
 ): boolean {
+  // Compare the incarnations, which number the runs of the peer's daemon, and then the heartbeats.
   return (incarnation - peer.incarnation || sequence - peer.appliedSequence) > 0;
 }
 
@@ -164,5 +170,7 @@ export function quorumEvidence(
 
 /** Returns true if the peer is reachable and acknowledges our heartbeats. */
 export function isAnswering(peer: PeerRuntime): boolean {
+  // `peer.proven` means that heartbeats pass in both directions. It is unrelated to the `proven`
+  // basis of a lease.
   return peer.proven && isAlive(peer);
 }

@@ -1,12 +1,24 @@
 /**
- * Drives a configuration change through the steps of the agreement protocol (agreement.ts):
- * `loaded`, `proposed`, `decided` and `ready`, after which the new configuration is activated. A
- * configuration is identified by its digest.
+ * Drives a configuration change through the steps of the agreement protocol (agreement.ts). There
+ * is no leader. Each node reports its step in its heartbeats, and takes the next step once all
+ * peers have reached the current one:
+ * 1. `loaded`: The node has read the new files, which are now its `proposal`.
+ * 2. `proposed`: The new heartbeat links work for it.
+ * 3. `decided`: It knows that all nodes have proposed, and no longer takes that step back.
+ * 4. `ready`: It knows that all nodes have decided. When all are ready, it activates the proposal.
+ *
+ * A configuration is identified by its digest. `engine.config` is the active one. A daemon that has
+ * started directly with new files keeps the previous ones as `change.former`, and reverts to them
+ * if it finds that its peers still use them.
  *
  * During a change, nodes with different files must still exchange heartbeats. This file therefore
- * also keeps extra links open beside the active ones: those of the proposed configuration, and
- * those of the former one while some peer may still use it (such a peer is "skewed"). Finally, it
- * records for each peer whether that peer has our configuration or has removed this node.
+ * also keeps *extra links* open beside the active ones: those of the proposal, and those of earlier
+ * configurations (`formerLinks`) while some peer may still use them. A peer whose configuration
+ * differs from ours is called *skewed*.
+ *
+ * The file keeps two records about each peer. `configReport` is the digest and the step from its
+ * latest heartbeat, and drives the protocol. `greeting` says whether the peer has been found to
+ * have our configuration, or may have removed this node. A start waits for that (listening.ts).
  */
 
 import {overlaps, ownLinks, type OwnLink} from '../../config/cluster/own-link.ts';

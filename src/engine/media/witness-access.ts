@@ -1,16 +1,24 @@
 /**
- * Verifies each response of the witness, the etcd that the code calls the arbiter. Two checks
- * decide whether it can be trusted to store leases: history.ts detects that it was replaced or
- * restored, and receipts.ts detects that the nodes do not see the same data in it. A *receipt* is a
- * peer's report, sent in its heartbeats, of the etcd revision that it has last seen.
+ * Verifies each response of the witness, the etcd that the code calls the arbiter. The witness can
+ * be trusted to store leases only if it was not replaced or restored (history.ts), and if all nodes
+ * see the same data in it (receipts.ts).
+ *
+ * The second check uses *receipts*. For example, node1 has a lease and has seen etcd revision 57:
+ * 1. node1's heartbeats carry the receipt 57, in the field `position`.
+ * 2. node2 keeps the receipt as `awaited`, together with the time of its arrival (`heardMs`).
+ * 3. A read that node2 sends afterwards (at `issuedMs`) must show revision 57 or later, and
+ *    node1's entries. If it does not, the two nodes do not use the same etcd.
+ *
+ * A *test* is the same exchange without any delay: the receipt is sent at once, and the peer reads
+ * at once, which reveals even a short replication lag. A node asks for a test with `wantsTest`.
  *
  * A response has one `row` for each node. In it, `present` is the entry that exists while the node
- * holds a lease, and `member` is the permanent entry that the node wrote when it joined. `awaited`
- * is the peer's receipt that the next read must confirm, and `issuedMs` is when the read was sent.
+ * holds a lease, and `member` is the permanent entry that the node wrote when it joined.
  *
- * A witness that is *disqualified* is not used until an operator resets it. One whose *history is
- * broken* proves nothing about earlier times. A peer's receipt is not held against the witness
- * while a second machine with that peer's name cannot be ruled out (`twinMs` is above 0).
+ * A failed check has one of two results. A witness that is *disqualified* is not used until an
+ * operator resets it. One whose *history is broken* proves nothing about earlier times. A peer's
+ * receipt is not held against the witness while a second machine with that peer's name cannot be
+ * ruled out (`twinMs` is above 0).
  */
 
 import type {ArbiterOutcome, ArbiterRow} from '../../arbitration/arbiter.ts';

@@ -6,12 +6,18 @@
  * may take it over once our lease has expired and our watchdog must have fired. The code calls that
  * proof P3, and `needsP3` is true for such a service.
  *
+ * The two jobs use two views of the lease, which differ only while a new daemon has not obtained a
+ * lease yet. The `presumed` view assumes that the daemon obtained one when it started. It decides
+ * on a reset, so that a restart of the daemon does not cause one. The `proven` view counts only
+ * what the daemon has really obtained. It limits the feeding, because the other nodes do not wait
+ * for a lease that is merely presumed.
+ *
  * `feedOrResetNode` examines each service that depends on the lease:
  * 1. With `no_quorum = self-fence`, it resets the node when the stop of an active service is due.
  * 2. If the service is still active at the end of the lease, it resets the node. The exception is a
  *    service that the guard, the separate process that enforces the lease, will end in time.
  * 3. If other nodes rely on the watchdog for this service, it allows feeding only until the end of
- *    the `proven` lease, which is the lease that this daemon has obtained itself.
+ *    the `proven` lease.
  *
  * Finally it feeds the watchdog, if a feed is due and still allowed.
  *
@@ -35,19 +41,19 @@ import {isExemptFromLease, isActiveState, mayRunAndBeTakenOver} from './takeover
  * request to feed carries a deadline (`untilMs`), which is checked again right before the
  * write to the device. Otherwise a delayed write would postpone a reset on which other nodes rely.
  */
-export function feedOrResetNode(engine: Engine, nodeLease: NodeLease): void {
+export function feedOrResetNode(engine: Engine, presumed: NodeLease): void {
   const {watchdog, nowMs} = engine;
   const proven = new NodeLease(engine, 'proven');
   let untilMs = nowMs + watchdog.timeoutMs;
   watchdog.leaseEndsMs = Infinity;
   for (const service of engine.services) {
-    if (!nodeLease.appliesTo(service) || isExemptFromLease(service)) continue;
+    if (!presumed.appliesTo(service) || isExemptFromLease(service)) continue;
     // If other nodes rely on the watchdog to end this service, the watchdog may be fed only until
     // the service's lease expires.
     const peersRelyOnWatchdog = needsP3(service) && mayRunAndBeTakenOver(engine, service);
     if (!peersRelyOnWatchdog && !isActiveState(service.state)) continue;
-    const endMs = nodeLease.mustBeStoppedMs(service);
-    if (mustResetForNoQuorum(engine, service, nodeLease))
+    const endMs = presumed.mustBeStoppedMs(service);
+    if (mustResetForNoQuorum(engine, service, presumed))
       return resetForLateStop(engine, service, nowMs);
     const resetsIfLate = isActiveState(service.state) && !willGuardEndInTime(engine, service);
     if (nowMs >= endMs && resetsIfLate) return resetForLateStop(engine, service, endMs);
@@ -66,10 +72,10 @@ export function feedOrResetNode(engine: Engine, nodeLease: NodeLease): void {
  */
 function willGuardEndInTime({guard, config}: Engine, service: ServiceRuntime): boolean {
   const {name} = service.config;
-  const isHeld = guard.deadlines.has(name) || guard.expiredDeadlines.has(name);
+  const hasDeadline = guard.deadlines.has(name) || guard.expiredDeadlines.has(name);
   // An `unguarded` service is one that the guard cannot end completely. If all nodes share one
   // machine, as in a demo, the guard promises no more than the normal stop.
-  return isHeld && !guard.unguarded.has(name) && !needsP3(service) && !sharesMachine(config);
+  return hasDeadline && !guard.unguarded.has(name) && !needsP3(service) && !sharesMachine(config);
 }
 
 /**
@@ -79,10 +85,10 @@ function willGuardEndInTime({guard, config}: Engine, service: ServiceRuntime): b
 function mustResetForNoQuorum(
   {config, nowMs}: Engine,
   service: ServiceRuntime,
-  nodeLease: NodeLease,
+  presumed: NodeLease,
 ): boolean {
   if (config.quorum?.policy !== 'self-fence' || !isActiveState(service.state)) return false;
-  return nowMs >= nodeLease.stopBeginsMs(service);
+  return nowMs >= presumed.stopBeginsMs(service);
 }
 
 /** Resets this node because `service` should have stopped at `endMs`. */

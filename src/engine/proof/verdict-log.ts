@@ -52,13 +52,14 @@ interface Change {
 
 /**
  * Writes a verdict to the journal if it differs from the last one `written`. If the rate limit
- * forbids that, the verdict is counted in `leftOut` instead, once for each change.
+ * forbids that, the verdict is counted in `leftOut` instead. `seen` is the last verdict that was
+ * written or counted, so that a verdict that stays the same is counted only once.
  */
 function recordChange(engine: Engine, {peer, serviceClass, known, fresh}: Change): void {
   const {verdict, question} = fresh;
   const current = textOf(verdict);
   if (current === known.written) return;
-  if (!isAllowed(engine, known)) {
+  if (!takeToken(engine, known)) {
     if (current !== known.seen) known.leftOut += 1;
     known.seen = current;
     return;
@@ -86,7 +87,7 @@ function recordChange(engine: Engine, {peer, serviceClass, known, fresh}: Change
 }
 
 /** Rate limit for the records (a token bucket). Returns true and uses up a token if one is left. */
-function isAllowed({nowMs}: Engine, known: JudgedRuntime): boolean {
+function takeToken({nowMs}: Engine, known: JudgedRuntime): boolean {
   const earned = Math.floor((nowMs - known.sinceMs) / judgedEveryMs);
   known.allowance = Math.min(judgedBurst, known.allowance + earned);
   known.sinceMs = known.allowance === judgedBurst ? nowMs : known.sinceMs + earned * judgedEveryMs;

@@ -38,10 +38,10 @@ import {requestTakeoverClaim} from '../../ownership/arbiter.ts';
 import {isBooting, switchOn} from '../proof/switch-on.ts';
 import {
   isStartedOrStarting,
+  fencingDelayMs,
   lastOffMs,
   peerMayFenceUs,
   turnEndsMs,
-  turnMs,
   turnsOf,
 } from './fence-turn.ts';
 import type {Cause} from '../../base/common/words.ts';
@@ -287,7 +287,7 @@ function scheduleFencing(engine: Engine, peer: PeerRuntime, why: string | null):
   // A peer that was never seen gets the time to boot. Any other peer is fenced after the turns.
   const delayEndMs = isMissing(engine, peer)
     ? nowMs + bootLeftMs(engine)
-    : atMs + turnMs(engine, peer, turns);
+    : atMs + fencingDelayMs(engine, peer, turns);
   fence.dueMs = Math.max(fence.sinceMs + backoffMs, delayEndMs);
   if (!isNew || fence.dueMs <= nowMs) return;
   // A new wait has begun. Read the heartbeat disks again at once, and log the plan.

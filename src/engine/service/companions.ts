@@ -4,6 +4,10 @@
  * none of them moves. A dependent service is stopped before the service that it needs, and is
  * started after that service.
  *
+ * For example, `web` has `hard_affinity = db`, and `db` is moved to node2. In the first phase, this
+ * node stops `web` and then `db`, and hands each over to node2. In the second phase, it waits to
+ * see where `db` starts. If that is not node2, `web` follows `db` or starts here again.
+ *
  * In a `GroupMove`, `first` is the main service, which stops last, and `along` lists its
  * companions. `isHanded` becomes true when the main service begins to stop. `order` is the id of
  * the operator's command that waits for the move, if any. A service's `handTo` is nonzero while it
@@ -101,6 +105,7 @@ function stopNextMembers(engine: Engine, move: GroupMove): void {
   const budgetMs = members.reduce((sum, one) => sum + moveBudgetMs(one), 0);
   for (const service of members) {
     const {state, handTo, config, takenOverAtMs} = service;
+    // `companionsOf` returns only the dependent services that are still active on this node.
     if (state !== 'STARTED' || handTo !== 0 || companionsOf(engine, service).length > 0) continue;
     beginHandOver(engine, service, config.nodes.indexOf(move.to));
     // Automatic takeovers are rate-limited, counted from `takenOverAtMs`. `beginHandOver` has just
@@ -150,6 +155,7 @@ function abortMove(engine: Engine, move: GroupMove, stuck: ServiceRuntime): void
 function redirectHandOver(engine: Engine, service: ServiceRuntime, runner: NodeName): boolean {
   const index = service.config.nodes.indexOf(runner);
   if (runner === engine.node || index === -1 || service.handTo === 0) return false;
+  // `handTo` is the target's position in `nodes`, counted from 1.
   if (service.handTo !== index + 1) {
     service.handTo = index + 1;
     service.handUntilMs = engine.nowMs + moveBudgetMs(service);

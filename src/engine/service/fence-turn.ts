@@ -3,13 +3,17 @@
  * contact do not fence each other. This is the automatic equivalent of Pacemaker's
  * `priority-fencing-delay`.
  *
- * If the cluster has leases, a node that holds its own lease while the peer's has expired fences at
- * once. Without leases, the node that runs more services fences at once. The other node waits for
- * one *turn*, which is the time that the first node needs to power it off. A node that was entitled
- * to go first but has missed its turn goes last, that is, after the longest possible delay.
+ * A *turn* is the time that one node needs to power the other off. `biasMs(config, node)` is the
+ * length of `node`'s turn. It is shorter if the fence device's response time has been measured.
  *
- * `biasMs(config, node)` is the length of the turn that `node` gets to fence first. It is shorter
- * if the response time of the fence device has been measured.
+ * 1. `turnsOf` ranks the two nodes. The one that runs more services goes first and waits for no
+ *    turn. The other waits for one turn, or in doubt for two.
+ * 2. `fencingDelayMs` converts the turns to a delay. If the cluster has leases, they normally
+ *    decide instead: each node waits for at least one turn, but a node that holds its own lease
+ *    while the peer's has expired fences at once.
+ * 3. Without leases, the node that goes first must be done before the peer's delay ends
+ *    (`turnEndsMs` and `lastOffMs`). If it is too late to begin, it goes `last`, that is, after
+ *    the longest possible delay.
  */
 
 import {activeStates, type ServiceState} from '../../base/common/words.ts';
@@ -44,19 +48,21 @@ const weights: Readonly<Record<ServiceClass, number>> = {
  * leases. That claim announces a takeover from the peer. The witness accepts it once the peer's
  * lease has expired, which ends the delay early.
  */
-export function turnMs(engine: Engine, peer: PeerRuntime, turns: Turns): number {
+export function fencingDelayMs(engine: Engine, peer: PeerRuntime, turns: Turns): number {
   const {config, node} = engine;
-  // These are the measured response times of this node's fence device and of the peer's.
+  // These are the measured response times of the device that powers this node off (`ownMs`), which
+  // the peer would call, and of the device that powers the peer off (`peerMs`).
   const {ownMs, peerMs} = callsSince(engine, peer);
   if (turns === 'last') {
     return turnSpan(config, node, peer.name).untilMs + biasMs(config, peer.name, ownMs);
   }
+  // The first turn to wait for is the peer's, and the second has the length of this node's own.
   const delayMs = (ownCallMs?: number, peerCallMs?: number): number =>
     (turns > 0 ? biasMs(config, peer.name, ownCallMs) : 0) +
     (turns > 1 ? biasMs(config, node, peerCallMs) : 0);
-  // peer 0.4: A peer of release 0.4, which lacks `storesClaims`, derives its delay only from the
-  // services and the configured timeouts, so this node must do the same. The same plain delay
-  // applies to a peer that is still reachable.
+  // peer 0.4: The test of `storesClaims` serves a peer of release 0.4 or older. Such a peer derives
+  // its delay only from the services and the configured timeouts, so this node must do the same.
+  // The same plain delay applies to a peer that is still reachable.
   if (isAlive(peer) || !peer.storesClaims) return delayMs();
   // Without leases, the measured times can shorten the delay. With leases, the delay ends as soon
   // as the peer's lease has expired, unless the operator has set a `delay` on the peer's device.
@@ -126,7 +132,9 @@ export function turnsOf(engine: Engine, peer: PeerRuntime): 0 | 1 | 2 {
   const peerWeight = totalWeight(shared, ranThere);
   const isEarlier = config.nodes.indexOf(node) < config.nodes.indexOf(peer.name);
   if (ownWeight > peerWeight || (ownWeight === peerWeight && isEarlier)) return 0;
-  // `isIdle` is true if the peer knows of no service on this node.
+  // `isIdle` is true if the peer knows of no service on this node. Each service is either inactive
+  // here, as the peer has acknowledged, or ran on the peer and has changed its state here only
+  // since the contact was lost.
   const isIdle = shared.every(
     (service) =>
       (!isActive(service.state) && hasAcknowledged(service, peer)) ||
@@ -150,7 +158,10 @@ export function peerMayFenceUs(engine: Engine, peer: PeerRuntime): boolean {
   return !isAlive(peer) || sharedWith(engine, peer).some(({state}) => state === 'STOP_FAILED');
 }
 
-/** Returns the services that can run on the peer, except for clones of class `none`. */
+/**
+ * Returns the services that can run on the peer, except for those of class `none` that run on
+ * several nodes at once.
+ */
 function sharedWith({services}: Engine, {name}: PeerRuntime): readonly ServiceRuntime[] {
   return services.filter((one) => one.config.nodes.includes(name) && !needsNoProof(one));
 }

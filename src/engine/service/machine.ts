@@ -101,19 +101,39 @@ export function sendResume(request: StartRequest, why: Cause): Permit | null {
   return permit;
 }
 
+/** A change of a service's state, and its reason. */
+interface Transition {
+  readonly from: ServiceState;
+  readonly to: ServiceState;
+  readonly cause: Cause;
+}
+
 /**
  * Does the engine's bookkeeping for a state transition, and records and announces the transition.
  */
-function applyTransition(
-  engine: Engine,
-  service: ServiceRuntime,
-  change: {readonly from: ServiceState; readonly to: ServiceState; readonly cause: Cause},
-): void {
+function applyTransition(engine: Engine, service: ServiceRuntime, change: Transition): void {
+  const {from, to} = change;
+  enterState(engine, service, change);
+  updateUncertainState(engine, service, change);
+  if (to === 'STARTED') {
+    noteFound(engine, service, from);
+    // This uses up the one automatic start that a service with `orchestrate = start` gets.
+    service.autostarted = true;
+    service.reprobe.noteUp();
+  }
+  updateSavedOutcome(engine, service, change);
+  publishTransition(engine, service, change);
+  clearObsoleteFields(service, change);
+  if (to === 'STARTED' && from === 'STARTING') noteStartSucceeded(engine, service);
+  if (to === 'STARTED' || to === 'FROZEN_START') service.probes.planAt(null);
+}
+
+/** Copies the machine's new state to the service, together with its time and cause. */
+function enterState(engine: Engine, service: ServiceRuntime, change: Transition): void {
   const {from, to} = change;
   // Keep the next check scheduled across the transition, because a stop may have to wait for
   // dependent services, and the service is still probed during that wait.
   const checkMs = Math.min(nextCheckMs(service), service.probes.dueMs);
-  // Copy the machine's new state to `service.state`.
   followMachine(service);
   if (checkMs < Infinity) service.probes.planAt(checkMs);
   service.sinceMs = engine.nowMs;
@@ -122,6 +142,17 @@ function applyTransition(
   if (from !== 'STOPPING' || to !== 'START_FAILED') service.cause = change.cause;
   service.waiting = null;
   service.waitUntilMs = null;
+}
+
+/**
+ * Handles a transition out of UNKNOWN or STOP_FAILED, the two states in which it is uncertain what
+ * runs on this node.
+ */
+function updateUncertainState(
+  engine: Engine,
+  service: ServiceRuntime,
+  {from, to}: Transition,
+): void {
   // `leftover` is a script of the previous daemon that may still run, and it blocks all probes. If
   // the state has nevertheless become certain without a stop, an operator must have declared it, so
   // stop waiting for that script.
@@ -135,13 +166,12 @@ function applyTransition(
     service.plan = service.progress = null;
   }
   if (from === 'UNKNOWN' && to === 'STOP_FAILED') service.probes.planAt(engine.nowMs);
-  // Note how the service came up. Setting `autostarted` uses up the one automatic start that a
-  // service with `orchestrate = start` gets.
-  if (to === 'STARTED') noteFound(engine, service, from);
-  if (to === 'STARTED') service.autostarted = true;
-  if (to === 'STARTED') service.reprobe.noteUp();
-  // Save, record and announce the new state, and wake the services that depend on it.
-  updateSavedOutcome(engine, service, change);
+}
+
+/** Records and announces the new state, and wakes the services that depend on it. */
+function publishTransition(engine: Engine, service: ServiceRuntime, change: Transition): void {
+  const {from, to} = change;
+  // Update the inventory of the resources that are in use on this node.
   noteState(engine, service, activeStates.includes(from));
   recordTransition(engine, service, change);
   announceService(engine, service);
@@ -150,7 +180,10 @@ function applyTransition(
   // is not needed for the change from STARTING to STARTED, because the peers already treat a
   // STARTING service as running.
   if (from !== 'STARTING' || to !== 'STARTED') service.announcement.begin();
-  // Reset the fields that belonged to the previous state.
+}
+
+/** Resets the fields and the pending requests that belonged to the previous state. */
+function clearObsoleteFields(service: ServiceRuntime, {from, to}: Transition): void {
   if (to === 'STARTING') service.deferredMs = null;
   if (to === 'STARTING') service.ailing.clear();
   if (to === 'STOPPING') service.freezeAfterStart = null;
@@ -160,14 +193,15 @@ function applyTransition(
   if (isDown(to) && from !== 'UNKNOWN') forgetOperatorStops(service);
   // The service is up, so any pending request to start it is fulfilled.
   if (to === 'STARTED') service.pendingStart.end();
-  if (to === 'STARTED' && from === 'STARTING') {
-    service.restarts.clear();
-    // To prevent flapping, this node waits for `dampingMs` after a takeover before it takes the
-    // service over again. Record when that wait begins. A start with proof P4 (the peers are off or
-    // report a stop) does not begin such a wait.
-    if (service.startGrounds.proof !== 'P4') service.takenOverAtMs = engine.nowMs;
-  }
-  if (to === 'STARTED' || to === 'FROZEN_START') service.probes.planAt(null);
+}
+
+/** Resets the restart counts after a successful start, and notes the time of a takeover. */
+function noteStartSucceeded(engine: Engine, service: ServiceRuntime): void {
+  service.restarts.clear();
+  // To prevent flapping, this node waits for `dampingMs` after a takeover before it takes the
+  // service over again. Record when that wait begins. A start with proof P4 (the peers are off or
+  // report a stop) does not begin such a wait.
+  if (service.startGrounds.proof !== 'P4') service.takenOverAtMs = engine.nowMs;
 }
 
 /**
@@ -207,11 +241,7 @@ function forgetOperatorStops({stoppedByOperator, config}: ServiceRuntime): void 
 /**
  * Updates the fields that are saved for the next daemon: failures and the last completed action.
  */
-function updateSavedOutcome(
-  engine: Engine,
-  service: ServiceRuntime,
-  {from, to}: {readonly from: ServiceState; readonly to: ServiceState},
-): void {
+function updateSavedOutcome(engine: Engine, service: ServiceRuntime, {from, to}: Transition): void {
   service.failed = to === 'START_FAILED' ? 'start' : to === 'STOP_FAILED' ? 'stop' : null;
   noteRetry(engine, service, {from, to});
   const runs = to === 'STARTED' || to === 'FROZEN_START';

@@ -67,49 +67,17 @@ export function startPlan(engine: Engine, service: ServiceRuntime, intent: Actio
   const repair = permit?.scope === 'repair';
   service.planCount += 1;
   const isStart = intent.type === 'start' && !repair;
-  // The `grounds` tell the drivers on which proof the start relies.
-  const grounds = isStart ? service.startGrounds : {};
   // Fail the start at once if the service needs a watchdog and none is available.
   const watchdogFault = isStart ? whyWatchdogMissing(engine, service) : null;
-  if (watchdogFault !== null) {
-    persistChanged(engine, service);
-    engine.internal.push({
-      service,
-      event: {type: 'plan.failed', clean: true, cause: watchdogFault},
-    });
-    return;
-  }
+  if (watchdogFault !== null) return failPlan(engine, service, {clean: true, cause: watchdogFault});
   abortSidePlan(engine, service);
   prepareItems(engine, service);
-  // In the plan, `whole` means that it covers the whole service. `endures` leaves a program running
-  // although it fails its health check (ailing.ts). `ranHere` makes the stop commands run even for
-  // a program that appears to be down (owed-stop.ts).
-  const built = buildPlan(service.config, {
-    kind: intent.type,
-    epoch: service.epoch,
-    count: service.planCount,
-    ...grounds,
-    // The drivers of a replicated service get the record of which replicas are up to date.
-    ...(isStart ? firstRecord(engine, service) : repair && recordForDriver(engine, service)),
-    ...rolesToSend(engine, service),
-    ...(isForced(service, intent, repair) ? {forced: true} : {}),
-    ...(intent.type === 'start' && intent.patient === true ? {patient: true} : {}),
-    // Some agents can stop a crashed primary only by starting it first, which must be permitted.
-    ...(!isStart && recoveryGrounds(engine, service)),
-    whole: !repair,
-    endures: intent.type === 'start' && mayStartLeaveAiling(engine, service, repair),
-    ranHere: (repair || intent.type === 'stop') && wasStartedHere(engine, service),
-    ...brokenAndHungResources(service),
-    ...resourcesToActOn(engine, service, intent),
-  });
+  const built = buildPlan(service.config, describeAction(engine, service, intent));
   if (!built.ok) {
     const why = cause('plan-impossible', built.error.message);
     // A start that never began has left nothing running, whereas a stop that never began has
     // failed.
-    const clean = intent.type === 'start';
-    persistChanged(engine, service);
-    engine.internal.push({service, event: {type: 'plan.failed', clean, cause: why}});
-    return;
+    return failPlan(engine, service, {clean: intent.type === 'start', cause: why});
   }
   // Leave out the stops of resources that another service still uses.
   const plan = withoutSharedStops(engine, service, built.value);
@@ -131,6 +99,48 @@ export function startPlan(engine: Engine, service: ServiceRuntime, intent: Actio
   persistChanged(engine, service);
   const optional = intent.type === 'start' && intent.isOptional === true && {optional: true};
   runPlan(engine, service, {plan, permit, why: intent.cause, data: {repair, ...optional}});
+}
+
+/**
+ * Queues the event `plan.failed` for an action that cannot begin. `clean` is true if the failure
+ * has left nothing running.
+ */
+function failPlan(
+  engine: Engine,
+  service: ServiceRuntime,
+  failure: {readonly clean: boolean; readonly cause: Cause},
+): void {
+  persistChanged(engine, service);
+  engine.internal.push({service, event: {type: 'plan.failed', ...failure}});
+}
+
+/** Collects what `buildPlan` and the resource drivers need to know about an action. */
+function describeAction(engine: Engine, service: ServiceRuntime, intent: Action): PlanIntent {
+  const repair = intent.permit?.scope === 'repair';
+  const isStart = intent.type === 'start' && !repair;
+  return {
+    kind: intent.type,
+    // The epoch grows with each start of the service, like a term in Raft.
+    epoch: service.epoch,
+    count: service.planCount,
+    // The *grounds* tell the drivers why the start is safe, such as the proof for a takeover.
+    ...(isStart ? service.startGrounds : {}),
+    // The drivers of a replicated service get the record of which replicas are up to date.
+    ...(isStart ? firstRecord(engine, service) : repair && recordForDriver(engine, service)),
+    ...rolesToSend(engine, service),
+    ...(isForced(service, intent, repair) ? {forced: true} : {}),
+    ...(intent.type === 'start' && intent.patient === true ? {patient: true} : {}),
+    // Some agents can stop a crashed primary only by starting it first, which must be permitted.
+    ...(!isStart && recoveryGrounds(engine, service)),
+    // Only a repair covers less than the whole service.
+    whole: !repair,
+    // `endures` leaves a program running although it fails its health check (ailing.ts).
+    endures: intent.type === 'start' && mayStartLeaveAiling(engine, service, repair),
+    // `ranHere` runs the stop commands even for a program that appears to be down (owed-stop.ts).
+    ranHere: (repair || intent.type === 'stop') && wasStartedHere(engine, service),
+    ...brokenAndHungResources(service),
+    ...resourcesToActOn(engine, service, intent),
+  };
 }
 
 /**
@@ -190,7 +200,8 @@ function resourcesToStop(
   // asked for that, or if the daemon is shutting down.
   const force = service.stopAll || engine.leaving === 'stopping';
   if (force || service.pendingStart.kind !== 'restart') return {force};
-  // `part` is set on the resources that make up a promotable resource, such as a database.
+  // A resource has a `part` if it belongs to a promotable resource, such as a database. This is
+  // unrelated to `pendingStart.part`, the resources that an operator has selected.
   const stopped = service.config.resources.filter(({standby, part}) => !standby || part);
   return {force: true, rids: new Set(stopped.map(({rid}) => rid))};
 }
