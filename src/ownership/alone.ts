@@ -15,7 +15,7 @@
 import {hasShortLease} from '../config/times/short-lease.ts';
 import type {PeerRuntime} from '../state/peer.ts';
 import type {Engine, MediumRuntime} from '../state/state.ts';
-import {leaseOf} from './arbiter.ts';
+import {peerWitnessLease} from './arbiter.ts';
 import {isExcludedAsDead} from './quorum.ts';
 import {slotDoubt} from './slot-trust.ts';
 
@@ -77,7 +77,7 @@ function isSeenOff(engine: Engine, peer: PeerRuntime): boolean {
   const isTrusted = config.disks.every(
     ({id}) => (peerView.health(peer.name, id, nowMs).fault ?? slotDoubt(engine, peer, id)) === null,
   );
-  return isTrusted && leaseOf(engine, peer) === null;
+  return isTrusted && peerWitnessLease(engine, peer) === null;
 }
 
 /**

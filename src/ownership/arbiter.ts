@@ -95,7 +95,7 @@ export function renewsLease({arbiter, config, nowMs}: Engine, peer: NodeName): b
  * - `held`: the lease exists, but the peer may have died since its last renewal.
  * - null: no recent response from the witness has shown a lease.
  */
-export function leaseOf(engine: Engine, peer: PeerRuntime): 'held' | 'renewed' | null {
+export function peerWitnessLease(engine: Engine, peer: PeerRuntime): 'held' | 'renewed' | null {
   const {arbiter, config, nowMs} = engine;
   const present = arbiter.rows.get(peer.name)?.present ?? null;
   const isRecent = nowMs - (arbiter.answeredMs ?? -Infinity) < (config.arbiter?.ttlMs ?? 0);

@@ -25,7 +25,7 @@ import type {ServiceClass} from '../config/types.ts';
 import type {ServiceName, DiskId} from '../base/common/ids.ts';
 import type {Judged} from '../state/peer-verdicts.ts';
 import type {PeerRuntime} from '../state/peer.ts';
-import {holdsWitnessLease, takeoverClaimAgainst, leaseOf} from './arbiter.ts';
+import {holdsWitnessLease, takeoverClaimAgainst, peerWitnessLease} from './arbiter.ts';
 import {hasQuorum, quorumEvidence, hearsayOf} from './quorum.ts';
 import {NodeLease} from './node-lease.ts';
 import type {Engine, MediumRuntime} from '../state/state.ts';
@@ -179,7 +179,7 @@ function arbiterEvidence(engine: Engine, peer: PeerRuntime): ArbiterEvidence | n
   // lease.
   const {member = null, present = null} = arbiter.rows.get(peer.name) ?? {};
   const claim = takeoverClaimAgainst(engine, peer.name);
-  const lease = leaseOf(engine, peer);
+  const lease = peerWitnessLease(engine, peer);
   return {
     medium: config.arbiter.id,
     // A fault of the witness is ignored if this node has already written its takeover claim against

@@ -11,7 +11,7 @@
 
 import type {Cause} from '../../base/common/words.ts';
 import {sendAwaitedReplies} from '../orders/awaited.ts';
-import {peersLackingOrders, updateAgreedVersion, takeParcel} from '../orders/exchange.ts';
+import {peersLackingOrders, updateAgreedVersion, acceptParcel} from '../orders/exchange.ts';
 import {applyKeepOrders, obeyNodeOrders} from '../orders/obey-node.ts';
 import {obeyOrders, updateUnreachablePeersAfterUnfreeze} from '../orders/obey-service.ts';
 import {liftOf, writeRows} from '../orders/write.ts';
@@ -63,7 +63,7 @@ export function processOrders(engine: Engine): void {
 function mergeParcels(engine: Engine): void {
   const {standing, nowMs} = engine;
   for (const [node, peer] of standing.peers) {
-    const delivery = takeParcel(engine, peer);
+    const delivery = acceptParcel(engine, peer);
     if (delivery === null) continue;
     const changes = writeRows(engine, delivery.rows);
     for (const change of changes) {

@@ -2,14 +2,29 @@
  * Replicates the record of orders between the nodes. An *order* is an operator's directive that all
  * nodes store, such as a freeze, a stop, a drain or a confirmation that a node is dead. Each order
  * is one row of the record, and `engine.standing` holds the record and what is known about the
- * peers' records. Every heartbeat carries the digest of the sender's record. While a peer lacks
- * some rows, the heartbeats also carry pieces of a *parcel*, which holds the rows that have changed
- * since the two nodes last agreed. A parcel is merged atomically, so there is no gap between an
- * order and the one that replaces it.
+ * peers' records.
  *
- * For example, a freeze on node1 raises the version number (`mark`) of its record from 7 to 8.
- * node2 still reports the digest of version 7, so node1 sends the new row until node2 reports the
- * digest of version 8.
+ * Every heartbeat carries the digest of the sender's record. While a peer lacks some rows, the
+ * heartbeats also carry pieces of a *parcel*, which holds the changed rows. A parcel is merged
+ * atomically, so there is no gap between an order and the one that replaces it. For each peer, this
+ * node tracks the progress in both directions:
+ * - `agreed` is the latest version of *our* record that the peer is known to contain. It decides
+ *   which rows we send. A version consists of a change counter (`mark`) and a digest.
+ * - `merged` is the latest digest of the *peer's* record whose rows we all have. While a reachable
+ *   peer announces a digest that is new to us, we may lack some orders, and so start no service.
+ *
+ * For example, a freeze on node1 raises the `mark` of its record from 7 to 8. node2 still reports
+ * the digest of version 7, so `agreed` stays at 7, and node1 sends the new row until node2 reports
+ * the digest of version 8.
+ *
+ * A node broadcasts only one parcel at a time, which it builds for one peer (`parcelDue`). The
+ * other peers merge its rows too, but may need a later parcel for older rows that it omits.
+ *
+ * A parcel also says which `confirm-dead` orders its sender *vouches* for. Any such order allows a
+ * takeover from the dead node. One that is vouched for also removes that node from the quorum, and
+ * can let the receiver run services without a lease. That is safe only if the dead node's return
+ * would have been noticed. A node therefore stops vouching when it reboots, because the dead node
+ * may have returned while it was off.
  */
 
 import type {Frame, OrdersPiece} from '../../heartbeat/types.ts';
@@ -51,8 +66,8 @@ export function hearOrders(
   // `digestMs` is when the peer's digest last changed, or was last equal to ours.
   if (digest !== known.digest || digest === standing.record.digest) known.digestMs = nowMs;
   known.digest = digest;
-  // `agreed` is the latest version of our record that the peer is known to contain. If the records
-  // have differed for too long, reset it, so that the next parcel has all rows.
+  // If the records have differed for too long, reset `agreed`, so that the next parcel has all
+  // rows.
   if (nowMs - known.digestMs > resendAfterDeadTimes * engine.config.timing.deadMs)
     known.agreed = emptyVersion;
   updateAgreedVersion(engine, known);
@@ -119,29 +134,27 @@ function addPiece(peer: PeerRecord, piece: OrdersPiece, isCurrent: boolean): boo
 /** The contents of a completely received parcel. */
 export interface Delivery {
   readonly rows: readonly OrderRow[];
-  /**
-   * The ids of the `confirm-dead` orders that the sender accepts in place of a lease, because it
-   * has not rebooted since it learned of them.
-   */
+  /** The ids of the `confirm-dead` orders that the sender vouches for (see the file header). */
   readonly vouched: readonly unknown[];
 }
 
 /**
- * Returns the rows of the peer's parcel, or null if the parcel is incomplete or malformed. The
- * caller must merge the rows at once.
+ * Removes the peer's parcel from the inbox and returns its contents, or null if the parcel is
+ * incomplete or malformed. It also records in `peer.merged` that this node has the rows, so the
+ * caller must merge them at once.
  */
-export function takeParcel(engine: Engine, peer: PeerRecord): Delivery | null {
+export function acceptParcel(engine: Engine, peer: PeerRecord): Delivery | null {
   const {inbox} = peer;
   if (inbox === null || inbox.missing > 0) return null;
   peer.inbox = null;
   const {base, rows, vouched} = contentOf(inbox);
   if (typeof base !== 'number' || !Array.isArray(rows)) return null;
   const read = rows.flatMap((row) => rowFromWire(engine, row) ?? []);
-  // `merged` is the latest digest of the peer's record whose rows we all have. It may advance only
-  // if we also have the record that the parcel builds on (`base`). A parcel that was made for a
-  // third node may omit rows that this node lacks.
+  // `merged` may advance only if we also have the version that the parcel builds on (`base`),
+  // because a parcel that was built for a third node may omit rows that this node lacks.
   const hasBase = base === peer.merged || markOfDigest(engine.standing.record, base) !== undefined;
   if (hasBase && read.length === rows.length) peer.merged = inbox.digest;
+  // An old parcel from a disk vouches for nothing, because its sender may have rebooted since.
   return {rows: read, vouched: inbox.isCurrent && Array.isArray(vouched) ? vouched : []};
 }
 
@@ -187,9 +200,10 @@ function rowToWire({nowMs}: Engine, row: OrderRow): OrderRow {
 }
 
 /**
- * Returns the parcel to send to peers that lack rows, or null if none does. Peers that receive our
+ * Returns the one parcel to broadcast, or null if no peer lacks rows. Peers that receive our
  * heartbeats are served first. `isUrgent` is false if only unreachable peers lack rows. Those find
- * the parcel on the heartbeat disks, even if this node is powered off by then.
+ * the parcel on the heartbeat disks, even if this node is powered off by then. The parcel is kept
+ * in `standing.parcel`, so that the next call continues with its next piece.
  */
 export function parcelDue(engine: Engine): {parcel: Parcel; isUrgent: boolean} | null {
   const {record, peers} = engine.standing;
@@ -225,8 +239,8 @@ function buildParcel(engine: Engine, agreed: PeerRecord['agreed'], key: string):
 }
 
 /**
- * Returns true if this is a `confirm-dead` order that this node has applied during its current
- * boot.
+ * Returns true if this node can vouch for the order: it is a `confirm-dead` order that this node
+ * has applied, and its confirmation of that peer's death dates from the current boot.
  */
 function isConfirmedSinceBoot(
   {peers, bootId}: Engine,

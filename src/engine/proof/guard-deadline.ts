@@ -16,6 +16,8 @@
  *
  * For example, `db` runs on node1, and an operator freezes it, which forbids automatic takeovers.
  * node2 would still take over until it learns of the freeze, so `db` keeps its deadline until then.
+ * Such a freeze of one service shows in `service.freeze` and in the state FROZEN_START. A freeze of
+ * this node or of the cluster covers all services, and shows in `guard.announcedFreezeOrKeep`.
  *
  * `nodeLease` holds two views of this node's lease. `proven` is what this daemon has obtained
  * itself, and `presumed` also assumes that a new daemon had a lease at the moment of its start.
@@ -47,6 +49,7 @@ export function refreshDeadline(
   const {name} = service.config;
   // `isBound` is true if the service may run only with a lease.
   const isBound = nodeLease.presumed.appliesTo(service);
+  // Step 1: forget the guard's actions on an ended run, or make the engine stop a doomed service.
   if (isDown(service.state) || service.state === 'START_READY') {
     if (guard.doomed.has(name)) markDirty(engine, service);
     for (const known of [guard.expiredDeadlines, guard.doomed, guard.measured]) known.delete(name);
@@ -56,16 +59,11 @@ export function refreshDeadline(
     service.lease.noteLost(true);
     markDirty(engine, service);
   }
-  // Note whether a lease renewal could move this service's deadline, so that renewals must be sent
-  // to the guard. A stopped service has no deadline. A running service that needs no lease has a
-  // deadline that follows only our heartbeats. The exception is while we announce a freeze or a
-  // shutdown with `--keep`.
-  const ignoresRenewals =
-    !isBound && service.state === 'STARTED' && guard.announcedFreezeOrKeep === null;
-  guard.followsLeases ||= !ignoresRenewals && !isDown(service.state);
+  noteWhetherFollowsRenewals(engine, service, isBound);
   noteWhetherUnguarded(engine, service, isBound);
-  // A suspended service keeps its old deadline, until the guard kills its processes (`endedBy`).
+  // Step 2: a suspended service keeps its old deadline, until the guard kills it (`endedBy`).
   if (service.lease.suspension?.endedBy === null) return deadlineWhileSuspended(engine, service);
+  // Steps 3 to 5: compute the deadline, if one is needed and has not been enforced already.
   const deadline = needsDeadline(engine, service)
     ? computeDeadline(engine, service, {nodeLease, isBound})
     : null;
@@ -77,6 +75,21 @@ export function refreshDeadline(
   guard.expiredDeadlines.delete(name);
   guard.deadlines.set(name, deadline.endMs);
   return deadline;
+}
+
+/**
+ * Sets `guard.followsLeases` if a lease renewal could move this service's deadline, so that
+ * renewals must be sent to the guard. A stopped service has no deadline. A running service that
+ * needs no lease has a deadline that follows only our heartbeats, except while we announce a freeze
+ * or a shutdown with `--keep`.
+ */
+function noteWhetherFollowsRenewals(
+  {guard}: Engine,
+  {state}: ServiceRuntime,
+  isBound: boolean,
+): void {
+  const ignoresRenewals = !isBound && state === 'STARTED' && guard.announcedFreezeOrKeep === null;
+  guard.followsLeases ||= !ignoresRenewals && !isDown(state);
 }
 
 /**

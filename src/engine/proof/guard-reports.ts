@@ -19,6 +19,9 @@
  *
  * A service that can be suspended is reported as `suspended` instead, and later as `resumed` or
  * `ended`. `markDirty` makes the engine review a service.
+ *
+ * News reaches the engine in two ways. *Live* news comes over the connection to the guard. *Saved*
+ * news comes from the notes that the guard left before this daemon started, and has a `date`.
  */
 
 import type {GuardNews, GuardReport} from '../../guard/types.ts';
@@ -30,11 +33,13 @@ import {onRecovered} from './recovered.ts';
 import {mayRunAndBeTakenOver} from './takeover-risk.ts';
 import {willSuspend} from './guard-abilities.ts';
 
+type Report<Kind extends GuardReport['kind']> = GuardReport & {readonly kind: Kind};
+
 /** Handles a report about the guard, such as its start, its failure or an action that it took. */
 export function onGuard(engine: Engine, report: GuardReport): void {
-  const {guard} = engine;
   if (report.kind === 'news') return onGuardAction(engine, report);
   if (report.kind === 'recovered') return onRecovered(engine, report.saved);
+  const {guard} = engine;
   // The drivers have determined what the guard could kill or suspend in a running service.
   if (report.kind === 'kill-targets') {
     const service = engine.byName.get(report.service);
@@ -47,13 +52,18 @@ export function onGuard(engine: Engine, report: GuardReport): void {
     return;
   }
   // The remaining reports give the guard's new state: `failed`, or `holding`, which means running.
-  const {pid: previousPid} = guard;
   guard.state = report.kind;
   guard.needsFullUpdate = engine.announce = true;
   guard.detail = report.kind === 'failed' ? report.detail : '';
   if (report.kind === 'failed')
     recordAndLog(engine, null, 'alarm', cause('guard-failed', report.detail));
-  if (report.kind !== 'holding') return;
+  if (report.kind === 'holding') adoptRunningGuard(engine, report);
+}
+
+/** Takes over the process id and the deadlines of a running guard, and logs a replaced guard. */
+function adoptRunningGuard(engine: Engine, report: Report<'holding'>): void {
+  const {guard} = engine;
+  const {pid: previousPid} = guard;
   guard.pid = report.pid;
   guard.resetFault = report.resetFault;
   // Adopt the deadlines that the guard already has, for example from the previous daemon.
@@ -73,26 +83,54 @@ export function onGuard(engine: Engine, report: GuardReport): void {
   recordAndLog(engine, null, 'warning', cause('guard-replaced', detail));
 }
 
-/**
- * Handles a report that the guard has suspended, resumed or ended a service, or reset the node. The
- * report has a `date` if that happened before this daemon started.
- */
-function onGuardAction(engine: Engine, report: GuardReport & {readonly kind: 'news'}): void {
+/** Handles the news that the guard has suspended, resumed or ended a service, or reset the node. */
+function onGuardAction(engine: Engine, report: Report<'news'>): void {
+  if (isRepeatedNews(engine, report)) return;
   const {news, date, ageMs = 0} = report;
-  const {guard} = engine;
-  const {service: name, kind} = news;
-  const service = engine.byName.get(name) ?? null;
-  // The same report can arrive twice, because the daemon also enforces a deadline if the guard is
-  // late.
-  if (date === undefined && guard.expiredDeadlines.has(name)) return;
-  const isAlreadyKnown =
-    date === undefined && (service?.lease.suspension != null || guard.doomed.has(name));
-  if (kind === 'suspended' && isAlreadyKnown) return;
-  if (kind === 'resumed') {
-    guard.last = {news, atMs: engine.nowMs - ageMs};
+  const service = engine.byName.get(news.service) ?? null;
+  if (news.kind === 'resumed') {
+    engine.guard.last = {news, atMs: engine.nowMs - ageMs};
     return service === null ? undefined : noteResumed(engine, service);
   }
-  // Work out when the guard acted, and log the action.
+  const {atMs, why} = logAction(engine, service, report);
+  if (service === null) return;
+  const isLive = date === undefined;
+  const endMs = engine.guard.deadlines.get(news.service);
+  if (news.kind === 'suspended') {
+    // A suspension matters only if the service may still be running here.
+    const mayRunHere = isLive ? endMs !== undefined : mayRunAndBeTakenOver(engine, service);
+    if (mayRunHere) noteSuspended(engine, service, Math.min(atMs - news.lateMs, endMs ?? Infinity));
+    return;
+  }
+  // The guard has ended the service or begun to, or has removed only its addresses (`unplugged`).
+  service.lease.noteKilled(why);
+  if (!isLive) noteEndedBeforeStartup(service, news, atMs);
+  else if (endMs !== undefined) noteEnforcement(engine, service, news, endMs);
+}
+
+/**
+ * Returns true if live news tells of something that the engine already knows. That can happen
+ * because the daemon also enforces a deadline itself if the guard is late.
+ */
+function isRepeatedNews({guard, byName}: Engine, {news, date}: Report<'news'>): boolean {
+  const {service: name, kind} = news;
+  if (date !== undefined) return false;
+  if (guard.expiredDeadlines.has(name)) return true;
+  const isSuspendedOrDoomed = byName.get(name)?.lease.suspension != null || guard.doomed.has(name);
+  return kind === 'suspended' && isSuspendedOrDoomed;
+}
+
+/**
+ * Raises an alarm about the guard's action, and stores the action in `guard.last`. Returns when the
+ * guard acted, and the cause that was logged.
+ */
+function logAction(
+  engine: Engine,
+  service: ServiceRuntime | null,
+  {news, date, ageMs = 0}: Report<'news'>,
+): {readonly atMs: number; readonly why: Cause} {
+  const {guard} = engine;
+  const {kind} = news;
   const atMs = date === undefined ? engine.nowMs - ageMs : Date.parse(date) - engine.wallOffsetMs;
   const isNow = date === undefined && ageMs === 0;
   // A reset is always reported after the reboot, so a late report does not show that the daemon was
@@ -106,24 +144,28 @@ function onGuardAction(engine: Engine, report: GuardReport & {readonly kind: 'ne
     ...why,
     ...(!isNow && {ageMs: Math.round(engine.nowMs - atMs)}),
   });
-  if (service === null) return;
-  // Bring the service's state in line with what the guard has done.
-  const endMs = guard.deadlines.get(name);
-  const mayRunHere =
-    date === undefined ? endMs !== undefined : mayRunAndBeTakenOver(engine, service);
-  if (kind === 'suspended') {
-    if (mayRunHere) noteSuspended(engine, service, Math.min(atMs - news.lateMs, endMs ?? Infinity));
-    return;
-  }
-  // The guard has ended the service or begun to, or has removed only its addresses (`unplugged`).
-  service.lease.noteKilled(why);
-  // A service that the guard ended while no daemon was running is also started again later.
-  if (date !== undefined && kind !== 'unplugged') {
-    service.resumes = true;
-    service.guardStopSinceMs = kind === 'stopping' ? atMs : -Infinity;
-  }
-  // The rest concerns a deadline that this daemon is still tracking.
-  if (date !== undefined || endMs === undefined) return;
+  return {atMs, why};
+}
+
+/**
+ * Handles saved news of a service that the guard ended, or began to stop at `atMs`, before this
+ * daemon started. The service is marked to start again (`resumes`), because it was stopped only for
+ * lack of a lease.
+ */
+function noteEndedBeforeStartup(service: ServiceRuntime, {kind}: GuardNews, atMs: number): void {
+  if (kind === 'unplugged') return;
+  service.resumes = true;
+  service.guardStopSinceMs = kind === 'stopping' ? atMs : -Infinity;
+}
+
+/** Handles live news that the guard is enforcing the service's deadline `endMs`, or has done so. */
+function noteEnforcement(
+  engine: Engine,
+  service: ServiceRuntime,
+  {service: name, kind}: GuardNews,
+  endMs: number,
+): void {
+  const {guard} = engine;
   markDirty(engine, service);
   guard.changed.add(name);
   if (kind !== 'unplugged' && service.state !== 'FROZEN_START') guard.doomed.add(name);

@@ -12,6 +12,11 @@
  * A *standby* resource is one that also runs on the nodes where the service is stopped. Each peer's
  * heartbeats carry a *readiness report* (`ReadyClaim`), whose `word` says whether the peer could
  * take the service over.
+ *
+ * If a standby resource ails, its instances on the peers show whether the fault is local, but their
+ * last checks may predate the fault. This node's heartbeats therefore ask the peers for a limited
+ * time to check again (`asksPeersToRecheck`). The answer is a readiness report with `isFresh`, and
+ * the failover waits for the first such answer or for the end of that time.
  */
 
 import type {ResourceId} from '../../base/common/ids.ts';

@@ -7,12 +7,17 @@
  * delay is counted in *turns*, where a turn is the time that one node needs to fence the other
  * (fence-turn.ts). No delay applies to a peer that is found powered off (proof/power-check.ts).
  *
+ * A peer that has been unreachable ever since this daemon started is a special case. It is fenced
+ * only by *startup fencing* (proof/missing-node.ts), which waits for the peer's boot time instead
+ * of a turn.
+ *
  * A service's *class* determines which level of proof its takeover needs, from P0 (the peer is
  * unreachable) to P4 (it is powered off). A peer is never fenced for a failed stop, or at startup,
  * unless the service needs at least P2, an expired lease.
  *
  * A failed attempt is repeated with exponential backoff. After a fenced node has come back, the
- * `damping` setting may delay its next fencing.
+ * `damping` setting may delay its next fencing. A peer that has lost power by itself needs no
+ * fencing, but is powered on again as if it had been fenced (`powerOnAgain`).
  */
 
 import {backoff} from '../../base/common/backoff.ts';

@@ -6,6 +6,11 @@
  *
  * `handTo` is the target's position in `nodes`, counted from 1, and is 0 if there is no switchover.
  *
+ * Before the stop, `chooseTarget` predicts whether the target would start the service, so that a
+ * switchover does not leave it down. A peer can be unsuitable in two ways. It is *unready* if it
+ * reports that it may not be able to run the service, which `--force` overrides. An *obstacle*,
+ * such as an affinity rule or a different configuration, cannot be overridden.
+ *
  * A service's *companions* are the services that must run on the same node, and so move with it.
  */
 

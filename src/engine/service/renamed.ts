@@ -4,6 +4,14 @@
  * (`startedAs`), so that name is used for them until the service is down. See
  * state/renamed-services.ts.
  *
+ * For example, `web` is renamed to `shop` while it runs here:
+ * 1. The service's directory is renamed before the new configuration is applied, so `followFolders`
+ *    points its scripts to the new directory.
+ * 2. When the configuration is applied, `renameService` makes `shop` the service's name in the
+ *    cluster. Its container is still probed and stopped as `web`.
+ * 3. Once the service is down, `adoptNewNameIfDown` drops the old name. Until then, no other
+ *    service may use the name `web` on this host (`findNameConflict`, `avoidTakenName`).
+ *
  * The *epoch* counts the service's starts, like a term in Raft. A peer's `claim` is its last report
  * about the service. The *inventory* lists the resources that this node has started, and *triggers*
  * are the user's scripts that run around an action.

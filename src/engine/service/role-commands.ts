@@ -2,6 +2,10 @@
  * Runs the hooks `on_passive`, `on_fault` and `on_shutdown` when this node's role changes while the
  * service does not run here. Only one hook runs at a time, and a start waits for it, because a late
  * "become a replica" command must not undo what the start has done.
+ *
+ * The role is `active` while the service starts or runs here, and that role has no hook. Otherwise
+ * it is `shutdown` while the daemon stops its services in order to exit, `fault` after a failed
+ * start or while a required check or a client interface fails, and `passive` in the normal case.
  */
 
 import type {Role} from '../../config/options/role-commands.ts';

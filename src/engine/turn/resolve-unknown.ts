@@ -132,13 +132,14 @@ function resolveBrokenResources(
   const relevant = probe.resources.filter(countsAtAll);
   // A service can be partly up because a resource died while no daemon was running, or because the
   // guard removed its addresses.
-  const isAdopted = probe.partial && isAdoptedAndOnlyHere(engine, service);
+  const wasAdoptedEarlier = probe.partial && isAdoptedAndOnlyHere(engine, service);
   // Epoch 0 means that no daemon has ever started the service, so no other node can have run it in
   // the meantime.
-  const isOwn = ranHere(engine, service) || (isAdopted && service.epoch === 0);
+  const isOwn = ranHere(engine, service) || (wasAdoptedEarlier && service.epoch === 0);
   // In a partly running service of ours, a resource that is down has failed, unless an operator may
   // have moved it.
-  const isExpectedUp = isOwn || (isAdopted && failedResourceProbes(service, probe).length > 0);
+  const isExpectedUp =
+    isOwn || (wasAdoptedEarlier && failedResourceProbes(service, probe).length > 0);
   const countsDownAsBroken = probe.partial && isExpectedUp && !mayBeMovedByHand(engine, service);
   const broken = relevant.filter(
     (one) => one.broken === true || (countsDownAsBroken && one.state === 'down'),

@@ -9,6 +9,10 @@
  * This node's own leases are not extended in that way, because the peers' clocks kept running.
  * However, the separate guard process enforces the leases in any case, so the daemon can afford to
  * attempt a renewal before it stops any service.
+ *
+ * Two periods therefore follow a stall, and both have "grace" in their names. The grace time above
+ * (`stall.graceEndsMs`) holds back fencing and starts. The time for the renewal
+ * (`guard.stallGraceUntilMs`) holds back the daemon's own stops for lack of a lease.
  */
 
 import {leasesOf} from '../../config/times/inequalities.ts';
@@ -25,7 +29,7 @@ export function detectStall(engine: Engine, nowMs: number, waitedMs = 0): boolea
   const lateMs = Math.max(nowMs - engine.dueMs, waitedMs);
   if (lateMs <= engine.config.timing.stallMs || engine.stall.isDraining) return false;
   engine.stall.begin({nowMs, lateMs});
-  trustGuard(engine, nowMs);
+  allowTimeForRenewal(engine, nowMs);
   const why = cause('stalled', `this daemon stalled for ${Math.round(lateMs)} ms`);
   record(engine, {kind: 'stall', service: null, cause: why, data: {lateMs: Math.round(lateMs)}});
   notice(engine, 'warning', null, why);
@@ -34,15 +38,16 @@ export function detectStall(engine: Engine, nowMs: number, waitedMs = 0): boolea
 }
 
 /**
- * Call this after a stall, once all queued packets have been read. The engine resumes normal
- * operation, and each peer gets a full dead time again.
+ * Resumes normal operation after a stall, and gives each peer a full dead time again. It also marks
+ * the services whose lease was lost in the meantime. Call this once all queued packets have been
+ * read.
  */
 export function onDrained(engine: Engine): void {
   if (!engine.stall.isDraining) return;
   const graceEndsMs = engine.nowMs + engine.config.timing.graceMs;
   engine.stall.noteDrained({graceEndsMs, sequence: engine.sequence});
   // Allow time for a renewal again, because a second stall during the draining goes undetected.
-  trustGuard(engine, engine.nowMs);
+  allowTimeForRenewal(engine, engine.nowMs);
   const {sinceMs} = engine.stall.history;
   engine.peerView.restartTimers({sinceMs, nowMs: engine.nowMs});
   for (const medium of engine.media) medium.watchedSinceMs = engine.nowMs;
@@ -72,7 +77,7 @@ const renewalMs = 500;
  * it. If all peers were off, the guard has kept watching for their return, so the daemon gets a
  * whole lease period.
  */
-function trustGuard({guard, config}: Engine, nowMs: number): void {
+function allowTimeForRenewal({guard, config}: Engine, nowMs: number): void {
   const leasesMs = guard.isAlone ? leasesOf(config).map(({leaseMs}) => leaseMs) : [];
   guard.stallGraceUntilMs = Math.max(
     guard.stallGraceUntilMs,
@@ -109,7 +114,7 @@ export function isRecoveringFromStall(engine: Engine): boolean {
 
 /**
  * Returns true from the moment a stalled daemon wakes until its view of the cluster is current
- * again.
+ * again. That covers a stall that has not been detected yet, the recovery and the grace time.
  */
 export function hasStalled(engine: Engine, nowMs = engine.nowMs): boolean {
   const isUnnoticed = nowMs - engine.dueMs > engine.config.timing.stallMs;

@@ -1,7 +1,11 @@
 /** What the verdict is told about this node and its peer. */
 
 import {describe, expect, it} from 'vitest';
-import {arbiterLeaseEndMs, outlivesPeerLease, leaseOf} from '../../../src/ownership/arbiter.ts';
+import {
+  arbiterLeaseEndMs,
+  outlivesPeerLease,
+  peerWitnessLease,
+} from '../../../src/ownership/arbiter.ts';
 import {renewsLease, requestTakeoverClaim} from '../../../src/ownership/arbiter.ts';
 import {noteJudged, ownEvidence, peerEvidence} from '../../../src/ownership/evidence.ts';
 import {hasQuorum, hearsayOf, majorityOf, quorumLeaseEndMs} from '../../../src/ownership/quorum.ts';
@@ -133,7 +137,7 @@ it.each([
 
 const lifeAgo = (ms: number): Twist => etcd({lastSignMs: new Map([[node2, ago(ms)]])});
 
-cases('a lease in etcd is', (s) => leaseOf(s.engine, s.peer), witness, {
+cases('a lease in etcd is', (s) => peerWitnessLease(s.engine, s.peer), witness, {
   'held': ['held'],
   'held for two of its times': ['held', lifeAgo(20_000)],
   'renewed after that': ['renewed', lifeAgo(20_001)],
