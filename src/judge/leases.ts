@@ -1,7 +1,7 @@
 /**
  * Decides whether an unreachable peer must have stopped its services, because its leases have
  * expired. All times are measured with this node's clock. A source that this node cannot use itself
- * proves nothing. There are three kinds of lease:
+ * proves nothing. A lease can come from three sources:
  * - Shared disk: a node that is cut off may run services only while it can write heartbeats to its
  *   own area of the disk, its slot. So a slot that stays unchanged for long enough is a proof.
  * - Witness (an etcd server, `arbiter` in the code): a missing lease is not enough, because the
@@ -12,13 +12,17 @@
  *   proof if a majority, including this node, has received no heartbeat from the peer for long
  *   enough.
  *
- * With `lease = short`, a healthy node has a short lease that ends within the dead time (the
- * heartbeat timeout). After the dead time, it is then enough to know that the peer has not
- * requested the long lease.
+ * A lease has one of three lengths:
+ * - The *long lease* is the ordinary one, with the configured duration.
+ * - With `lease = short`, a healthy node has the *short lease*, which ends within the dead time
+ *   (the heartbeat timeout), and requests the long lease only when it is in trouble. After the dead
+ *   time, it is then enough to know that the peer has made no such request.
+ * - A node takes an *extended lease*, which is longer than the configured one, when all other nodes
+ *   have shut down. The messages call this the "long lease of the last node".
  *
- * An expired lease is a proof of level P2. It becomes P3 once the peer's watchdog must have reset
- * the peer. The `clauses` of a decision, such as D5, are the rules in docs/reference/rules.md that
- * it applies. A *last node* is one that has extended its lease because all others had shut down.
+ * An expired lease is a proof of level P2, which means that the peer must have stopped its
+ * services. It becomes P3 once the peer's watchdog must have reset the peer. The `clauses` of a
+ * decision, such as D5, are the rules in docs/reference/rules.md that it applies.
  */
 
 import {formatAge} from '../base/common/duration.ts';
@@ -52,14 +56,16 @@ export function judgeLeases(peer: PeerEvidence): RuleDecision | null {
 }
 
 /**
- * Returns true if this node still has its own leases, and has seen the peer's leases expire. Only
- * one of two nodes can reach that conclusion, so that node may fence the other without a delay.
+ * Returns true if this node may fence the peer without the delay that keeps two nodes from powering
+ * each other off. That is so if this node still has its own leases and has seen the peer lose its
+ * leases, because only one of two nodes can reach that conclusion. The result does not prove that
+ * the peer has stopped its services, which only `judgeLeases` decides.
  *
- * A slot must have been unchanged both for `leaseMs` and for the dead time of its disk. With
- * quorum, a majority must have received no heartbeat from the peer for `deadMs`, after which the
- * peer has no quorum.
+ * The peer has lost a disk if its short lease has ended, or if its slot has been unchanged both for
+ * `leaseMs` and for the dead time of that disk. Where quorum acts as the lease, it decides alone: a
+ * majority must have received no heartbeat from the peer for `deadMs`.
  */
-export function hasLostLease(
+export function mayFenceWithoutDelay(
   {disks, arbiter, quorum, short}: PeerEvidence,
   {leaseMs, deadMs}: {readonly leaseMs: number; readonly deadMs: number},
 ): boolean {
@@ -107,15 +113,18 @@ function shortEndedText({node}: PeerEvidence): string {
 }
 
 /**
- * Permits the takeover once the peer's slots have been unchanged for the whole waiting time, and
- * otherwise waits.
+ * Decides about a long or extended lease on the disks. The takeover is permitted once each of the
+ * peer's slots has been unchanged for the disk's *waiting time* (`disk.waitMs`). That time is
+ * computed from the peer's lease and watchdog timeout, so that by its end the peer has stopped its
+ * services or has been reset.
  */
 function judgeLongLease(peer: PeerEvidence, usable: readonly DiskEvidence[]): RuleDecision {
   const waitMs = Math.max(
     ...usable.map((disk) => disk.waitMs - unchangedMs(disk)),
     ...usable.map((disk) => remainingRunTimeMs(peer, disk.stopMs)),
   );
-  const lease = usable.some((disk) => disk.isLong) ? 'long lease of the last node' : 'lease of';
+  const isExtended = usable.some((disk) => disk.isLong);
+  const lease = isExtended ? 'long lease of the last node' : 'lease of';
   const rest = `the ${lease} ${peer.node} on ${names(usable)} may still be valid`;
   const wait = {decision: 'wait', reason: 'disk-wait', clauses: ['D5']} as const;
   if (waitMs > 0) return {...wait, detail: `${rest} for ${formatAge(waitMs)}`, waitMs};
@@ -184,7 +193,7 @@ function judgeArbiter(peer: PeerEvidence): RuleDecision | null {
   }
   const wait = {decision: 'wait', reason: 'arbiter-wait', clauses: ['D12']} as const;
   // The takeover waits for three things in turn: the time that our last acknowledgement gave the
-  // peer, our takeover claim (`markedMs`), and the extended lease of a last node (`extraMs`).
+  // peer, our takeover claim (`markedMs`), and the rest of an extended lease (`extraMs`).
   const restMs = remainingRunTimeMs(peer, arbiter.stopMs);
   if (restMs > 0) {
     const rest = formatAge(restMs);

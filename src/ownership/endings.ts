@@ -14,9 +14,11 @@
  * 4. node2 learns of that from a heartbeat, from the witness (`arbiter`) or from a third node
  *    (`hearsay`), and cancels the confirmation.
  *
- * Whether step 4 could have been missed is decided in outdated-endings.ts. `isExcludedAsDead` is
- * true for a peer whose confirmation lets this node run services without that peer's
- * acknowledgements.
+ * Whether step 4 could have been missed is decided in outdated-endings.ts.
+ *
+ * A confirmation has a second effect, which lasts only until this machine reboots: the peer no
+ * longer counts for quorum, and this node may run services without the peer's acknowledgements
+ * (`isExcludedAsDead`). After the reboot, the confirmation is only an ending like the others.
  */
 
 import {markAllDirty, writable, type Engine} from '../state/state.ts';

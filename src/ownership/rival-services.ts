@@ -4,6 +4,14 @@
  * running, they keep running. But no start may give the resource a second owner, so a start treats
  * the rival like another instance of its own service.
  *
+ * Each exported function is named after the condition that it checks:
+ * - `unrivalled`: no rival may be running. If two rivals have announced a start, the one whose name
+ *   sorts first proceeds, and the other withdraws.
+ * - `rivalsYield`: just before the start, the rivals' nodes know of it, and no rival still
+ *   announces a start of its own.
+ * - `unshared`: a service that already runs may restart the resource only if no rival can have it
+ *   on another node.
+ *
  * A node announces each start with the state START_READY, and waits for its peers to acknowledge
  * that. `claimOf` returns what a peer last reported about a service.
  *

@@ -1,7 +1,7 @@
 /** Rule D27: what the end of a short lease proves, and what it leaves to the other rules. */
 
 import {describe, expect, it} from 'vitest';
-import {hasLostLease} from '../../src/judge/leases.ts';
+import {mayFenceWithoutDelay} from '../../src/judge/leases.ts';
 import type {PeerEvidence} from '../../src/judge/types.ts';
 import {naming} from '../naming.ts';
 import {arbiter, ask, expiredDisk, freshLink, majority, peer, verdictOn} from './question.ts';
@@ -82,7 +82,7 @@ describe('a short lease that has ended', () => {
 
   it('allows fencing at once only if the disk has no request', () => {
     const times = {leaseMs: 8_000, deadMs: 5_000};
-    expect(hasLostLease({...peer, short: onDisks, disks: [silent]}, times)).toBe(true);
-    expect(hasLostLease({...peer, short: nothingSaid, disks: [recent]}, times)).toBe(false);
+    expect(mayFenceWithoutDelay({...peer, short: onDisks, disks: [silent]}, times)).toBe(true);
+    expect(mayFenceWithoutDelay({...peer, short: nothingSaid, disks: [recent]}, times)).toBe(false);
   });
 });

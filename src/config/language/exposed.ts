@@ -62,7 +62,7 @@ export function exposedDevices({service, section, get, isSought}: Disk): string 
     case 'loop':
       // The path of a loop device is not known until the device is up. Return the path of its image
       // file instead, but only for a resource whose driver can find the device from that file
-      // (`isBeingLocated`).
+      // (`isSought`).
       return isSought ? get('file') : null;
     default:
       return null;

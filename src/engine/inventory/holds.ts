@@ -9,6 +9,25 @@
  * `engine.holds` lists this node's holds, and `facts.holds` those that it knows or presumes on
  * peers. Our holds are computed from the *inventory*, which lists the resources in use on this
  * node. A resource has the field `older` if it runs with a definition that is now outdated.
+ *
+ * The `scope` of a thing says where it can have only one user. An address has one in the whole
+ * `cluster`. A port has one on each `node`, so peers are not told of a hold on it. A script has the
+ * scope `service`: several services may use it, and it is held only when it moves between them.
+ *
+ * A peer that has not reloaded yet knows nothing of the move, and reports no hold. So at a reload
+ * this node presumes a hold on each peer that may run the holder (on-reload.ts), and drops it only
+ * when the peer reports none under the new configuration. Two digests can show that:
+ * - The *configuration digest* (`config.digest`) is in every heartbeat, and is normally enough.
+ * - The *assignment digest* (`claimsDigest`) covers only which service has which thing. It is
+ *   needed after an edit that moves a thing but leaves the configuration digest unchanged.
+ *
+ * After such an edit, the nodes compare their assignment digests:
+ * 1. node2 reloads, flags its presumed hold on node1 with `isAsked`, and asks by sending its
+ *    assignment digest in its heartbeats (`asks`).
+ * 2. node1 stores that question in `holdQuestions.heard`. As long as its own assignment digest
+ *    differs, it marks its reports as incomplete (`isWhole` is false).
+ * 3. The answer is a complete report in a heartbeat that acknowledges the question. node2 then
+ *    drops the presumed hold, and keeps only the holds that node1 has reported.
  */
 
 import {hashName} from '../../base/common/hash.ts';
@@ -51,7 +70,10 @@ export function refreshHolds(engine: Engine): void {
   engine.areHoldsStale = false;
 }
 
-/** Returns the ids of the resources that wait for an occupied thing, as one comparable string. */
+/**
+ * Returns the ids of the successor's resources that wait for an occupied thing, as one comparable
+ * string. These have `older: 'taken'`, as the address of `api` has while `web` still holds it.
+ */
 function blockedRids({config}: ServiceRuntime): string {
   return config.resources.flatMap(({rid, older}) => (older === 'taken' ? rid : [])).join();
 }
@@ -77,9 +99,10 @@ function holdsOf({config}: Engine, service: ServiceRuntime): readonly Hold[] {
         .flatMap((thing) => successorsOf(config, thing, holding))
         .map((one) => ({holder: holder.name, rid: resource.rid, ...one}));
     });
-  // Special case: the removed service was a copy of another service, with the same disk or address.
-  // A script that both are configured with then controls one and the same program, so the other
-  // service must wait for the script too. Search again, without counting such a copy as a sharer.
+  // A removed service that duplicated another is a special case. For example, `web2` was a copy of
+  // `web`, with the same address and script, and is removed while it runs. As a sharer, `web` would
+  // not wait for the script. But the common address (scope `cluster`) shows that the script
+  // controls the same program in both. So search again, without counting `web` as a sharer.
   const found = holdsIgnoring([]);
   const duplicates = found
     .filter(({thing}) => thing.scope === 'cluster')
@@ -91,23 +114,21 @@ function holdsOf({config}: Engine, service: ServiceRuntime): readonly Hold[] {
  * Returns the field `held` of our next heartbeat, or `{}` if there is nothing to report. It has:
  * - `words`: our holds, as hashes of the two service names. If they do not all fit, each heartbeat
  *   carries a different subset.
- * - `asks`: a digest of how our files assign things to services. It is sent if the configuration
- *   digest does not show whether the peers have the same assignment.
- * - `isWhole`: true if the list is complete. It is also false if a peer has sent an `asks` that
- *   differs from our assignment, because our list then says nothing about that peer's files.
+ * - `asks`: our assignment digest, while we wait for a peer's answer.
+ * - `isWhole`: true if `words` lists all our holds, and no peer is asking with an assignment digest
+ *   that differs from ours.
  */
 export function heldReport(engine: Engine): Pick<Frame, 'held'> {
   const {holds, sequence, config, facts, holdQuestions} = engine;
   if (holds.length + holdQuestions.heard.size + (facts.holds?.length ?? 0) === 0) return {};
   const sent = holds.filter(({thing}) => thing.scope !== 'node');
   const pairs = [...new Map(sent.map((one) => [`${one.successor} ${one.holder}`, one])).values()];
-  const isAskedUnderOtherFiles = [...holdQuestions.heard.values()].some(
+  const doAssignmentsDiffer = [...holdQuestions.heard.values()].some(
     (one) => one !== claimsDigest(config),
   );
-  // `isAsked` is set on a peer's hold if we have to ask that peer about its assignment.
   const asks = facts.holds?.some(({isAsked}) => isAsked) === true && {asks: claimsDigest(config)};
-  if (pairs.length === 0 && !isAskedUnderOtherFiles && asks === false) return {};
-  const isWhole = pairs.length <= heldReportsMax && !isAskedUnderOtherFiles;
+  if (pairs.length === 0 && !doAssignmentsDiffer && asks === false) return {};
+  const isWhole = pairs.length <= heldReportsMax && !doAssignmentsDiffer;
   const from = pairs.length <= heldReportsMax ? 0 : hashName(`${sequence}`) % pairs.length;
   const words = [...pairs.slice(from), ...pairs.slice(0, from)]
     .slice(0, heldReportsMax)
@@ -116,17 +137,17 @@ export function heldReport(engine: Engine): Pick<Frame, 'held'> {
 }
 
 /**
- * Updates the known holds of a peer from its heartbeat. Any heartbeat can add a hold, but only a
- * complete report under our own configuration can remove one. `heard` is the sequence number of our
- * latest heartbeat that the peer acknowledges, so a value above 0 shows that its report is recent.
+ * Updates the known holds of a peer from its heartbeat, and stores the peer's question if it asks
+ * one. Any heartbeat can add a hold, but only a complete report under our own configuration digest
+ * can remove one. `ackedSequence` is the sequence number of our latest heartbeat that the peer
+ * acknowledges, so a value above 0 shows that its report is recent.
  */
 export function hearHolds(
   engine: Engine,
   peer: PeerRuntime,
-  {frame, heard}: {readonly frame: Frame; readonly heard: number},
+  {frame, heard: ackedSequence}: {readonly frame: Frame; readonly heard: number},
 ): void {
-  const {heard: questions, sequence} = engine.holdQuestions;
-  // Remember whether the peer is asking us to compare assignments (see `asks` in `heldReport`).
+  const {heard: questions, sequence: askedSequence} = engine.holdQuestions;
   if (frame.held?.asks === undefined) questions.delete(peer.name);
   else questions.set(peer.name, frame.held.asks);
   if (frame.held === undefined && (engine.facts.holds ?? []).length === 0) return;
@@ -140,10 +161,10 @@ export function hearHolds(
       ? []
       : [{node: peer.name, heir: successor, ...(holder && {holder})}];
   });
-  const canRemoveHolds = isWhole && heard > 0 && peer.configDigest === engine.config.digest;
+  const canRemoveHolds = isWhole && ackedSequence > 0 && peer.configDigest === engine.config.digest;
   const isReleased = ({node, holder, isAsked}: HoldElsewhere): boolean => {
     // If we have asked the peer about this hold, wait until it has received the question.
-    if (isAsked === true && heard < sequence) return false;
+    if (isAsked === true && ackedSequence < askedSequence) return false;
     // Keep the hold while the holder is frozen or UNKNOWN on the peer, because the peer may have
     // lost its inventory.
     const state = holder === undefined ? undefined : peer.claims.get(holder)?.state;
@@ -159,13 +180,13 @@ export function hearHolds(
 
 /** Forgets the holds and questions of nodes that are powered off or have left the cluster. */
 export function dropEndedHolds(engine: Engine): void {
-  const {heard} = engine.holdQuestions;
+  const {heard: questions} = engine.holdQuestions;
   const isGone = (node: NodeName): boolean => {
     const peer = engine.peers.get(node);
     return peer === undefined || isOff(peer);
   };
-  for (const node of heard.keys()) {
-    if (isGone(node) || engine.peers.get(node)!.left) heard.delete(node);
+  for (const node of questions.keys()) {
+    if (isGone(node) || engine.peers.get(node)!.left) questions.delete(node);
   }
   if ((engine.facts.holds ?? []).length === 0) return;
   if (updatePeerHolds(engine, [], ({node}) => isGone(node))) wakeSuccessors(engine);

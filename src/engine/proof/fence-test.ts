@@ -6,6 +6,10 @@
  * only changes what `ha status` shows. The trust is revoked only if the device reports "off" for a
  * node that is alive. A running test is abandoned if a real fencing begins.
  *
+ * A failed test does not count at once, because the peer may really have lost power a moment ago.
+ * The result waits in `doubted`. It counts when a later heartbeat shows that the peer was alive,
+ * and is dropped if the peer becomes unreachable instead.
+ *
  * In a peer's state `fence.power`, `tests` has one entry for each device, in the order of the
  * fencing levels. `testing` is the running test, and `asked` is a running query of an unreachable
  * peer's power (power-check.ts). A device's `wasSeenOn` means that it is trusted. For the first

@@ -17,6 +17,10 @@
  * renewed lease. If the daemon hangs, the updates stop, and the guard suspends or kills `db` before
  * node2 may start it.
  *
+ * The deadlines are computed from two views of the lease. The `proven` lease is what this daemon
+ * has obtained itself. The `presumed` lease also includes the time that a newly started daemon is
+ * assumed to have left from its predecessor.
+ *
  * The guard's state is `off` if there is no guard, `holding` while it runs, and `failed` if it
  * could not be started. The code calls the witness `arbiter`.
  */
@@ -33,6 +37,9 @@ import type {Engine} from '../../state/state.ts';
 import {noteAnnouncedFreezeOrKeep} from './spared.ts';
 import {whyGuardCannotReset} from './guard-abilities.ts';
 import {refreshDeadline} from './guard-deadline.ts';
+
+/** One entry of an update: a deadline, and the services to which it applies. */
+type SharedDeadline = ServiceDeadline & {readonly services: ServiceName[]};
 
 /**
  * Sends the guard its updated deadlines. A full update covers all services, and a partial update
@@ -56,28 +63,16 @@ export function sendGuardDeadlines(engine: Engine, reading: TurnEvidence, beat: 
   guard.isAlone = alone;
   const isFullUpdate = beat || isRenewed || guard.needsFullUpdate || engine.leaving === 'keeping';
   if (!isFullUpdate && guard.changed.size === 0) return;
-  // The `proven` lease is what this daemon has obtained itself. The `presumed` lease also includes
-  // the time that a newly started daemon is assumed to have left from its predecessor.
   proven ??= new NodeLease(engine, 'proven');
   const nodeLease = {presumed: reading.nodeLease, proven};
   const ask = longLeaseFallbackOf(engine);
+  // `refreshDeadline` sets this flag again if one of the deadlines depends on the lease.
   if (isFullUpdate) guard.followsLeases = ask !== null;
   noteAnnouncedFreezeOrKeep(engine);
-  // Compute the deadlines. Services with the same deadline and action share one entry.
-  const changed = () => [...guard.changed].flatMap((name) => engine.byName.get(name) ?? []);
-  const terms: (ServiceDeadline & {readonly services: ServiceName[]})[] = [];
-  const released: ServiceName[] = [];
-  for (const service of isFullUpdate ? engine.services : changed()) {
-    const deadline = refreshDeadline(engine, service, nodeLease);
-    if (deadline === null) released.push(service.config.name);
-    else {
-      const same = terms.findLast((one) =>
-        deadlineFields.every((key) => one[key] === deadline[key]),
-      );
-      if (same === undefined) terms.push({services: [service.config.name], ...deadline});
-      else same.services.push(service.config.name);
-    }
-  }
+  const covered = isFullUpdate
+    ? engine.services
+    : [...guard.changed].flatMap((name) => engine.byName.get(name) ?? []);
+  const {terms, released} = refreshAndGroupDeadlines(engine, covered, nodeLease);
   if (isFullUpdate) forgetRemoved(engine);
   if (isFullUpdate) guard.lastLeaseSum = proven.sumOfExpiries;
   guard.needsFullUpdate = false;
@@ -98,6 +93,31 @@ export function sendGuardDeadlines(engine: Engine, reading: TurnEvidence, beat: 
       ...resumed,
     },
   });
+}
+
+/**
+ * Recomputes the deadlines of `services`, and groups the services with equal deadlines into one
+ * entry of `terms`. The services that need no deadline are returned in `released`.
+ */
+function refreshAndGroupDeadlines(
+  engine: Engine,
+  services: Engine['services'],
+  nodeLease: {readonly presumed: NodeLease; readonly proven: NodeLease},
+): {readonly terms: readonly SharedDeadline[]; readonly released: readonly ServiceName[]} {
+  const terms: SharedDeadline[] = [];
+  const released: ServiceName[] = [];
+  for (const service of services) {
+    const deadline = refreshDeadline(engine, service, nodeLease);
+    if (deadline === null) released.push(service.config.name);
+    else {
+      const same = terms.findLast((one) =>
+        deadlineFields.every((key) => one[key] === deadline[key]),
+      );
+      if (same === undefined) terms.push({services: [service.config.name], ...deadline});
+      else same.services.push(service.config.name);
+    }
+  }
+  return {terms, released};
 }
 
 /**

@@ -13,6 +13,10 @@
  * If the peer is powered on right after the reading, it cannot obtain the same proof against this
  * node, because this node has had power since before the peer booted.
  *
+ * A missed heartbeat also has the heartbeat disks read again at once, because they may show that
+ * the peer is alive. If a reading makes a fencing with the action `reboot` unnecessary, the device
+ * is noted, so that automatic-fencing.ts can power the peer on again.
+ *
  * In a peer's state `fence.power`, `asked` is the reading in progress, and `readingCount` counts
  * the readings that have brought no proof. `tests` has one entry for each device, and `testing` is
  * a routine device test in progress. `known` is a checksum of the first device's settings, and is
@@ -65,16 +69,7 @@ export function createPowerCheck(known: string | null): PowerCheck {
  */
 export function checkPower(engine: Engine, peer: PeerRuntime): void {
   const {power} = peer.fence;
-  // Read the heartbeat disks as soon as a network heartbeat is missed. The peer's heartbeat on a
-  // disk is noticed only by a read, so an early read also shows sooner that it has stopped
-  // changing. The disks are read once more when the heartbeat counts as missed on them too.
-  const rereadMs = Math.max(
-    ...[missedMs(engine, peer, 'link'), missedMs(engine, peer)].filter((ms) => ms <= engine.nowMs),
-  );
-  if (isHeartbeatOverdue(engine, peer, 'link') && power.rereadMs < rereadMs) {
-    engine.readsAgain = true;
-    power.rereadMs = engine.nowMs;
-  }
+  rereadDisksIfMissed(engine, peer);
   if (!lacksProof(engine, peer)) {
     power.readingCount = 0;
     return;
@@ -91,6 +86,22 @@ export function checkPower(engine: Engine, peer: PeerRuntime): void {
   const {latestIncarnation} = peer;
   power.asked = {attempt, test, atMs: engine.nowMs, latestIncarnation, isVoid: false};
   engine.out.push({type: 'look-power', node: peer.name, attempt, level: test.device.level});
+}
+
+/**
+ * Has the heartbeat disks read as soon as a network heartbeat is missed, and once more when the
+ * heartbeat counts as missed on the disks too. The peer's heartbeat on a disk is noticed only by a
+ * read, so an early read also shows sooner that it has stopped changing.
+ */
+function rereadDisksIfMissed(engine: Engine, peer: PeerRuntime): void {
+  const {power} = peer.fence;
+  const rereadMs = Math.max(
+    ...[missedMs(engine, peer, 'link'), missedMs(engine, peer)].filter((ms) => ms <= engine.nowMs),
+  );
+  if (isHeartbeatOverdue(engine, peer, 'link') && power.rereadMs < rereadMs) {
+    engine.readsAgain = true;
+    power.rereadMs = engine.nowMs;
+  }
 }
 
 /** Returns the earliest time for the next reading, counted from the end of the last one. */
@@ -130,7 +141,11 @@ function isHeartbeatOverdue(engine: Engine, peer: PeerRuntime, only?: 'link'): b
     .some((one) => one.medium.kind === 'link' && one.isFresh(nowMs));
 }
 
-/** Handles a fence device's response, and records the proof if it shows that a peer is off. */
+/**
+ * Handles a fence device's response. A response from our own device only measures its speed
+ * (call-times.ts), and one to a routine test goes to fence-test.ts. Any other is a reading, which
+ * is recorded as a proof if it is still valid and says "off".
+ */
 export function onPower(
   engine: Engine,
   answer: PowerReport & {readonly node: NodeName; readonly attempt: number},
@@ -154,25 +169,34 @@ export function onPower(
   if (asked.test === power.tests[0]) {
     noteCall(engine, power.calls, {askedMs: asked.atMs, isGood: answer.state === 'on'});
   }
-  // `isAwaited` means that a fencing may still follow: the dead time is running, or the fencing is
-  // scheduled. Its delay depends on the speed of our own device, so measure that (call-times.ts).
-  const isAwaited = isAlive(peer) || fence.dueMs !== Infinity;
-  if (isAwaited && fence.state === 'none' && answer.state === 'on') timeOwnDevice(engine);
+  // A fencing may still follow if the dead time is running, or if the fencing is scheduled. Its
+  // delay depends on the speed of our own device, so measure that (call-times.ts).
+  const mayFencingFollow = isAlive(peer) || fence.dueMs !== Infinity;
+  if (mayFencingFollow && fence.state === 'none' && answer.state === 'on') timeOwnDevice(engine);
   // `readingCount` selects the next device. Within the dead time, move on only if this one gave no
   // answer.
   if (!isAlive(peer) || answer.state === 'unknown') power.readingCount += 1;
   if (mayLackNodes(engine, peer)) return;
   if (answer.state !== 'off') return;
   const {device} = asked.test;
-  const {level} = device;
   // Fencing would have rebooted the peer, so note the device in `deviceThatFoundOff` to have the
   // peer powered on.
-  if (device.action === 'reboot' && isAwaited && peer.wasEverConnected)
+  if (device.action === 'reboot' && mayFencingFollow && peer.wasEverConnected)
     power.deviceThatFoundOff = device;
+  recordFoundOff(engine, peer, {level: device.level, askedMs: asked.atMs, answer});
+}
+
+/** Records the proof from a reading that has found the peer off, and tells the operator. */
+function recordFoundOff(
+  engine: Engine,
+  peer: PeerRuntime,
+  reading: {readonly level: number; readonly askedMs: number; readonly answer: PowerReport},
+): void {
+  const {level, askedMs, answer} = reading;
   const detail = `level ${level}: ${answer.detail ?? 'status'}: off`;
-  noteOff(engine, peer, {begunMs: asked.atMs, detail, reportedBy: null});
+  noteOff(engine, peer, {begunMs: askedMs, detail, reportedBy: null});
   // `isSilentSincePowerOff` lets the proof end the dead time early. The next heartbeat clears it.
-  fence.isSilentSincePowerOff = peer.wasEverConnected;
+  peer.fence.isSilentSincePowerOff = peer.wasEverConnected;
   engine.readsAgain = true;
   const why = cause('fenced', `${peer.name} already has no power: ${detail}`);
   const data = {over: peer.name, off: true, level, found: true};

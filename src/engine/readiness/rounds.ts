@@ -17,7 +17,7 @@ import {weakestOf, type Check} from '../../base/common/readiness.ts';
 import {standbyOf} from '../resources/resource-plans.ts';
 import {peerRunningService} from '../service/whereabouts.ts';
 import {requestProbe} from '../service/plans.ts';
-import {onObstacle} from '../service/retry.ts';
+import {onObstacleChecked} from '../service/retry.ts';
 import {claimsToRun, isDown} from '../../state/claims.ts';
 import {persistChanged} from '../../state/emit.ts';
 import {isUntilCleared} from '../../state/facts.ts';
@@ -139,7 +139,7 @@ export function onReadyResult(
   markDirty(engine, service);
   // A start or stop has begun since the round began, so its results are out of date.
   if (asked.planCount !== service.planCount) return;
-  if (asked.only !== null) return onObstacle(service, input.checks);
+  if (asked.only !== null) return onObstacleChecked(service, input.checks);
   for (const {rid, disabled} of service.config.resources) {
     if (disabled) continue;
     const check = input.checks.find(({about}) => about === rid) ?? missingResult(rid);

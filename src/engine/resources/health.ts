@@ -17,7 +17,7 @@ import {isAlive} from '../../state/peer.ts';
 import type {FaultKind, ResourceFault} from '../../state/resource-health.ts';
 import type {ServiceRuntime} from '../../state/service.ts';
 import {isDead, isFailureTolerated, isUnfit, isWanted, policyFor} from './dead-resources.ts';
-import {isBeingLocated} from '../service/moved-by-hand.ts';
+import {locateFrozenService} from '../service/moved-by-hand.ts';
 import type {Engine} from '../../state/state.ts';
 
 /**
@@ -35,7 +35,7 @@ export function noteHealth(engine: Engine, service: ServiceRuntime, probe: Servi
   if (service.plan !== null || service.sidePlan?.purpose === 'address') return;
   // An operator may have moved a frozen service by hand. Until the other nodes have probed it, a
   // new fault is only a note.
-  const mayBeMoved = isBeingLocated(engine, service, probe);
+  const mayBeMoved = locateFrozenService(engine, service, probe);
   service.faults = probe.resources.flatMap((seen) => {
     const kind = kindOf(service, seen) ?? strayKind(engine, service, seen);
     if (kind === null) return [];

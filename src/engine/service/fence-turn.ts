@@ -20,7 +20,7 @@ import {activeStates, type ServiceState} from '../../base/common/words.ts';
 import {beforeOffMs, biasMs, skewMs, turnSpan} from '../../config/times/fence-time.ts';
 import {leasesOf} from '../../config/times/inequalities.ts';
 import type {ServiceClass} from '../../config/types.ts';
-import {hasLostLease} from '../../judge/leases.ts';
+import {mayFenceWithoutDelay} from '../../judge/leases.ts';
 import {requestTakeoverClaim} from '../../ownership/arbiter.ts';
 import {peerEvidence} from '../../ownership/evidence.ts';
 import {fencesOf} from '../../state/fences.ts';
@@ -71,7 +71,8 @@ export function fencingDelayMs(engine: Engine, peer: PeerRuntime, turns: Turns):
   // At most one of the two nodes has `turns === 0`, so that node can fence without waiting for the
   // peer's disk lease to expire.
   const leaseMs = turns === 0 ? 0 : Math.max(0, ...config.disks.map((disk) => disk.leaseMs));
-  if (hasLostLease(peerEvidence(engine, peer), {leaseMs, deadMs: config.timing.deadMs})) return 0;
+  if (mayFenceWithoutDelay(peerEvidence(engine, peer), {leaseMs, deadMs: config.timing.deadMs}))
+    return 0;
   requestTakeoverClaim(engine, peer);
   return Math.max(delayMs(), biasMs(config, peer.name));
 }

@@ -5,7 +5,14 @@
  * does not prove that a program has ended (owed-stop.ts).
  *
  * To find out where the service runs, the daemons probe it again, because an earlier report could
- * be from before the move.
+ * be from before the move. For example, an operator stops `web` on node1 and starts it on node2:
+ * 1. node1 finds `web` down. Before it repairs `web`, it asks all nodes to probe the service, and
+ *    waits for their results (`awaitOtherProbes`).
+ * 2. node2's probe finds `web` up, so node2 reports it as running (`onFoundRunning`).
+ * 3. node1 sees that report, and marks `web` as stopped (`handleMovedAway`).
+ *
+ * The file also handles a service that was stopped by hand during a freeze, and resources that a
+ * move has left behind.
  *
  * A *probe* checks whether the service's resources are up. `service.reprobe` tracks the requests
  * for a new probe, and its field `owed` is set while this node has yet to run one. A service with
@@ -120,12 +127,11 @@ export function awaitOtherProbes(
 }
 
 /**
- * Returns true while the other nodes are checking whether they run a frozen service that is
- * completely down here. Such a service has probably been moved by hand, so no alarm is raised until
- * they have answered. This function also sends the request to them if necessary, and schedules an
- * early probe on this node.
+ * Asks the other nodes whether they run a frozen service that is completely down here, and
+ * schedules an early probe on this node. Returns true while their answers are awaited. Such a
+ * service has probably been moved by hand, so the caller raises no alarm until then.
  */
-export function isBeingLocated(
+export function locateFrozenService(
   engine: Engine,
   service: ServiceRuntime,
   probe: ServiceProbe,

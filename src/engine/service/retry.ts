@@ -1,10 +1,16 @@
 /**
  * Retries a failed start on this node automatically. Other nodes may also try to start the service.
  *
- * An *obstacle* is the reason why a resource refused the start before anything was changed, for
- * example another machine that still answers on the service's address. The retry then waits until
- * the obstacle is gone. The node checks for it every few seconds, after each probe, and after
- * another node has been powered off. Such a check changes nothing and is not recorded.
+ * What the retry waits for depends on how the start ended:
+ * - After a real *failure* (`retry.failures`), it waits for a pause to pass (retry-pace.ts).
+ * - An *obstacle* (`retry.obstacle`) is the reason why a resource refused the start before anything
+ *   was changed, for example another machine that still answers on the service's address. The retry
+ *   then waits until the obstacle is gone. Every few seconds, after each probe, and after another
+ *   node has been powered off, this file sets `isCheckPending`. readiness/rounds.ts then checks the
+ *   refusing resources, and passes the result to `onObstacleChecked`. Such a check changes nothing
+ *   and is not recorded.
+ * - If another node has taken the service's disk reservation, the failure is cleared once another
+ *   node runs the service.
  *
  * A retry only clears the state START_FAILED. The normal start rules then decide where the service
  * starts.
@@ -66,9 +72,8 @@ export function retryFailedStartIfDue(engine: Engine, service: ServiceRuntime): 
 }
 
 /** Updates the obstacle from new readiness checks of the resources that refused the last start. */
-export function onObstacle(service: ServiceRuntime, checks: readonly Check[]): void {
+export function onObstacleChecked(service: ServiceRuntime, checks: readonly Check[]): void {
   const {obstacle} = service.retry;
-  // `isCheckPending` is true while the result of a check for the obstacle is awaited.
   if (obstacle?.isCheckPending !== true) return;
   // Ignore a check that only reports an outdated replica. Whether such a replica may be used
   // depends on the proof for the takeover, so only an actual start can tell.

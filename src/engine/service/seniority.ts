@@ -7,6 +7,9 @@
  * and takes an even higher epoch. Deciding by epoch means that nodes of every release agree on the
  * winner.
  *
+ * The owner forfeits its seniority if clients may have lost access to it (`wasAway`). The node that
+ * gives the service back may take it over again without the usual pause (`forgiveTakeover`).
+ *
  * The epoch is a number that grows with each start of the service, like a term in Raft.
  */
 

@@ -78,10 +78,9 @@ export function onProbeResult(
   // requested meanwhile, and `isVoid` that this result must not be used at all.
   const coversAllResources = input.probe.pending === undefined;
   const {isOld, isVoid} = service.probes.end(coversAllResources);
-  // Update the record of which replicas are up to date first, because the next probe passes that
-  // record to the driver.
   if (!isVoid && service.lease.suspension === null) noteReports(engine, service, input.probe);
-  // If the primary may now wait for fewer replicas, its driver learns that from the next probe.
+  // Update the record of which replicas are up to date before the next probe is requested, because
+  // that probe tells the driver if the primary may now wait for fewer replicas.
   const mayAwaitFewerReplicas =
     !isRecoveringFromStall(engine) && maintainReplicationRecord(engine, service);
   const mustTellDriver = mayAwaitFewerReplicas && service.plan === null;
@@ -92,22 +91,13 @@ export function onProbeResult(
     service.probes.planAt(engine.nowMs);
     return;
   }
-  // Update the inventory of started resources, ignoring those that are up only for another service.
-  // If a resource's script has moved since its start, one trial probe uses the new definition
-  // (`tried`). A trial that does not find the resource proves nothing, so its result is not used.
-  const wasTrial = service.inventory.tried.length > 0;
-  const ownResources = maskSharedInProbe(engine, service, input.probe);
-  const isUsable = noteProbe(engine, service, ownResources);
-  const {config, inventory} = service;
-  const probe = noteChecks(engine, service, ownResources);
-  if (!wasTrial && inventory.tried.length > 0) requestProbe(engine, service);
-  if (!isUsable) {
-    service.probes.planAt(engine.nowMs + Math.max(unclearProbeMs, config.monitorMs));
+  const probe = updateInventoryAndChecks(engine, service, input.probe);
+  if (probe === null) {
+    service.probes.planAt(engine.nowMs + Math.max(unclearProbeMs, service.config.monitorMs));
     return markDirty(engine, service);
   }
   service.probe = probe;
   service.probeAtMs = engine.nowMs;
-  const isNotRunning = !isRunning(service);
   if (coversAllResources || !service.probes.isPlanned)
     service.probes.planAt(nextProbe(engine, service));
   if (coversAllResources && !isOld) clearReplicationInterrupted(service, probe);
@@ -118,7 +108,43 @@ export function onProbeResult(
     service.probes.planBy(engine.nowMs + replicaLagProbeMs);
   }
   markDirty(engine, service);
-  if (service.plan !== null) return;
+  if (service.plan === null)
+    actUnlessResourcesAreChanging(engine, service, probe, coversAllResources);
+}
+
+/**
+ * Updates the inventory and the counts of failed checks, ignoring the resources that are up only
+ * for another service. Returns the probe as the later steps must see it, or null if it proves
+ * nothing.
+ *
+ * If a resource's script has moved since its start, one *trial* probe uses the new definition
+ * (`tried`). A trial that does not find the resource proves nothing.
+ */
+function updateInventoryAndChecks(
+  engine: Engine,
+  service: ServiceRuntime,
+  result: ServiceProbe,
+): ServiceProbe | null {
+  const wasTrial = service.inventory.tried.length > 0;
+  const ownResources = maskSharedInProbe(engine, service, result);
+  const isUsable = noteProbe(engine, service, ownResources);
+  const isTrialDue = !wasTrial && service.inventory.tried.length > 0;
+  const probe = noteChecks(engine, service, ownResources);
+  if (isTrialDue) requestProbe(engine, service);
+  return isUsable ? probe : null;
+}
+
+/**
+ * Acts on a stored probe result, unless a start or stop of individual resources makes it
+ * unreliable. It also updates the service's health, and answers the peers' request for a probe.
+ */
+function actUnlessResourcesAreChanging(
+  engine: Engine,
+  service: ServiceRuntime,
+  probe: ServiceProbe,
+  coversAllResources: boolean,
+): void {
+  const isNotRunning = !isRunning(service);
   if (['part', 'resume', 'address'].includes(service.sidePlan?.purpose ?? '')) {
     // Selected resources are being started or stopped (`part`), or IP addresses are being added
     // again (`resume`, `address`), so the probe result is unreliable.
@@ -128,7 +154,7 @@ export function onProbeResult(
   }
   // Ignore the result while a standby instance is being started. Some servers come up as a primary
   // and are demoted later in the start, so they would look like a second primary.
-  const isStandbyChanging = service.sidePlan !== null && isNotRunning && hasRoles(config);
+  const isStandbyChanging = service.sidePlan !== null && isNotRunning && hasRoles(service.config);
   if (isStandbyChanging) return;
   if (coversAllResources || !isNotRunning) actOnProbe(engine, service, probe);
   noteHealth(engine, service, probe);

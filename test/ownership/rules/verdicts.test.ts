@@ -1,7 +1,7 @@
 /** Verdicts on the evidence as the engine collects it: endings, long leases, unguarded services. */
 
 import {expect, test} from 'vitest';
-import {hasLostLease} from '../../../src/judge/leases.ts';
+import {mayFenceWithoutDelay} from '../../../src/judge/leases.ts';
 import {peerEvidence} from '../../../src/ownership/evidence.ts';
 import {byAddition} from '../../../src/base/common/proof.ts';
 import {cases, node2, node3, now, sceneOf, web, type Scene, type Twist} from './scene.ts';
@@ -98,7 +98,7 @@ cases('a silent node', verdict, silent(), {
 const hasLost =
   (leaseMs = 0) =>
   ({engine, peer: other}: Scene): boolean =>
-    hasLostLease(peerEvidence(engine, other), {leaseMs, deadMs: 5_000});
+    mayFenceWithoutDelay(peerEvidence(engine, other), {leaseMs, deadMs: 5_000});
 
 cases('the lease of a node has run out', hasLost(), [], {
   'not while its slot changes': [false],
@@ -123,5 +123,5 @@ test.each([
   const {engine, peer: other} = sceneOf([]);
   const quorum = {needed: 2, quietMs, waitMs: 16_000, stopMs: 5_000, stepMs: 1_000};
   const evidence = {...peerEvidence(engine, other), quorum};
-  expect(hasLostLease(evidence, {leaseMs: 0, deadMs: 5_000})).toBe(isLost);
+  expect(mayFenceWithoutDelay(evidence, {leaseMs: 0, deadMs: 5_000})).toBe(isLost);
 });
