@@ -14,7 +14,7 @@
  * long one. `ownLease.unaware` lists the disks that may still show our lease as short.
  *
  * An *epoch* numbers the starts of a service, like a term in Raft. A comment that begins with "peer
- * 0.4" describes a provision for peers that run that release.
+ * 0.4" marks code that serves a peer of that or an older release.
  */
 
 import {isDown} from '../state/claims.ts';
@@ -75,8 +75,9 @@ export function hasRunSince(engine: Engine, peer: PeerRuntime, sinceMs: number):
  * `endMs`. The peer could not have taken over by then, and has written nothing since.
  */
 function lastHeartbeatPrecedes({config}: Engine, peer: PeerRuntime, endMs: number): boolean {
-  // peer 0.4: that release stores no claim. But it takes over only if it has written to the disk
-  // within the disk's dead time, so its last heartbeat must be older by that much.
+  // peer 0.4: A peer of that or an older release stores no claim. But it takes over only if it has
+  // written to the disk within the disk's dead time, so its last heartbeat must be older by that
+  // much.
   const unwrittenMs = peer.storesClaims ? 0 : Math.max(...config.disks.map(({deadMs}) => deadMs));
   return peer.lastSignOfLifeMs + unwrittenMs < endMs;
 }
@@ -91,8 +92,8 @@ function reportsNoStart(engine: Engine, service: ServiceRuntime, peer: PeerRunti
   // its reports (not `complete`), or if it may have a different configuration (`isSkewed`).
   if (report === undefined || report.unseen === true || !peer.complete || peer.isSkewed)
     return false;
-  // peer 0.4: its slot may lag behind its state, so the slot is known to hold the peer's last
-  // report only if it announces a clean shutdown.
+  // peer 0.4: The slot of a peer of that or an older release may lag behind its state, so it is
+  // known to hold the peer's last report only if it announces a clean shutdown.
   const isLastReport = peer.storesClaims || endsWithCleanShutdown(engine, peer);
   // UNKNOWN means that the peer has not probed the service yet. That is harmless unless the peer
   // owns the service under the current epoch.

@@ -5,16 +5,28 @@
  * Each replicated service has a replication record. It names the last primary (`writer`) and the
  * replicas (`copies`) that have its confirmed writes, and so decides which replica may be promoted.
  * Records are ordered by their `epoch`, which grows with each start of the service, and then by
- * their `version`. The newer record wins, no matter which node relayed it, because only a primary
- * can create one.
+ * their `version`. The newer record wins, no matter which node relayed it.
  *
- * A peer's report (`claim`) is processed in these steps:
- * 1. Remember the report in `copies.heard`.
- * 2. Adopt its record if that is newer than ours. If records are missing in between, this node's
- *    saved state may have been restored from a backup, so it may mark itself `isUnsure`.
- * 3. Update our doubt about the peer. A doubt notes that the peer may have made a record that we
- *    have not seen, and it can block a promotion here (ownership/doubts.ts).
- * 4. Clear `isUnsure` if the running primary reports a record that agrees with ours.
+ * Normally only the primary makes records, and their version is at least 1. Version 0 marks a
+ * record that was made on the primary's behalf. It was either reissued after a failed start, or
+ * derived from the data of an old release that has no records.
+ *
+ * There are two different reasons why this node may be unable to rely on its record:
+ * - A *doubt* concerns one peer, which may have made a newer record that we have not seen. A new
+ *   daemon begins with such doubts (`unheard`), and `replica.lapse` raises them when this node
+ *   loses its lease. A doubt can block a promotion here (ownership/doubts.ts), and is not saved.
+ * - `isUnsure` concerns this node itself. It has missed so many records that its saved state, and
+ *   perhaps its data, may have been restored from a backup. The flag is saved, and blocks a
+ *   promotion even if the newest record lists our replica.
+ *
+ * A peer's report on a service (`claim`) is processed in these steps:
+ * 1. Remember its replication part in `copies.heard`.
+ * 2. Adopt its record if that is newer than ours, and set `isUnsure` if the gap between the two
+ *    suggests a restored state (`adoptIfNewer`, `suggestsRestoredState`).
+ * 3. End our doubt about the peer. If the peer is allowed to drop our replica from the record
+ *    without telling us, a doubt of the kind `leased` remains (`doubtUpdateFor`).
+ * 4. If the peer is the running primary and its record agrees with ours, clear `isUnsure` and all
+ *    doubts except the `leased` ones (`confirmRecord`).
  *
  * For example, the primary node1 drops node2 from the record while node2 is rebooting. node2's new
  * daemon begins with a doubt about node1. It adopts the record from node1's next heartbeat, and so
@@ -32,6 +44,7 @@ import {hasLostSavedState} from '../../ownership/doubts.ts';
 import {mayContinueWithoutUs, promisesToRead} from '../../ownership/read-promise.ts';
 import type {NodeLease} from '../../ownership/node-lease.ts';
 import {announceService, isDown} from '../../state/claims.ts';
+import type {HeardCopies} from '../../state/copies.ts';
 import {persistChanged} from '../../state/emit.ts';
 import type {PeerRuntime} from '../../state/peer.ts';
 import type {ServiceRuntime} from '../../state/service.ts';
@@ -55,38 +68,26 @@ export function onPeerReplicaReport(
   // Only a heartbeat with a new sequence number is news, because an unchanged disk slot is read
   // repeatedly.
   const isNewHeartbeat = isCurrent && peer.lastSignOfLifeMs === engine.nowMs;
-  const reported = claim.copy && fromWire(engine, service, claim.copy);
-  // With `readsStore`, a node promises to read the record from the disks or the witness before any
-  // takeover. Ignore that promise if the report may be old, because the peer may have withdrawn it
-  // in a heartbeat to our previous daemon.
-  const report = reported && (isCurrent ? reported : {...reported, readsStore: undefined});
-  // If the peer could drop our replica from the record without telling us (`isLeased`), this
-  // heartbeat does not end our doubt about what the peer has written.
-  const mayWrite = report !== undefined && config.nodes.includes(peer.name);
-  const isLeased = mayWrite && mayContinueWithoutUs(engine, service, peer);
-  const heard = {nowMs: engine.nowMs, isLeased};
-  // `replica.hear` updates our doubt about the peer. Without replication, nothing else is needed.
+  const report = decodeReport(engine, service, arrived);
+  const doubtUpdate = doubtUpdateFor(engine, service, peer, report);
+  // A service without replication needs only step 3.
   if (replica.copyingOf(config) === null)
-    return isNewHeartbeat ? replica.hear(peer.name, heard) : undefined;
+    return isNewHeartbeat ? replica.hear(peer.name, doubtUpdate) : undefined;
+  // Step 1: remember the report.
   if (report === undefined) copies.heard.delete(peer.name);
   else copies.heard.set(peer.name, report);
-  const record =
-    report === undefined ? deriveLegacyRecord(engine, service, arrived) : report.record;
-  // Adopt the peer's record if it is newer, and let a new heartbeat update our doubt about the
-  // peer.
+  // Step 2: adopt the peer's record if it is newer.
+  const isDerived = report === undefined;
+  const record = isDerived ? deriveLegacyRecord(engine, service, arrived) : report.record;
   const isWriter = isCurrent && record?.writer === peer.name;
   const isLive = isWriter && (runs(claim.state) || claim.state === 'STARTING');
-  if (record !== null)
-    adoptIfNewer(engine, service, record, {isLive, isDerived: report === undefined});
+  if (record !== null) adoptIfNewer(engine, service, record, {isLive, isDerived});
+  // Step 3: update the doubt, unless the peer has forgotten which records it may have made.
   if (isNewHeartbeat && !hasLostSavedState(engine, service, peer.name))
-    replica.hear(peer.name, heard);
-  // A running primary whose record agrees with ours confirms that record, which ends `isUnsure`.
-  // Two records are rivals if they name different primaries for the same epoch.
-  const isFromCurrentPrimary =
-    isNewHeartbeat && isWriter && runs(claim.state) && !isNewer(replica.record!, record);
+    replica.hear(peer.name, doubtUpdate);
+  // Step 4: let the running primary confirm our record.
   const wasUnsure = replica.isUnsure;
-  if (isFromCurrentPrimary && !isRival(replica.record!, record)) replica.hearWriter();
-  if (wasUnsure !== replica.isUnsure) persistChanged(engine, service);
+  if (isNewHeartbeat && isWriter && runs(claim.state)) confirmRecord(engine, service, record);
   // Re-evaluate the service if the peer's report or our promise has changed, or if a decision may
   // have been waiting for this report.
   const isSame = JSON.stringify(before.report) === JSON.stringify(report);
@@ -96,11 +97,53 @@ export function onPeerReplicaReport(
   if (!isSame || !isPromiseAnnounced || mayHaveAwaitedReport) markDirty(engine, service);
 }
 
+/** Returns the replication part of a peer's report, or undefined if it has none. */
+function decodeReport(
+  engine: Engine,
+  service: ServiceRuntime,
+  {claim, isCurrent}: {readonly claim: ServiceClaim; readonly isCurrent: boolean},
+): HeardCopies | undefined {
+  const report = claim.copy && fromWire(engine, service, claim.copy);
+  // With `readsStore`, a node promises to read the record from the disks or the witness before any
+  // takeover. Ignore that promise if the report may be old, because the peer may have withdrawn it
+  // in a heartbeat to our previous daemon.
+  return report && (isCurrent ? report : {...report, readsStore: undefined});
+}
+
+/**
+ * Returns the argument with which `replica.hear` updates our doubt about the peer. Its field
+ * `isLeased` does not mean that the peer holds a lease. It selects a doubt of the kind `leased`,
+ * which remains if the peer could drop our replica from the record without telling us.
+ */
+function doubtUpdateFor(
+  engine: Engine,
+  service: ServiceRuntime,
+  peer: PeerRuntime,
+  report: HeardCopies | undefined,
+): {readonly nowMs: number; readonly isLeased: boolean} {
+  const mayMakeRecords = report !== undefined && service.config.nodes.includes(peer.name);
+  const mayDropUs = mayMakeRecords && mayContinueWithoutUs(engine, service, peer);
+  return {nowMs: engine.nowMs, isLeased: mayDropUs};
+}
+
+/**
+ * Clears `isUnsure` and all doubts except the `leased` ones, if `record`, which the running primary
+ * has just reported, agrees with ours. It does not agree if ours is newer, or if the two are
+ * rivals, which name different primaries for the same epoch.
+ */
+function confirmRecord(engine: Engine, service: ServiceRuntime, record: CopyRecord): void {
+  const {replica} = service;
+  if (isNewer(replica.record!, record) || isRival(replica.record!, record)) return;
+  const wasUnsure = replica.isUnsure;
+  replica.hearWriter();
+  if (wasUnsure) persistChanged(engine, service);
+}
+
 /**
  * Derives a record from the report of a peer that sends none.
  *
- * peer 0.4: A peer that sends no record may run release 0.3, in which the flag `unable` on a
- * running service means that the replicas are behind.
+ * peer 0.4: This function serves a peer of that or an older release. Release 0.3 sends no record,
+ * and instead sets the flag `unable` on a running service if the replicas are behind.
  */
 function deriveLegacyRecord(
   engine: Engine,
@@ -132,28 +175,13 @@ function adoptIfNewer(
 ): void {
   const {replica, copies} = service;
   const own = replica.record;
-  // A derived record has no version, so it replaces a different record of the same epoch.
+  // A derived record always has version 0, so it replaces any different record of the same epoch.
   const isRevised =
     isDerived && own?.epoch === record.epoch && !(own.version === 0 && isSameQuorum(own, record));
   if (!isRevised && (!isNewer(record, own) || isRival(record, own))) return;
-  const listsThisNode = record.writer === engine.node || record.copies.includes(engine.node);
-  // Detect a gap in our records. A power failure can lose the last record, but if more are missing,
-  // this node's state, and perhaps its data, may have been restored from a backup. This is checked
-  // only while a doubt of the kind `unheard` remains, and not for a record of a failed first start
-  // (`isBlank`), under which nothing was written.
-  const hasMissedRecords =
-    !isLive &&
-    !isDirectSuccessor(engine, own, record) &&
-    record.isBlank !== true &&
-    [...replica.doubts.values()].some(({cause}) => cause === 'unheard');
-  // If records are stored by a majority of the nodes, a node without any record may have lost one
-  // for which it was part of that majority.
-  const mayHaveLostStoredRecord =
-    own === null && isLeasedByMajority(engine.config) && hasSynchronousStandbys(service);
-  replica.believe({
-    record,
-    isUnsure: replica.isUnsure || ((listsThisNode || mayHaveLostStoredRecord) && hasMissedRecords),
-  });
+  // A gap is not held against this node if the running primary itself reports the record.
+  const isUnsure = replica.isUnsure || (!isLive && suggestsRestoredState(engine, service, record));
+  replica.believe({record, isUnsure});
   // `earlierQuorums` lists the replica sets of earlier records on which another node might still
   // base a promotion. If the adopted record names this node as the primary, this node has forgotten
   // its own records, so assume the worst.
@@ -168,6 +196,29 @@ function adoptIfNewer(
 }
 
 /**
+ * Returns true if the gap between our record and the newer `record` suggests that this node's saved
+ * state, and perhaps its data, was restored from a backup. A power failure can lose the last
+ * record, but not more than one.
+ */
+function suggestsRestoredState(
+  engine: Engine,
+  service: ServiceRuntime,
+  record: CopyRecord,
+): boolean {
+  const {record: own, doubts} = service.replica;
+  // Nothing was written under the record of a failed first start (`isBlank`).
+  if (isDirectSuccessor(engine, own, record) || record.isBlank === true) return false;
+  // The gap counts only while this daemon is still catching up after its start.
+  if (![...doubts.values()].some(({cause}) => cause === 'unheard')) return false;
+  const listsThisNode = record.writer === engine.node || record.copies.includes(engine.node);
+  // If records are stored by a majority of the nodes, a node without any record may have lost one
+  // for which it was part of that majority.
+  const mayHaveLostStoredRecord =
+    own === null && isLeasedByMajority(engine.config) && hasSynchronousStandbys(service);
+  return listsThisNode || mayHaveLostStoredRecord;
+}
+
+/**
  * Returns true if `record` directly follows `own`, so that this node has missed nothing. The result
  * is false if the record is of a start on this very node, because the node has then forgotten a run
  * in which it may have written data.
@@ -177,8 +228,8 @@ function isDirectSuccessor({node}: Engine, own: CopyRecord | null, record: CopyR
   // Version 0 marks a record that the primary did not make itself, so it shows no gap.
   if (record.version === 0 && record.writer === own.writer) return true;
   if (record.epoch === own.epoch) return record.version <= own.version + 1;
-  // peer 0.4: A peer with release 0.4 restarts its versions at 1 in each epoch, so one of its later
-  // records can be mistaken for the next one.
+  // peer 0.4: A peer of that release restarts its versions at 1 in each epoch, so with such a peer
+  // this test can mistake one of its later records for the next one.
   const isNextStart = record.epoch === own.epoch + 1 && record.version === own.version + 1;
   return isNextStart && record.writer !== node;
 }
@@ -216,8 +267,8 @@ export function adoptWitnessRecords(engine: Engine): void {
 }
 
 /**
- * Marks our records as possibly outdated if this node has lost its lease. Without a lease, another
- * node may take a service over without this node learning of it.
+ * Raises a doubt about each other node of a replicated service if this node has lost its lease.
+ * Without a lease, another node may take the service over without this node learning of it.
  */
 export function doubtRecordsIfLeaseLost(engine: Engine, nodeLease: NodeLease): void {
   // `markedUs` is set if a peer has recorded in the witness that it takes over from this node.

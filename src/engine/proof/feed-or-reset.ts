@@ -34,7 +34,7 @@ import type {ServiceRuntime} from '../../state/service.ts';
 import {NodeLease} from '../../ownership/node-lease.ts';
 import type {Engine} from '../../state/state.ts';
 import {needsP3, watchdogOf} from '../../ownership/watchdog-rule.ts';
-import {isExemptFromLease, isActiveState, mayRunAndBeTakenOver} from './takeover-risk.ts';
+import {runsUnderKnownNodeFreeze, isActiveState, mayRunAndBeTakenOver} from './takeover-risk.ts';
 
 /**
  * Feeds the watchdog, or resets this node if a service has missed its deadline for stopping. The
@@ -47,7 +47,7 @@ export function feedOrResetNode(engine: Engine, presumed: NodeLease): void {
   let untilMs = nowMs + watchdog.timeoutMs;
   watchdog.leaseEndsMs = Infinity;
   for (const service of engine.services) {
-    if (!presumed.appliesTo(service) || isExemptFromLease(service)) continue;
+    if (!presumed.appliesTo(service) || runsUnderKnownNodeFreeze(service)) continue;
     // If other nodes rely on the watchdog to end this service, the watchdog may be fed only until
     // the service's lease expires.
     const peersRelyOnWatchdog = needsP3(service) && mayRunAndBeTakenOver(engine, service);

@@ -8,6 +8,12 @@
  * the other nodes are really off. This node relies on the extension only after a write has
  * announced it, and stops relying on it before it announces the ordinary lease again.
  *
+ * The extension is added to the ordinary lease, and can last up to a minute. It is unrelated to the
+ * choice between the short and the long lease that `lease = short` introduces.
+ *
+ * A node that shuts down has a part in this too. It saves how far the other nodes' slots had
+ * advanced (`rememberSlots`), so that a restored disk cannot hide an extended lease from it later.
+ *
  * `engine.lastLease` is set while the extension is announced, and holds when it expires on each
  * disk and in the witness.
  */

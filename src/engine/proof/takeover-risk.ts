@@ -3,8 +3,13 @@
  * a service has to be ended, by the watchdog or by the guard process, when this node's lease
  * expires.
  *
- * A freeze forbids a takeover, and so does `ha daemon stop --keep`, which leaves the services
- * running without a daemon. But each of them binds only the nodes that know of it. For example:
+ * An operator can forbid a takeover in three ways, each of which is tracked differently:
+ * - A freeze of the *service* changes its state to FROZEN_START (`isServiceFreezeAcknowledged`).
+ * - A freeze of this *node*, or of the whole cluster, leaves the state at STARTED. spared.ts sets
+ *   the flag `lease.isSpared` once the other nodes know of it (`runsUnderKnownNodeFreeze`).
+ * - `ha daemon stop --keep` leaves all services running without a daemon (`isKeepKnown`).
+ *
+ * Each of these binds only the nodes that know of it. For example:
  * 1. An operator freezes `db`, which runs on node1. Its state becomes FROZEN_START.
  * 2. node1 announces that state in heartbeat number 41 (its `sequence`). node2 could still take
  *    over.
@@ -21,13 +26,16 @@ import type {ServiceRuntime} from '../../state/service.ts';
 import type {Engine} from '../../state/state.ts';
 import {isExcludedAsDead} from '../../ownership/quorum.ts';
 
-/** Returns true if resources of the service may be up, whether or not it is frozen. */
-export function isLeftRunning({state}: ServiceRuntime): boolean {
+/** Returns true if resources may be up, even under a freeze. The state UNKNOWN does not count. */
+export function isActiveOrFrozenRunning({state}: ServiceRuntime): boolean {
   return state === 'FROZEN_START' || isActiveState(state);
 }
 
-/** Returns true if the service runs under a freeze of this node that the other nodes know of. */
-export function isExemptFromLease(service: ServiceRuntime): boolean {
+/**
+ * Returns true if the service runs under a freeze of this node or of the cluster that the other
+ * nodes know of, so that it needs no lease. A freeze of only the service does not count.
+ */
+export function runsUnderKnownNodeFreeze(service: ServiceRuntime): boolean {
   return service.lease.isSpared && (service.state === 'STARTED' || service.state === 'UNKNOWN');
 }
 
@@ -46,8 +54,8 @@ export function isActiveState(state: ServiceState): boolean {
  */
 export function mayRunAndBeTakenOver(engine: Engine, service: ServiceRuntime): boolean {
   const {state} = service;
-  if (state === 'FROZEN_START') return !isFreezeKnown(engine, service);
-  if (isExemptFromLease(service)) return false;
+  if (state === 'FROZEN_START') return !isServiceFreezeAcknowledged(engine, service);
+  if (runsUnderKnownNodeFreeze(service)) return false;
   // A service in the state UNKNOWN counts as running only if a daemon has started it here since the
   // last boot.
   if (state === 'UNKNOWN') {
@@ -57,10 +65,10 @@ export function mayRunAndBeTakenOver(engine: Engine, service: ServiceRuntime): b
 }
 
 /**
- * True if the other nodes know that the service runs here and is frozen. They never take over such
- * a service.
+ * For a service in the state FROZEN_START, returns true if its other nodes have acknowledged the
+ * heartbeat that announced that state. They then never take the service over.
  */
-function isFreezeKnown(engine: Engine, service: ServiceRuntime): boolean {
+function isServiceFreezeAcknowledged(engine: Engine, service: ServiceRuntime): boolean {
   return havePeersReceived(engine, service, service.announcement.sequence);
 }
 

@@ -19,7 +19,12 @@ import {isAlive} from '../../state/peer.ts';
 import type {Engine} from '../../state/state.ts';
 import {needsP3} from '../../ownership/watchdog-rule.ts';
 import {isWatchdogNeeded} from './watchdog.ts';
-import {isLeftRunning, isExemptFromLease, isKeepKnown, needsNoKeepNotice} from './takeover-risk.ts';
+import {
+  isActiveOrFrozenRunning,
+  runsUnderKnownNodeFreeze,
+  isKeepKnown,
+  needsNoKeepNotice,
+} from './takeover-risk.ts';
 
 /**
  * Returns true if the daemon must delay its exit because the watchdog cannot be disarmed yet. The
@@ -31,12 +36,14 @@ export function watchdogDelaysExit(engine: Engine): boolean {
   // daemon that exited now could not disarm it.
   if (state === 'arming') return true;
   if (state !== 'armed' || !mayRelease) return false;
-  const running = engine.services.filter((service) => needsP3(service) && isLeftRunning(service));
+  const running = engine.services.filter(
+    (service) => needsP3(service) && isActiveOrFrozenRunning(service),
+  );
   if (running.length === 0) return false;
   if (engine.leaving === 'keeping') return !isKeepKnown(engine);
   // If all these services run under a freeze, the watchdog is disarmed as soon as the peers have
   // acknowledged that they cannot rely on it (watchdog.ts). Otherwise waiting would not help.
-  return running.every((one) => one.state === 'FROZEN_START' || isExemptFromLease(one));
+  return running.every((one) => one.state === 'FROZEN_START' || runsUnderKnownNodeFreeze(one));
 }
 
 /**

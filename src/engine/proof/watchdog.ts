@@ -30,7 +30,7 @@ import type {Engine} from '../../state/state.ts';
 import {needsP3, watchdogOf} from '../../ownership/watchdog-rule.ts';
 import {feedOrResetNode} from './feed-or-reset.ts';
 import {
-  isLeftRunning,
+  isActiveOrFrozenRunning,
   mayRunAndBeTakenOver,
   havePeersReceived,
   isKeepKnown,
@@ -142,7 +142,9 @@ function mayOpenDevice(engine: Engine): boolean {
  */
 function prepareDisarming(engine: Engine): boolean {
   const {watchdog, leaving} = engine;
-  const runs = engine.services.filter((service) => needsP3(service) && isLeftRunning(service));
+  const runs = engine.services.filter(
+    (service) => needsP3(service) && isActiveOrFrozenRunning(service),
+  );
   if (runs.length === 0) return true;
   if (leaving === 'keeping') return isKeepKnown(engine);
   // `withdrawnSequence` is the first heartbeat that no longer announces our watchdog.

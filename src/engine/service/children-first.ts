@@ -9,8 +9,12 @@
  * Because the parent is still running during that wait, anything that makes running unsafe ends the
  * wait at once.
  *
- * A `Tie` is one dependency between a parent and a child. The *guard* is the process that enforces
- * this node's lease, by suspending or killing the processes of a service.
+ * A stop is also deferred for a second reason. The *guard*, the process that enforces this node's
+ * lease, may have suspended (paused) the service. The stop then waits briefly until the guard has
+ * killed the paused processes, because a stop command must not wake them.
+ *
+ * In both cases `beginStop` stores a placeholder plan, and `awaitChildren` replaces it with the
+ * real stop when the wait is over. A `Tie` is one dependency between a parent and a child.
  */
 
 import type {NodeName} from '../../base/common/ids.ts';

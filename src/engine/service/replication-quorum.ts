@@ -100,9 +100,9 @@ export function quorumOfFeed(
         others.filter((node) => {
           const peer = engine.peers.get(node)!;
           if (peer.state === 'joining') return isNamed(node);
-          // peer 0.4: An older peer may run release 0.3, which does not report whether its standby
-          // follows the primary. Any report from it on the service (`claimOf`) then counts as a
-          // yes.
+          // peer 0.4: The fallback serves a peer of that or an older release. Release 0.3 does not
+          // report whether its standby follows the primary, so any report from it on the service
+          // (`claimOf`) counts as a yes.
           const follows = heard.get(node)?.follows ?? claimOf(service, peer) !== undefined;
           return isAlive(peer) && !peer.leaving && (follows || isNamed(node));
         }),

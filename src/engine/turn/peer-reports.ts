@@ -6,8 +6,9 @@
  * in these steps:
  * 1. `applyNodeFlags` stores what concerns the whole node, such as a freeze, a drain, a shutdown
  *    and its configuration digest.
- * 2. For each claim, `applyServiceReports` updates the list of nodes on which the service may still
- *    run (`holders`), and passes the claim's optional parts to the modules that use them.
+ * 2. For each claim, `applyServiceReports` updates `holders`, which remembers where the service
+ *    may still run, and whether it would *outlive* the peer's lease, that is, keep running after
+ *    the lease has expired. The claim's optional parts go to the modules that use them.
  * 3. If the claim differs from the previous one, it is stored, and the service is queued for
  *    evaluation (`markDirty`).
  * 4. The checksum of the stored claims is compared with the peer's. If they match, this node knows
@@ -21,7 +22,7 @@
  * process that suspends or stops a node's services when its lease expires.
  */
 
-import type {Frame} from '../../heartbeat/types.ts';
+import type {Frame, ServiceClaim} from '../../heartbeat/types.ts';
 import {activeStates} from '../../base/common/words.ts';
 import {digestPart, forgetClaim, isSameReport, storePeerClaim} from '../../state/claims.ts';
 import {onPeerReplicaReport} from '../proof/adopt-records.ts';
@@ -32,6 +33,8 @@ import {storePeerReach} from '../placement/client-reach.ts';
 import {wakeRelated} from '../placement/relations.ts';
 import {digestOf} from '../../state/peer-release.ts';
 import type {PeerRuntime} from '../../state/peer.ts';
+import type {Report} from '../../state/holders.ts';
+import type {ServiceRuntime} from '../../state/service.ts';
 import {unguardedOn} from '../../state/guard.ts';
 import {hearKeeps} from '../placement/parents-down.ts';
 import {markAllDirty, markDirty, type Engine} from '../../state/state.ts';
@@ -113,31 +116,16 @@ export function applyServiceReports(
     const report = {node, isCurrent, state: claim.state, isClone: config.flex !== undefined};
     if (holders.hearLatch(report)) persistChanged(engine, service);
     const isNewHolder = holders.hearHolder(report);
-    // Pass on the other parts of the report: probe requests, replication, dependent services,
-    // client reachability, readiness, and the peer's candidacy for primary.
-    hearProbeRequests(engine, service, {peer, claim, heard});
-    onPeerReplicaReport(engine, service, {peer, claim, isCurrent});
-    if (isCurrent) hearKeeps(engine, service, {peer, claim});
-    storePeerReach(engine, service, {peer, word: claim.reach});
-    hearReady(engine, service, {node: peer.name, claim: claim.ready});
-    if (claim.bid !== undefined) storePeerBid(engine, service, peer.name, claim.bid);
-    // Track whether the service would keep running on the peer after the peer's lease has expired
-    // (`outlives`), because it is frozen there or the peer's guard process cannot end it.
-    if (claim.unguarded === true) peer.guarded.delete(service.config.name);
-    else if (peer.guard === 'partial') peer.guarded.add(service.config.name);
-    const outlives = unguardedOn(peer, config.name);
-    const hasOutlastingChanged = holders.hearOutlasting(report, outlives);
+    passOnOptionalParts(engine, service, {peer, claim, heard, isCurrent});
+    const hasOutlivingChanged = noteWhetherOutlivesLease(service, peer, claim, report);
     // `isUnseen` means that this node began without saved state, and has not seen the service run.
-    const isSeen = service.isUnseen && isCurrent && activeStates.includes(claim.state);
-    service.isUnseen &&= !isSeen;
-    const mustSave =
-      holders.hearOutlives(node, outlives, isCurrent) ||
-      isNewHolder ||
-      hasOutlastingChanged ||
-      isSeen;
+    const isFirstSeen = service.isUnseen && isCurrent && activeStates.includes(claim.state);
+    if (isFirstSeen) service.isUnseen = false;
+    const mustSave = isNewHolder || hasOutlivingChanged || isFirstSeen;
+    // Have `holds`, the resources that one service here still holds for another, checked again.
+    engine.areHoldsStale ||= isNewHolder && engine.holds.length > 0;
     // The remaining steps are needed only if the report differs from the peer's previous one.
     const known = peer.claims.get(service.config.name);
-    engine.areHoldsStale ||= isNewHolder && engine.holds.length > 0;
     const hasSameFlags = known?.unable === claim.unable && known.unseen === claim.unseen;
     if (hasSameFlags && isSameReport(known, claim)) {
       if (mustSave) persistChanged(engine, service);
@@ -174,6 +162,49 @@ export function applyServiceReports(
   peer.claimsDigest = frame.claimsDigest;
   // We have all of the peer's reports if our checksum of them matches the one that it sent.
   peer.complete = peer.knownDigest === frame.claimsDigest;
+}
+
+/**
+ * Passes the optional parts of a claim to the modules that use them. They concern probe requests,
+ * replication, dependent services, client reachability, readiness, and the candidacy for primary.
+ */
+function passOnOptionalParts(
+  engine: Engine,
+  service: ServiceRuntime,
+  arrived: {
+    readonly peer: PeerRuntime;
+    readonly claim: ServiceClaim;
+    readonly heard: ReceivedFrame['heard'];
+    readonly isCurrent: boolean;
+  },
+): void {
+  const {peer, claim, heard, isCurrent} = arrived;
+  hearProbeRequests(engine, service, {peer, claim, heard});
+  onPeerReplicaReport(engine, service, {peer, claim, isCurrent});
+  if (isCurrent) hearKeeps(engine, service, {peer, claim});
+  storePeerReach(engine, service, {peer, word: claim.reach});
+  hearReady(engine, service, {node: peer.name, claim: claim.ready});
+  if (claim.bid !== undefined) storePeerBid(engine, service, peer.name, claim.bid);
+}
+
+/**
+ * Notes whether the service would outlive the peer's lease, because the peer is frozen or its guard
+ * cannot end the service. Returns true if that has changed something that must be saved.
+ */
+function noteWhetherOutlivesLease(
+  {holders, config}: ServiceRuntime,
+  peer: PeerRuntime,
+  claim: ServiceClaim,
+  report: Report,
+): boolean {
+  if (claim.unguarded === true) peer.guarded.delete(config.name);
+  else if (peer.guard === 'partial') peer.guarded.add(config.name);
+  const reason = unguardedOn(peer, config.name);
+  // `hearOutlasting` tracks each instance of a service that runs on several nodes (a clone), and
+  // `hearOutlives` tracks the peer that last ran the service.
+  const hasCloneChanged = holders.hearOutlasting(report, reason);
+  const hasHolderChanged = holders.hearOutlives(peer.name, reason, report.isCurrent);
+  return hasCloneChanged || hasHolderChanged;
 }
 
 /**
