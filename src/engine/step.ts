@@ -313,7 +313,7 @@ function markDueServices(
  * Evaluates the dirty services, up to a limit per step. The rest are evaluated in the next step,
  * which follows at once.
  */
-function reviewDirty(engine: Engine, evidence: TurnEvidence): readonly ServiceRuntime[] {
+export function reviewDirty(engine: Engine, evidence: TurnEvidence): readonly ServiceRuntime[] {
   if (engine.dirty.length === 0) return [];
   // Do not sort during the recovery from a stall: the first `reviewLeft` entries are the services
   // that still have to be checked, and they must stay in front.

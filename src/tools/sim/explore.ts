@@ -2,6 +2,7 @@
 
 import type {StepFunction} from './daemon-ports.ts';
 import {createChecks, isSameDefect, type Checks, type Violation} from './checks/index.ts';
+import {Settled} from './checks/settled.ts';
 import {Runaway, type PaceLimits} from './pace.ts';
 import type {Schedule, TimedAction} from './schedule.ts';
 import {World} from './world.ts';
@@ -12,6 +13,8 @@ export interface RunOptions {
   readonly limits?: PaceLimits;
   /** True to let the nodes send alerts, and to check them. */
   readonly hasAlerts?: boolean;
+  /** Checks rule X3 after one in this many steps. Without it, the rule is not checked. */
+  readonly settledStride?: number;
 }
 
 /** Alerts make a run slower by a seventh, so only every tenth seed has them. */
@@ -26,7 +29,9 @@ export function runSchedule(schedule: Schedule, options: RunOptions = {}): Viola
     noise: true,
     observers: (self) => {
       checks = createChecks(self, options);
-      return checks.observers;
+      const {settledStride: stride} = options;
+      if (stride === undefined) return checks.observers;
+      return [...checks.observers, new Settled(checks.report, stride)];
     },
     ...options,
   });

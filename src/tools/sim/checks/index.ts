@@ -107,6 +107,7 @@ export const excusesOf: Readonly<Record<RuleId, readonly object[]>> = {
   L23: unserved,
   X1: [],
   X2: [],
+  X3: [],
 };
 
 export interface Checks {
@@ -115,6 +116,8 @@ export interface Checks {
    */
   readonly observers: readonly Observer[];
   readonly violations: readonly Violation[];
+  /** Adds a violation that another observer has found. */
+  readonly report: Report;
   /** Call this at the end of a run. The last `quietMs` must have been without faults. */
   checkEnd(quietMs: number): void;
 }
@@ -125,7 +128,7 @@ export function createChecks(world: World, {hasAlerts = false} = {}): Checks {
     violations.push({...violation, atMs: world.clock.nowMs()});
   };
   if (world.replication !== null) {
-    return {...checksOfCopies(world, world.replication, report), violations};
+    return {...checksOfCopies(world, world.replication, report), violations, report};
   }
   const ledger = new Ledger(world);
   const contact = new Contact(world);
@@ -133,7 +136,7 @@ export function createChecks(world: World, {hasAlerts = false} = {}): Checks {
   const circumstances = new Circumstances(ledger);
   const orders = new Orders(ledger, report);
   if (hasTexts(world.shape)) {
-    return {...checksOfEdits({ledger, byHand, circumstances}, orders, report), violations};
+    return {...checksOfEdits({ledger, byHand, circumstances}, orders, report), violations, report};
   }
   const failbacks = new Failbacks(report);
   const alerts = hasAlerts ? new Alerts(world, report) : null;
@@ -177,6 +180,7 @@ export function createChecks(world: World, {hasAlerts = false} = {}): Checks {
       ...(alerts === null ? [] : [alerts]),
     ],
     violations,
+    report,
     checkEnd: (quietMs) => {
       orders.checkEnd(quietMs);
       checkLiveness(world, (found) => {

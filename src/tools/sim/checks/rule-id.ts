@@ -47,4 +47,5 @@ export type RuleId =
   | 'L22'
   | 'L23'
   | 'X1'
-  | 'X2';
+  | 'X2'
+  | 'X3';
