@@ -2,12 +2,16 @@
  * Decides whether this node may start an instance of a clone, which is a service that runs on
  * several nodes at once (`config.flex`). The only limit is `flex_max`, the maximum number of
  * instances. Each peer that would block the start of an ordinary failover service, because it runs
- * the service or might run it, counts as one instance. `passOthers` is also the entry point for a
- * failover service, for which it only calls `checkPeersStopped`.
+ * the service or might run it, counts as one instance.
  *
- * A node announces each start with the state START_READY, and waits until its peers have
- * acknowledged that. `checkPeerStopped` returns a refusal for a peer that may run the service, and
- * `claimOf` returns what a peer last reported about it.
+ * A start is checked twice, so that nodes that start at the same time cannot exceed the limit:
+ * 1. `checkPeersAllowStart` checks that there is room. This node then announces its start with the
+ *    state START_READY. For a failover service, the function only calls `checkPeersStopped`.
+ * 2. `refuseUnacknowledgedInstance` waits until the peers have acknowledged the announcement, and
+ *    counts again.
+ *
+ * `checkPeerStopped` returns a refusal for a peer that may run the service, and `claimOf` returns
+ * what a peer last reported about it.
  */
 
 import {hasReceivedStates} from '../state/claims.ts';
@@ -63,7 +67,7 @@ export function peersOf({peers}: Engine, {config}: ServiceRuntime): readonly Pee
  * Checks whether the state of the other nodes allows a start on this node, for a failover service
  * as well as for a clone. Returns a refusal, or the peers for which a proof was used.
  */
-export function passOthers(question: Question): ReturnType<typeof checkPeersStopped> {
+export function checkPeersAllowStart(question: Question): ReturnType<typeof checkPeersStopped> {
   const {engine, service, reading} = question;
   const {flex, nodes} = service.config;
   if (flex === undefined) return checkPeersStopped(engine, service, reading);
@@ -104,10 +108,10 @@ function urgency({waitMs, cause: {reason}}: Refusal): number {
  * Makes the last check before an instance starts: the peers must have acknowledged our
  * announcement, and there must still be room under `flex_max`.
  *
- * Unlike in `passOthers`, EVERY announced start counts here. The node that announces last learns of
- * all other announcements together with the acknowledgements, so `flex_max` cannot be exceeded.
- * This node does not wait for a peer that does not receive our heartbeats (`proven` is false),
- * because such a peer already counts as an instance.
+ * Unlike in `checkPeersAllowStart`, EVERY announced start counts here. The node that announces last
+ * learns of all other announcements together with the acknowledgements, so `flex_max` cannot be
+ * exceeded. This node does not wait for a peer that does not receive our heartbeats (`proven` is
+ * false), because such a peer already counts as an instance.
  */
 export function refuseUnacknowledgedInstance(question: Question): Refusal | null {
   const {engine, service} = question;

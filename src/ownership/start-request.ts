@@ -24,7 +24,7 @@ import {
   refuseIfLeaseFlaps,
   refuseWithoutLease,
 } from './own-conditions.ts';
-import {refuseUnacknowledgedInstance, passOthers} from './instance.ts';
+import {refuseUnacknowledgedInstance, checkPeersAllowStart} from './instance.ts';
 import {hasClaimed} from './claim.ts';
 import {refuseUnsafePromotion} from './copies.ts';
 import {
@@ -157,7 +157,7 @@ export class StartRequest {
  * have stopped it.
  */
 function peersOut(request: StartRequest): Refusal | null {
-  const passed = passOthers(request);
+  const passed = checkPeersAllowStart(request);
   if (!passed.ok) return passed;
   request.stoppedPeers = passed.over;
   return null;

@@ -26,7 +26,7 @@ import {trackCommand} from '../service/commands-in-progress.ts';
 import {isOfStandby, orderPart, type PartCommand} from '../resources/parts.ts';
 import {requestProbe} from '../service/plans.ts';
 import {whyConstraintsBlockStart} from '../placement/relations.ts';
-import {passOthers} from '../../ownership/instance.ts';
+import {checkPeersAllowStart} from '../../ownership/instance.ts';
 import type {Engine} from '../../state/state.ts';
 import {stopRefusal} from '../service/stop-conditions.ts';
 import type {ServiceRuntime} from '../../state/service.ts';
@@ -129,7 +129,7 @@ function restartRefusal(engine: Engine, service: ServiceRuntime): Answer | null 
   // Apply the rules of a start in advance: no other service may occupy this one's resources, the
   // other nodes' states must allow it, and the services that it depends on must run.
   const question = {engine, service, reading: new TurnEvidence(engine)};
-  const passed = refuseIfResourceHeld(question) ?? passOthers(question);
+  const passed = refuseIfResourceHeld(question) ?? checkPeersAllowStart(question);
   const obstacle = whyConstraintsBlockStart(engine, service);
   // Waiting for a probe result blocks a start only briefly. The result will have arrived by the
   // time the restart has stopped the service, so this is no reason to refuse the restart.

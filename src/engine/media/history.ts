@@ -2,19 +2,20 @@
  * Detects that a *medium* that stores leases (a heartbeat disk, a bucket or the witness) was
  * replaced or restored from a backup.
  *
- * Such a medium may have lost a takeover claim (a node's note that it has taken over from another),
- * or the record of which replica is the newest. Its history is then *broken*, which means that it
- * proves nothing about the time before this node noticed the change (ownership/medium-trust.ts).
- * The other nodes may also still be using the original, so the medium grants no lease until they
- * are known to use it too.
+ * Such a change has two separate consequences (ownership/medium-trust.ts):
+ * - The medium's history is *broken* (`brokenMs`). It may have lost a takeover claim (a node's note
+ *   that it has taken over from another), or the record of which replica is the newest. So it never
+ *   again proves anything about the time before this node noticed the change.
+ * - The medium is marked as *replaced* (`replaced` holds the reason). The other nodes may still be
+ *   using the original, so it grants no lease. This ends as soon as they are known to use it too.
  *
- * The *witness* is an etcd server, and a *slot* is the area of a disk to which one node writes. In
- * a *receipt test*, a peer reports its last write over the network, and this node checks that it
- * can read that write (receipts.ts). A medium that fails the test can be *disqualified* from use.
+ * A *disqualified* medium is a different case. It has failed the *receipt test*, in which a peer
+ * reports its last write over the network, and this node checks that it can read that write
+ * (receipts.ts). `verified` lists the peers with which the medium has passed that test.
  *
- * `MediumTrust` holds what this node knows about one medium: `seen` has the newest version read
- * from each writer, `verified` the peers that are known to share it, and `replaced` the reason why
- * it grants no lease.
+ * The *witness* is an etcd server, and a *slot* is the area of a disk to which one node writes.
+ * `MediumTrust` holds what this node knows about one medium, and its field `seen` has the newest
+ * version that was read from each writer.
  */
 
 import {cause, notice, record} from '../../state/emit.ts';
@@ -38,8 +39,9 @@ export function noteIdentity(engine: Engine, trust: MediumTrust, identity: strin
 }
 
 /**
- * Stores the version of an entry, and breaks the medium's history if the entry has gone back to an
- * older version. Call this for each entry that a read has returned.
+ * Stores the version of an entry. If the entry has gone back to an older version, the medium's
+ * history is broken, and normally the medium is also marked as replaced. Call this for each entry
+ * that a read has returned.
  */
 export function noteVersion(
   engine: Engine,

@@ -6,10 +6,19 @@
  * etcd revision) of the sender's last confirmed write. A read that starts after the receipt has
  * arrived must return that write or a newer one. To catch even a short replication lag, a node
  * regularly runs a *test*: it sends the receipt as soon as the write is confirmed, and its peers
- * read at once. A medium that fails can be *disqualified*, and then grants no leases.
+ * read at once. A peer that has not verified the medium yet asks for a test without delay, by
+ * setting `wantsTest` in its own receipt.
  *
  * For example, node1 writes heartbeat 57 to the disk and sends the receipt 57. If node2 then reads
  * 56 from node1's area of that disk, the two nodes do not see the same disk.
+ *
+ * The checks put a medium into one of three states:
+ * - It is *verified* with a peer once it has passed a test with that peer. This is saved for the
+ *   next daemon, unlike `hasPassed`, which says that this daemon has seen it pass.
+ * - It is *unverified* before that, and after a failed check that may have a harmless cause (see
+ *   `noteMiss`). It still grants leases, but is normally no proof that the peer has stopped.
+ * - It is *disqualified* if it has clearly returned outdated data. It then gives neither leases nor
+ *   proof, until an operator resets or replaces it.
  *
  * For each peer, `peerStateOnMedium` holds its latest receipt (`reported`) and the receipt that the
  * next read is checked against (`awaited`).
@@ -32,19 +41,23 @@ const testEveryMs = 9_000;
  */
 export function noteConfirmed(engine: Engine, trust: MediumTrust, position: number): void {
   const {peers, config, nowMs} = engine;
-  const isDue = position !== trust.position && nowMs >= trust.nextTestMs;
+  const isRegularTestDue = position !== trust.position && nowMs >= trust.nextTestMs;
   trust.position = position;
   const readers = [...peers.values()].filter((peer) => isAlive(peer) && peer.sendsReceipts);
   if (config.links.length === 0 || readers.length === 0) return;
   const isWanted = readers.some(({name}) => trust.peers.get(name)?.reported?.wantsTest === true);
-  if (trust.isTestDue || !(isDue || isWanted)) return;
+  // `isTestDue` means that a test is already waiting for the next heartbeat.
+  if (trust.isTestDue || !(isRegularTestDue || isWanted)) return;
   trust.isTestDue = true;
   trust.nextTestMs = nowMs + testEveryMs;
   // Send an extra heartbeat now, which carries the receipt.
   engine.burst.unshift(nowMs);
 }
 
-/** Returns the receipts for the heartbeats that are about to be sent on the network links. */
+/**
+ * Returns the receipts for the heartbeats that are about to be sent on the network links. A test
+ * that was waiting counts as sent from now on.
+ */
 export function takeReceipts(engine: Engine): readonly Receipt[] {
   const peers = [...engine.peers.values()].filter(isAlive);
   return [...engine.trust.values()].map((trust): Receipt => {
@@ -79,6 +92,7 @@ export function hearReceipts(
     const onMedium = peerStateOnMedium(trust, peer.name);
     const receipt = frame.receipts?.find(({medium}) => medium === trust.hash) ?? null;
     const before = onMedium.reported;
+    // That the peer has disqualified the medium, or no longer does, counts from any heartbeat.
     const hasChanged = (receipt?.isDisqualified ?? false) !== (before?.isDisqualified ?? false);
     if (hasChanged) markAllDirty(engine);
     if (hasChanged || isOnLink) onMedium.reported = receipt;
@@ -108,6 +122,7 @@ function awaitReceipt(
   const earlier = onMedium.awaited?.receipt;
   const isRepeated = earlier?.isTest === true && earlier.position === receipt.position;
   if (earlier !== undefined && (!receipt.isTest || isRepeated)) return;
+  // The peer must have sent the receipt after the newest of our heartbeats that it acknowledges.
   const sentAfterMs = engine.peerView.echoSentMs(peer.name) ?? -Infinity;
   onMedium.awaited = {receipt, incarnation: frame.incarnation, heardMs: engine.nowMs, sentAfterMs};
   if (receipt.isTest) readNow(engine, trust);

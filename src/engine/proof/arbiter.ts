@@ -3,14 +3,23 @@
  * the responses (docs/reference/rules.md). Only one request is pending at a time, and a timeout is
  * never taken as proof of anything.
  *
- * Each node holds a lease in the witness, and renews it regularly. Before node2 takes over from an
- * unreachable node1, it writes a takeover claim (a `mark`) against node1. That claim keeps node1
- * from getting a new lease while it may still run a service (see `mayAcquire`).
+ * `arbiter.rows` is our copy of the witness's entries. A node can have four:
+ * - `present` exists while the node holds its lease in etcd. The node creates it with the request
+ *   `acquire`, keeps it with `renew`, and gives it up with `release`.
+ * - `member` is permanent. It says what the others must know before a takeover, such as which
+ *   services would outlive the node's lease.
+ * - `term` says whether the short or the long lease applies (it is unrelated to a term in Raft).
+ *   With `lease = short`, a healthy node has the short one, and requests the long one when it is in
+ *   trouble.
+ * - `mark` is a *takeover claim* that another node has written against this one.
  *
- * Besides its lease, each node has a `member` record in the witness, with what the others must know
- * before a takeover, such as the services that would outlive its lease. With `lease = short`, a
- * healthy node has a short lease and requests the long one when it is in trouble. Its entry `term`
- * says which of the two applies.
+ * For example, node1 is unreachable, and node2 wants to take over:
+ * 1. node2 adds node1 to `arbiter.wanted`, and so sends the request `mark`.
+ * 2. The witness accepts the claim only if node1 has no lease in etcd, or if node2 has found that
+ *    node1's short lease has expired. The accepted claim is node2's proof that the lease has ended,
+ *    until node1 shows a sign of life (`discardTakeoverClaim`).
+ * 3. If node1 reaches the witness again, it finds the claim (`markedUs`). It then requests no new
+ *    lease while it may still run a service that node2 could start (`mayAcquire`).
  */
 
 import type {
@@ -116,7 +125,7 @@ export function sendDueWitnessRequest(engine: Engine, beat: boolean): void {
   // - The release of our lease.
   // - A change between the short and the long lease (own-lease.ts).
   // - The regular request. It is sent early if what we publish about this node (its `member`
-  //   record) has changed, or if a test of the witness is unfinished.
+  //   record) has changed, or if a receipt test (media/receipts.ts) is unfinished.
   // - A takeover claim.
   if (arbiter.releasing !== 'no') return sendRelease(engine, config.arbiter);
   const leaseLengthWrite = nowMs < engine.ownLease.nextWriteMs ? null : leaseLengthRequest(engine);
@@ -296,7 +305,27 @@ export function onArbiterAnswer(engine: Engine, answer: ArbiterAnswer): void {
   const distrust = whyNoLease(engine, config.arbiter.id);
   if (distrust !== null)
     return onRequestFailed(engine, {ok: false, fault: 'foreign', detail: distrust});
-  // Update our copy of the witness's entries, and act on what they say about each node.
+  adoptEntries(engine, outcome, issuedMs);
+  if (isNameInUseElsewhere(engine)) {
+    const detail = `another machine holds a lease under this node's name (${engine.node})`;
+    return onRequestFailed(engine, {ok: false, fault: 'foreign', detail});
+  }
+  if (arbiter.fault?.kind === 'unreachable') rescheduleAfterOutage(engine);
+  arbiter.fault = null;
+  const wasHeld = holdsWitnessLease(engine);
+  applyResponse(engine, config.arbiter, {question: asked.question, issuedMs, outcome});
+  refreshWitnessReceipt(engine, {isAnswered: true});
+  logLeaseChange(engine, wasHeld);
+  wakeWaitingServices(engine);
+}
+
+/** Updates our copy of the witness's entries, and acts on what they say about each node. */
+function adoptEntries(
+  engine: Engine,
+  outcome: CompletedRequest['outcome'],
+  issuedMs: number,
+): void {
+  const {arbiter} = engine;
   arbiter.revision = outcome.revision;
   arbiter.warnings = outcome.warnings ?? {};
   const gapMs = issuedMs - (arbiter.answeredMs ?? -Infinity);
@@ -305,22 +334,15 @@ export function onArbiterAnswer(engine: Engine, answer: ArbiterAnswer): void {
   noteArbiterRows(engine, gapMs);
   noteClaimAgainstUs(engine);
   adoptWitnessRecords(engine);
-  if (isNameInUseElsewhere(engine)) {
-    const detail = `another machine holds a lease under this node's name (${engine.node})`;
-    return onRequestFailed(engine, {ok: false, fault: 'foreign', detail});
-  }
-  // The witness has just become reachable again. The same outage may have cut off the other nodes,
-  // so give them two heartbeat intervals to reconnect before writing a takeover claim.
-  if (arbiter.fault?.kind === 'unreachable') {
-    arbiter.nextMarkMs = Math.max(arbiter.nextMarkMs, engine.nowMs + 2 * config.timing.beatMs);
-    if (arbiter.write.fault === null) engine.ownLease.nextWriteMs = engine.nowMs;
-  }
-  arbiter.fault = null;
-  const wasHeld = holdsWitnessLease(engine);
-  applyResponse(engine, config.arbiter, {question: asked.question, issuedMs, outcome});
-  refreshWitnessReceipt(engine, {isAnswered: true});
-  logLeaseChange(engine, wasHeld);
-  wakeWaitingServices(engine);
+}
+
+/** Reschedules the waiting writes when the witness has become reachable again. */
+function rescheduleAfterOutage({arbiter, ownLease, config, nowMs}: Engine): void {
+  // The same outage may have cut off the other nodes, so give them two heartbeat intervals to
+  // reconnect before writing a takeover claim.
+  arbiter.nextMarkMs = Math.max(arbiter.nextMarkMs, nowMs + 2 * config.timing.beatMs);
+  // A change between the short and the long lease is written at once, unless writes are failing.
+  if (arbiter.write.fault === null) ownLease.nextWriteMs = nowMs;
 }
 
 /** A request, the time when it was sent, and its successful response. */

@@ -66,7 +66,10 @@ export function noteCall(
  * Returns the longest response time since the peer's last heartbeat, both for this node's device
  * and for the peer's. A value is Infinity if there were too few calls, or one failed or was slow.
  */
-export function callsSince(engine: Engine, peer: PeerRuntime): {ownMs: number; peerMs: number} {
+export function longestCallsSinceHeartbeat(
+  engine: Engine,
+  peer: PeerRuntime,
+): {ownMs: number; peerMs: number} {
   const {ownDevice, nowMs} = engine;
   const heardMs = nowMs - (heardAgeMs(engine, peer) ?? Infinity);
   // `openMs` is how long a call that has not been answered yet has taken so far.

@@ -81,22 +81,37 @@ export function decideFailback(engine: Engine, service: ServiceRuntime): void {
   // A result with a `cause` is the decision not to move now. Anything else is the target peer.
   if ('cause' in targetOrReason) failback.status = targetOrReason;
   else {
-    // The delay starts over if the target has changed, or if its daemon has restarted.
-    const sinceMs = candidate?.node === targetOrReason.name ? candidate.sinceMs : engine.nowMs;
-    failback.candidate = {
-      node: targetOrReason.name,
-      sinceMs: Math.max(sinceMs, targetOrReason.daemonSinceMs),
-    };
+    failback.candidate = candidateFor(engine, targetOrReason, candidate);
     failback.status = scheduleFailback(engine, service, targetOrReason);
   }
-  // Set a timer, because some conditions for a failback can change without any event that would
-  // trigger a new evaluation of this service.
-  const {cause: why, dueMs} = failback.status;
-  if (why.reason === 'failback-due' || (why.reason === 'failback-waits' && peers.some(isAlive))) {
-    const againMs = engine.nowMs + engine.config.timing.deadMs;
-    failback.reviewMs = dueMs !== null && dueMs > engine.nowMs ? Math.min(dueMs, againMs) : againMs;
-  }
+  failback.reviewMs = nextReviewMs(engine, failback.status, peers);
   logDecision(engine, service, failback.status);
+}
+
+type Candidate = ServiceRuntime['failback']['candidate'];
+
+/**
+ * Returns the target together with the time from which the failback delay counts. The delay starts
+ * over if the target has changed, or if its daemon has restarted.
+ */
+function candidateFor({nowMs}: Engine, target: PeerRuntime, previous: Candidate): Candidate {
+  const sinceMs = previous?.node === target.name ? previous.sinceMs : nowMs;
+  return {node: target.name, sinceMs: Math.max(sinceMs, target.daemonSinceMs)};
+}
+
+/**
+ * Returns when to decide again, or null if no timer is needed. Some conditions for a failback can
+ * change without any event that would trigger a new evaluation of the service.
+ */
+function nextReviewMs(
+  {nowMs, config}: Engine,
+  {cause: {reason}, dueMs}: FailbackStatus,
+  preferred: readonly PeerRuntime[],
+): number | null {
+  const waitsForReachablePeer = reason === 'failback-waits' && preferred.some(isAlive);
+  if (reason !== 'failback-due' && !waitsForReachablePeer) return null;
+  const againMs = nowMs + config.timing.deadMs;
+  return dueMs !== null && dueMs > nowMs ? Math.min(dueMs, againMs) : againMs;
 }
 
 /**

@@ -5,9 +5,11 @@
  * - The start failed and was undone. It is repeated after a pause.
  * - The start failed, and a part of the service may still run: see failed-stop.ts.
  *
- * A failure also sets the *failure mark* (`retry.failureMark`), which tells the other nodes that
- * the service has failed here. A refusal sets `retry.obstacle` instead. retry.ts acts on what this
- * file records.
+ * retry.ts acts on what this file records in `service.retry`:
+ * - `obstacle` describes a refusal.
+ * - `failures` counts the failures, and holds the time of the next attempt on this node.
+ * - `failureMark`, the *failure mark*, tells the other nodes that the service has failed here.
+ * - `stop` describes a failed stop, for as long as the service is in STOP_FAILED.
  */
 
 import {retryDefaults} from '../../config/declare/deadlines.ts';
@@ -103,64 +105,72 @@ function failedStop({config, handTo, pendingStart}: ServiceRuntime): FailedStop 
 
 /** Records why the service entered START_FAILED, and schedules the retry. */
 function noteFailedStart(engine: Engine, service: ServiceRuntime, from: ServiceState): void {
+  const retry = writable(service.retry);
+  const refusedBy = retry.lastActionResult?.refusedBy ?? [];
+  if (refusedBy.length > 0) return noteObstacle(engine, service, refusedBy);
+  retry.obstacle = null;
+  if (from === 'UNKNOWN') {
+    // The failure happened before this daemon started, and has already been counted.
+    retry.failures = afterRestart(retry.failures, engine.nowMs, service.config);
+    return;
+  }
+  if (!retry.hasLostDisks) retry.failureMark = newFailureMark(engine, service);
+  countFailure(engine, service, from);
+}
+
+/** Records that the resources `refusedBy` have refused the start, which counts as no failure. */
+function noteObstacle(
+  {nowMs}: Engine,
+  service: ServiceRuntime,
+  refusedBy: NonNullable<RetryRuntime['obstacle']>['refusedBy'],
+): void {
+  const {obstacle} = service.retry;
+  const longestMs = (service.config.retry ?? retryDefaults).retryDelayMaxMs;
+  const isRepeated = obstacle !== null && nowMs - obstacle.sinceMs < longestMs;
+  const refusals = isRepeated ? obstacle.refusals + 1 : 1;
+  const {detail} = service.cause;
+  // No check for the obstacle has run yet, so none has found it (`wasDetected`), found it gone
+  // (`isGone`) or is in progress (`isCheckPending`).
+  const checks = {
+    wasDetected: false,
+    isGone: false,
+    isCheckPending: false,
+    nextCheckMs: nowMs,
+    probeAtMs: null,
+  };
+  writable(service.retry).obstacle = {refusedBy, detail, sinceMs: nowMs, refusals, ...checks};
+}
+
+/** Returns the failure mark for the failure that has just happened. */
+function newFailureMark({nowMs}: Engine, service: ServiceRuntime): RetryRuntime['failureMark'] {
+  // If the regular checks can detect the fault, a later successful check may clear the mark. That
+  // holds for a crashed primary, because it is restarted as a standby and is then still checked.
+  const isDetectedByChecks = hasRoles(service.config) && service.cause.reason === 'resource-failed';
+  // A crash is a hard failure. It is not one if a program kept running and only failed its health
+  // check (ailing.ts), because that may not be this node's fault.
+  const isHardFailure = service.ailing.size === 0;
+  return {detail: service.cause.detail, sinceMs: nowMs, isDetectedByChecks, isHardFailure};
+}
+
+/** Counts the failure, and schedules the next attempt unless an operator must act first. */
+function countFailure(engine: Engine, service: ServiceRuntime, from: ServiceState): void {
   const {config, pendingStart} = service;
   const retry = writable(service.retry);
   const {nowMs} = engine;
-  const {lastActionResult, failures, obstacle} = retry;
-  // First case: resources refused the start. Record the obstacle, but count no failure.
-  const refusedBy = lastActionResult?.refusedBy ?? [];
-  if (refusedBy.length > 0) {
-    const longestMs = (config.retry ?? retryDefaults).retryDelayMaxMs;
-    const isRepeated = obstacle !== null && nowMs - obstacle.sinceMs < longestMs;
-    const refusals = isRepeated ? obstacle.refusals + 1 : 1;
-    const {detail} = service.cause;
-    // No check for the obstacle has run yet, so none has found it (`wasDetected`), found it
-    // gone (`isGone`) or is in progress (`isCheckPending`).
-    const checks = {
-      wasDetected: false,
-      isGone: false,
-      isCheckPending: false,
-      nextCheckMs: nowMs,
-      probeAtMs: null,
-    };
-    retry.obstacle = {refusedBy, detail, sinceMs: nowMs, refusals, ...checks};
-    return;
-  }
-  retry.obstacle = null;
-  // Second case: a real failure. If the service comes from UNKNOWN, the failure happened before
-  // this daemon started, and has already been counted.
-  if (from === 'UNKNOWN') retry.failures = afterRestart(failures, nowMs, config);
-  else {
-    // `mayStay` allows this node to retry at once, before another node gets a chance. It is false:
-    // - if an operator requested the start. The operator sees the failure and decides what to do.
-    // - if the service was being moved here, so that the previous node can take it back.
-    const mayStay =
-      from === 'STARTING' && pendingStart.kind === null && handedBy(engine, service) === null;
-    // `isDetectedByChecks` says that the regular checks can detect this fault, so a
-    // later successful check may clear the mark. That is true for a crashed primary, because it is
-    // restarted as a standby and its program is still checked.
-    const isDetectedByChecks = hasRoles(config) && service.cause.reason === 'resource-failed';
-    // `isHardFailure` is true for a hard failure, such as a crash. It is false if a
-    // program kept running and only failed its health check (ailing.ts), which may not be this
-    // node's fault.
-    const isHardFailure = service.ailing.size === 0;
-    if (!retry.hasLostDisks)
-      retry.failureMark = {
-        detail: service.cause.detail,
-        sinceMs: nowMs,
-        isDetectedByChecks,
-        isHardFailure,
-      };
-    const sinceMs = lastActionResult?.beganMs ?? nowMs;
-    const counted = afterFailure(failures, {nowMs, sinceMs, mayStay}, config);
-    // In two cases there is no automatic retry, and an operator must act:
-    // - The service was in STOP_FAILED, and the configuration says `stop_failed = latch`.
-    // - Somebody outside the cluster's control has taken the reservation of the service's disks. A
-    //   start would take the disks away again.
-    const isLatched =
-      (from === 'STOP_FAILED' && engine.config.stopFailed === 'latch') || retry.hasLostDisks;
-    retry.failures = isLatched ? {...counted, nextMs: null} : counted;
-  }
+  // `mayStay` allows this node to retry at once, before another node gets a chance. It is false:
+  // - if an operator requested the start. The operator sees the failure and decides what to do.
+  // - if the service was being moved here, so that the previous node can take it back.
+  const mayStay =
+    from === 'STARTING' && pendingStart.kind === null && handedBy(engine, service) === null;
+  const sinceMs = retry.lastActionResult?.beganMs ?? nowMs;
+  const counted = afterFailure(retry.failures, {nowMs, sinceMs, mayStay}, config);
+  // In two cases there is no automatic retry, and an operator must act:
+  // - The service was in STOP_FAILED, and the configuration says `stop_failed = latch`.
+  // - Somebody outside the cluster's control has taken the reservation of the service's disks. A
+  //   start would take the disks away again.
+  const isLatched =
+    (from === 'STOP_FAILED' && engine.config.stopFailed === 'latch') || retry.hasLostDisks;
+  retry.failures = isLatched ? {...counted, nextMs: null} : counted;
 }
 
 /**

@@ -29,7 +29,7 @@ import {isAlive, type PeerRuntime} from '../../state/peer.ts';
 import type {Turns} from '../../state/peer-fencing.ts';
 import type {ServiceRuntime} from '../../state/service.ts';
 import {claimOf, type Engine} from '../../state/state.ts';
-import {callsSince} from '../proof/call-times.ts';
+import {longestCallsSinceHeartbeat} from '../proof/call-times.ts';
 
 /**
  * How much a running service counts when the nodes compare what they run. A service's class says
@@ -52,7 +52,7 @@ export function fencingDelayMs(engine: Engine, peer: PeerRuntime, turns: Turns):
   const {config, node} = engine;
   // These are the measured response times of the device that powers this node off (`ownMs`), which
   // the peer would call, and of the device that powers the peer off (`peerMs`).
-  const {ownMs, peerMs} = callsSince(engine, peer);
+  const {ownMs, peerMs} = longestCallsSinceHeartbeat(engine, peer);
   if (turns === 'last') {
     return turnSpan(config, node, peer.name).untilMs + biasMs(config, peer.name, ownMs);
   }
@@ -100,7 +100,7 @@ export function turnEndsMs(engine: Engine, peer: PeerRuntime): number {
  * because a device that is slow for this node is slow for the peer too.
  */
 export function lastOffMs(engine: Engine, peer: PeerRuntime): number {
-  const {peerMs} = callsSince(engine, peer);
+  const {peerMs} = longestCallsSinceHeartbeat(engine, peer);
   const hasStalled = (engine.stall.history.lastMs ?? -Infinity) >= peer.fence.sinceMs;
   // `peerMs` is Infinity if the calls were too few, too slow or failed. If this daemon has stalled,
   // that may not be the device's fault, so it does not extend the limit.

@@ -11,7 +11,7 @@ import {tiesToParents} from '../../config/service/order.ts';
 import {isDisasterNode} from '../../config/times/sites.ts';
 import type {TurnEvidence} from '../../ownership/evidence.ts';
 import {forbidden} from '../../ownership/own-conditions.ts';
-import {passOthers} from '../../ownership/instance.ts';
+import {checkPeersAllowStart} from '../../ownership/instance.ts';
 import {parentState} from '../placement/parent-state.ts';
 import {stopsChild} from '../placement/parents-down.ts';
 import {whyConstraintsBlockStart, upNode} from '../placement/relations.ts';
@@ -79,7 +79,7 @@ export function resumeChild(engine: Engine, service: ServiceRuntime, reading: Tu
   }
   if ((whyConstraintsBlockStart(engine, service) ?? forbidden(engine, service)) !== null) return;
   // Request the start if the other nodes' states allow it. Otherwise check again soon.
-  if (passOthers({engine, service, reading}).ok)
+  if (checkPeersAllowStart({engine, service, reading}).ok)
     service.pendingStart.give(service.pendingStart.kind ?? 'restart');
   else service.relativesDueMs = engine.nowMs + engine.config.timing.beatMs;
 }

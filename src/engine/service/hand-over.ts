@@ -39,7 +39,7 @@ import type {ServiceRuntime} from '../../state/service.ts';
 import {removed} from '../../ownership/own-conditions.ts';
 import type {ReadyWord} from '../../base/common/readiness.ts';
 import {plainStates} from '../../base/common/words.ts';
-import {passOthers} from '../../ownership/instance.ts';
+import {checkPeersAllowStart} from '../../ownership/instance.ts';
 import {byScore, unreadyText} from '../placement/ready-nodes.ts';
 import {refuseIfResourceHeld} from '../../ownership/held-resources.ts';
 
@@ -257,7 +257,7 @@ function whyStartRefused(engine: Engine, service: ServiceRuntime, target: NodeNa
   // A clone (`flex`), which runs on several nodes at once, has its own rule about the other nodes.
   // That rule replaces the checks below.
   if (service.config.flex !== undefined) {
-    const passed = passOthers({engine, service, reading: new TurnEvidence(engine)});
+    const passed = checkPeersAllowStart({engine, service, reading: new TurnEvidence(engine)});
     return passed.ok ? null : `${target} would refuse to start it: ${passed.cause.detail}`;
   }
   // A node that was shut down with `--keep` may have left the service running.

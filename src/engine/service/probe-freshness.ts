@@ -1,14 +1,22 @@
 /**
- * Prevents a split brain after a freeze. During the freeze, an operator may have moved the service
- * by hand, so the states that the nodes report may be wrong.
+ * Makes all nodes probe a service again, that is, check whether it really runs there. This prevents
+ * a split brain when an operator may have moved the service by hand, for example during a freeze,
+ * so that the states that the nodes report may be wrong.
  *
- * When the freeze ends (a `lift`), the node asks all others to probe the service again. It does not
- * start the service until every reachable node has answered with a probe that began after the
- * request. Each node that learns of the end of the freeze sends such a request too. A request stays
- * open until all of the service's nodes have answered, even across a restart of the daemon.
- * Requests and answers travel in the heartbeats, in the field `looks`.
+ * Requests and answers travel in the heartbeats. For each service, the field `looks` has one number
+ * for each node that is asking:
+ * 1. node1 opens a request, and sends the request's id under its own name.
+ * 2. Each node, including node1, now *owes* a probe (`reprobe.owed`). A probe that is already
+ *    running does not count, because it may show the service as it was before the request.
+ * 3. When node2's probe has given a clear result, node2 answers by sending the same id under
+ *    node1's name.
+ * 4. node1 does not start the service until every reachable node has answered
+ *    (ownership/fresh-probe.ts). The request stays open until all of the service's nodes have, even
+ *    across a restart of the daemon.
  *
- * `service.reprobe.owed` is set while this node still has to run a probe for some request.
+ * A *lift* is the end of a freeze or drain, or the clearing of a failure. The id of a request shows
+ * whether a lift has caused it. A node that learns of a lift in this way also opens a request of
+ * its own, because its knowledge of the other nodes may be just as outdated.
  */
 
 import type {Frame, ProbeNumber} from '../../heartbeat/types.ts';
@@ -24,8 +32,8 @@ import {markDirty, type Engine} from '../../state/state.ts';
 const againMs = 5_000;
 
 /**
- * Call this when a freeze or drain has ended here, or a failure was cleared. All nodes are then
- * asked to probe the service again.
+ * Asks all nodes to probe the service again because of a lift on this node. Call this when a freeze
+ * or drain has ended here, or a failure was cleared.
  */
 export function noteFreezeEnded(engine: Engine, service: ServiceRuntime): void {
   askAllToProbe(engine, service, {isLift: true});
@@ -93,18 +101,33 @@ export function hearProbeRequests(
     readonly heard: number;
   },
 ): void {
-  const {peer, claim, heard} = word;
-  const {reprobe} = service;
-  // First handle the peer's own request. `news` is `asked` for a new request, `lift` for a new one
-  // that follows the end of a freeze, `closed` if the request has ended, and null if nothing
-  // changed.
-  const news = reprobe.hearRequest(peer.name, numberOf(claim.looks, peer.hash), engine.nowMs);
+  const {peer, claim, heard: acknowledgedSequence} = word;
+  hearRequest(engine, service, {peer, id: numberOf(claim.looks, peer.hash)});
+  // A peer that has acknowledged no heartbeat of this daemon cannot be answering its request.
+  if (acknowledgedSequence !== 0)
+    hearAnswer(engine, service, {peer, id: numberOf(claim.looks, engine.hash)});
+}
+
+/** The id of a probe request, as a peer has sent it. It is 0 if the peer has sent none. */
+interface HeardId {
+  readonly peer: PeerRuntime;
+  readonly id: number;
+}
+
+/** Handles the peer's own request. A new request makes this node owe a probe. */
+function hearRequest(engine: Engine, service: ServiceRuntime, {peer, id}: HeardId): void {
+  // `news` is `asked` for a new request, `lift` for a new one that follows a lift, `closed` if the
+  // request has ended, and null if nothing has changed.
+  const news = service.reprobe.hearRequest(peer.name, id, engine.nowMs);
   if (news !== null) announceRequests(engine, service);
   if (news === 'lift') askAllToProbe(engine, service);
   else if (news === 'asked') discardProbe(engine, service);
-  // Then check whether the peer has answered our request.
-  if (reprobe.hasProbed(peer.name) || heard === 0) return;
-  if (!reprobe.isAnswer(numberOf(claim.looks, engine.hash))) return;
+}
+
+/** Records that the peer has probed the service, if it sends back the id of our open request. */
+function hearAnswer(engine: Engine, service: ServiceRuntime, {peer, id}: HeardId): void {
+  const {reprobe} = service;
+  if (reprobe.hasProbed(peer.name) || !reprobe.isAnswer(id)) return;
   // The peer has now answered our probe request. If the restart of a failed resource was waiting
   // for that answer, probe again on this node, because only a probe result triggers a restart.
   const awaitsRestart =

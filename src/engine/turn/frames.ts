@@ -4,12 +4,19 @@
  * *slot*, its own area on each heartbeat disk, which renews its lease.
  *
  * A heartbeat carries this node's report on each service, called a *claim*. If there is no room for
- * all services, those that have changed come first.
+ * all services, those that have changed come first, and `isPartial` is set.
  *
- * Other modules request heartbeats through flags on the engine. `announce` means that a change
- * (*news*) must be sent, and `isResendRequested` that a peer has asked for all our service states.
- * `burst` holds the times at which the last change is repeated. `isPartial` is set once a heartbeat
- * has had no room for all services.
+ * Besides the regular heartbeat, there are three reasons to send:
+ * - A change (*news*). Another module sets `engine.announce`, and the change is sent at once unless
+ *   it exceeds a rate limit.
+ * - A repetition of the last change, in case its packet was lost. `engine.burst` holds the times.
+ * - A *full report*, which is a series of heartbeats that covers all services. A node asks for one
+ *   with the flag `wantAll` in its heartbeats, for example because it lacks some of a peer's
+ *   service states. On the peer, that sets `engine.isResendRequested`.
+ *
+ * Heartbeats also distribute the operators' cluster-wide directives (`orders`), such as freezes.
+ * Each heartbeat has their checksum. Changed directives are packed into a *parcel*, which is sent
+ * one *piece* per heartbeat (orders/exchange.ts).
  */
 
 import {encodeFrame} from '../../heartbeat/encode-frame.ts';
@@ -72,32 +79,40 @@ const changeBatchMs = ({services}: Engine): number => Math.max(5, services.lengt
  */
 export function sendDue(engine: Engine): boolean {
   const {nowMs} = engine;
-  const beat = nowMs >= engine.nextBeatMs;
+  const isBeatDue = nowMs >= engine.nextBeatMs;
   const isRepeatDue = engine.burst.length > 0 && nowMs >= engine.burst[0]!;
-  const isFullReportDue = engine.isResendRequested && nowMs >= engine.answerFromMs;
-  if (isFullReportDue) {
-    engine.isResendRequested = false;
-    engine.answerFromMs = nowMs + fullReportGapMs;
-  }
+  const isFullReportDue = takeFullReportRequest(engine);
   const hasChanges = takePendingChanges(engine);
   if (hasChanges) engine.burst = burstOffsetsMs.map((offsetMs) => nowMs + offsetMs);
   else if (isRepeatDue) engine.burst.shift();
-  const sends = beat || isRepeatDue || isFullReportDue || hasChanges;
+  const sends = isBeatDue || isRepeatDue || isFullReportDue || hasChanges;
   // `readsAgain` means that the shared disks must be read again. We trigger a write for that,
   // because the disk process has no separate read request: it reads all slots after every write.
-  const isUrgent =
-    hasChanges || isFullReportDue || engine.readsAgain || (beat && needsStatesToResume(engine));
+  const needsDiskRead = engine.readsAgain || (isBeatDue && needsStatesToResume(engine));
+  const writesAllSlots = hasChanges || isFullReportDue || needsDiskRead;
   // Write a routine slot update before the network heartbeat, so that it has the lower sequence
   // number. A peer that reads the slot late then does not take it for a more recent sign of life.
-  if (beat && !isUrgent && hasShortLease(engine.config)) writeSlots(engine, nextBeat(engine));
+  if (isBeatDue && !writesAllSlots && hasShortLease(engine.config))
+    writeSlots(engine, nextBeat(engine));
   if (sends) {
     sendOnProposedLinks(engine);
     sendOnLinks(engine, isFullReportDue);
   }
-  writeSlots(engine, isUrgent ? Infinity : nowMs);
+  writeSlots(engine, writesAllSlots ? Infinity : nowMs);
   engine.readsAgain = false;
-  if (beat) engine.nextBeatMs = nextBeat(engine);
+  if (isBeatDue) engine.nextBeatMs = nextBeat(engine);
   return sends;
+}
+
+/**
+ * Returns true if a peer's request for a full report is to be answered now, and if so clears the
+ * request and starts the pause before the next full report.
+ */
+function takeFullReportRequest(engine: Engine): boolean {
+  if (!engine.isResendRequested || engine.nowMs < engine.answerFromMs) return false;
+  engine.isResendRequested = false;
+  engine.answerFromMs = engine.nowMs + fullReportGapMs;
+  return true;
 }
 
 /**
@@ -155,46 +170,54 @@ function sendOnProposedLinks(engine: Engine): void {
 }
 
 /**
- * Sends a heartbeat on every network link. With `all`, it sends as many as are needed for all
- * service states. Heartbeats also carry pieces of a `parcel`, which is a set of changed directives
- * (`orders`) such as freezes.
+ * Sends a heartbeat on every network link. For a full report, it sends as many rounds of heartbeats
+ * as are needed for all service states, and for the rest of an urgent parcel.
  */
-function sendOnLinks(engine: Engine, all: boolean): void {
+function sendOnLinks(engine: Engine, isFullReport: boolean): void {
   const fullReportFrames = Math.ceil(engine.services.length / servicesPerFrameEstimate) + 1;
-  const count = all ? Math.min(fullFramesMax, fullReportFrames) : 1;
+  const stateRounds = isFullReport ? Math.min(fullFramesMax, fullReportFrames) : 1;
   const due = engine.config.links.length === 0 ? null : parcelDue(engine);
   const parcel = due?.isUrgent === true ? due.parcel : null;
   // A receipt identifies our last write to a disk or to the witness (an etcd server), so that the
   // peers can check that they read the same data.
   refreshWitnessReceipt(engine);
   const receipts = takeReceipts(engine);
-  // The first `count` rounds are for the service states. With `all`, further rounds follow while
-  // pieces of the parcel remain.
-  for (let round = 1; round <= count + fullFramesMax; round += 1) {
+  for (let round = 1; round <= stateRounds + fullFramesMax; round += 1) {
     const orders = ordersReport(engine, parcel === null ? null : nextPiece(parcel, 'links'));
-    let pieceSent = 0;
     // Extra heartbeats that are sent only for the parcel can omit the services. This is safe once
     // our heartbeats are partial anyway, because the peers then expect services to be missing.
-    const omitsServices = round > count && engine.isPartial;
+    const omitsServices = round > stateRounds && engine.isPartial;
     const services = omitsServices ? [] : selectServices(engine, claimsMax(frameBytesMax));
-    const claims = services.map((service) => ownClaim(engine, service));
-    let written = 0;
-    for (const medium of engine.media) {
-      if (medium.kind !== 'link') continue;
-      const frame = nextFrame(engine, medium, claims);
-      Object.assign(frame, {orders, receipts}, offReports(engine));
-      const options = {budgetBytes: frameBytesMax, auth: engine.auth};
-      const {bytes, claimsWritten, pieceWritten} = encodeFrame(frame, options);
-      written = claimsWritten;
-      pieceSent = pieceWritten;
-      engine.isPartial ||= claimsWritten < engine.services.length;
-      engine.out.push({type: 'send', link: medium.id as LinkId, bytes});
-      medium.sentMs = engine.nowMs;
-    }
-    noteClaimsSent(engine, services, written);
-    const hasMore = parcel !== null && notePieceSent(parcel, 'links', pieceSent) && all;
-    if (!hasMore && (round >= count || written >= engine.services.length)) break;
+    const {claimsWritten, pieceWritten} = sendRound(engine, services, {orders, receipts});
+    noteClaimsSent(engine, services, claimsWritten);
+    const hasMorePieces = parcel !== null && notePieceSent(parcel, 'links', pieceWritten);
+    const areStatesSent = round >= stateRounds || claimsWritten >= engine.services.length;
+    if (areStatesSent && !(isFullReport && hasMorePieces)) break;
   }
+}
+
+/**
+ * Sends one heartbeat with the states of `services` on each network link. Returns how many of these
+ * states, and how much of the parcel's piece, have fitted into it.
+ */
+function sendRound(
+  engine: Engine,
+  services: readonly ServiceRuntime[],
+  extras: Pick<Frame, 'orders' | 'receipts'>,
+): {readonly claimsWritten: number; readonly pieceWritten: number} {
+  const claims = services.map((service) => ownClaim(engine, service));
+  let fitted = {claimsWritten: 0, pieceWritten: 0};
+  for (const medium of engine.media) {
+    if (medium.kind !== 'link') continue;
+    const frame = nextFrame(engine, medium, claims);
+    Object.assign(frame, extras, offReports(engine));
+    const encoded = encodeFrame(frame, {budgetBytes: frameBytesMax, auth: engine.auth});
+    fitted = encoded;
+    engine.isPartial ||= encoded.claimsWritten < engine.services.length;
+    engine.out.push({type: 'send', link: medium.id as LinkId, bytes: encoded.bytes});
+    medium.sentMs = engine.nowMs;
+  }
+  return fitted;
 }
 
 /**
@@ -332,9 +355,9 @@ function lacksPeerStates(engine: Engine): boolean {
  * after the suspension and at each heartbeat.
  */
 function needsStatesToResume({services, nowMs, config, nextBeatMs}: Engine): boolean {
-  const isAsked = ({lease, sinceMs}: ServiceRuntime): boolean =>
+  const isQueryDue = ({lease, sinceMs}: ServiceRuntime): boolean =>
     lease.suspension !== null && (nowMs >= nextBeatMs || nowMs - sinceMs < config.timing.beatMs);
-  return services.some(isAsked);
+  return services.some(isQueryDue);
 }
 
 /**
@@ -369,6 +392,8 @@ function noteClaimsSent(
     // where the round-robin over the unchanged services continues.
     if (service.announceLeft > 0) service.announceLeft -= 1;
     else engine.rotation = (service.index + 1) % engine.services.length;
+    // Remember which heartbeat has carried the state and the report on the local replica, so that a
+    // peer's acknowledgement of that heartbeat shows that it knows them.
     service.announcement.noteSent(engine.sequence);
     if (service.copies.sent !== null) service.copies.sent.sequence ||= engine.sequence;
   }

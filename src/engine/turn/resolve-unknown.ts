@@ -33,7 +33,7 @@ import {TurnEvidence} from '../../ownership/evidence.ts';
 import {mustTakeDown} from '../service/leftovers.ts';
 import {ranHere, sendEvent} from '../service/machine.ts';
 import {failedResourceProbes} from '../resources/dead-resources.ts';
-import {passOthers} from '../../ownership/instance.ts';
+import {checkPeersAllowStart} from '../../ownership/instance.ts';
 import {mustStayUnknownWhileHeld} from '../inventory/effective-resources.ts';
 import {finishGuardStop} from '../resources/guard-stop.ts';
 import {stopIfLeftSuspended} from '../resources/suspension.ts';
@@ -170,25 +170,25 @@ function resolveBrokenResources(
 
 /**
  * Returns true if this node adopted the service earlier without becoming its owner (the node that
- * started it last), and no other node can be running it, which `passOthers` checks.
+ * started it last), and no other node can be running it, which `checkPeersAllowStart` checks.
  */
 function isAdoptedAndOnlyHere(engine: Engine, service: ServiceRuntime): boolean {
   if (service.owner || !wasStartedHere(engine, service) || isUnderFreeze(engine, service))
     return false;
-  return passOthers({engine, service, reading: new TurnEvidence(engine)}).ok;
+  return checkPeersAllowStart({engine, service, reading: new TurnEvidence(engine)}).ok;
 }
 
 /**
  * Returns true if an operator may have moved part of the service by hand during a freeze. That is
  * assumed if a peer runs the service. It is also assumed just after a freeze has ended
  * (`isAfterLift`), until each other node has probed the service again and found it down, or is
- * proven to be out of action (`passOthers`).
+ * proven to be out of action (`checkPeersAllowStart`).
  */
 function mayBeMovedByHand(engine: Engine, service: ServiceRuntime): boolean {
   if (peerRunningService(engine, service) !== null) return true;
   return (
     service.reprobe.isAfterLift &&
-    !passOthers({engine, service, reading: new TurnEvidence(engine)}).ok
+    !checkPeersAllowStart({engine, service, reading: new TurnEvidence(engine)}).ok
   );
 }
 

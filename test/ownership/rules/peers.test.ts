@@ -6,7 +6,10 @@ import {
   refuseUntilOwnProbe,
   remainingProbeWaitMs,
 } from '../../../src/ownership/fresh-probe.ts';
-import {refuseUnacknowledgedInstance, passOthers} from '../../../src/ownership/instance.ts';
+import {
+  refuseUnacknowledgedInstance,
+  checkPeersAllowStart,
+} from '../../../src/ownership/instance.ts';
 import {refuseIfConfigMayBeStale} from '../../../src/ownership/listening.ts';
 import {isFrozenThere} from '../../../src/ownership/directives-rule.ts';
 import {refuseAutomaticSiteStart, epochsUnheard} from '../../../src/ownership/other-site.ts';
@@ -33,7 +36,7 @@ import {
 
 /** The refusal, or each node that was passed on a proof. */
 function passed(scene: Scene): unknown {
-  const answer = passOthers(scene);
+  const answer = checkPeersAllowStart(scene);
   return answer.ok ? answer.over.map((one) => `${one.peer.name} ${one.verdict.proof}`) : answer;
 }
 const remembered = (facts: Partial<ConstructorParameters<typeof Holders>[0]>): Twist =>
@@ -105,7 +108,7 @@ cases('a silent peer', passed, silent(), {
 
 cases(
   'a node marks a silent peer in etcd',
-  (s) => (passOthers(s), [...s.engine.arbiter.wanted]),
+  (s) => (checkPeersAllowStart(s), [...s.engine.arbiter.wanted]),
   {etcd: true},
   {
     'when it waits for that': [[node2], silent()],
@@ -116,7 +119,7 @@ cases(
 
 it.each(['STOPPED', 'STARTED'] as const)('a verdict is kept beside a peer that is %s', (state) => {
   const scene = sceneOf(three, diskless, silent(node3), says(state));
-  passOthers(scene);
+  checkPeersAllowStart(scene);
   expect(scene.service.verdicts.get(node3)).toMatchObject({verdict: {proof: 'P1'}, atMs: now});
 });
 
