@@ -102,7 +102,7 @@ describe('the measurement of the checker', () => {
     const {stdout} = await new Place().ha([...oneSeed, '--coverage']);
     expect(stdout).toMatch(/^L23 +1 +2 s$/m);
     expect(stdout).toMatch(/^S1 +0$/m);
-    expect(stdout).toMatch(/^ +1 {2}S2, [^:]*: The service is a clone/m);
+    expect(stdout).toMatch(/^ +1 {2}S2, S3, /m);
     expect(stdout).toMatch(/^ +25\.0 % {2}judged by rule L23\n\n1 seeds, /m);
     expect((await new Place().ha(oneSeed)).stdout).toMatch(/^1 seeds, [^\n]*\n$/);
   });

@@ -10,7 +10,7 @@ import type {World} from '../world.ts';
 import type {Ground} from './entitlement.ts';
 import type {History} from './history.ts';
 
-/** After this time, the primary has listed a streaming standby in its record, and published that. */
+/** After this time, the primary has published a record that lists a streaming standby. */
 const listedMs = 12_000;
 
 type Grounds = ReadonlyMap<NodeName, Ground>;
@@ -59,7 +59,7 @@ export class CurrentData {
     return mayRestart || this.#areStandbysCurrent(node, this.#primary, grounds);
   }
 
-  /** The last primary knows that it is the last if all nodes say so, and none has lost its state. */
+  /** The last primary can rely on the other nodes' reports if none has lost its saved state. */
   #isConfirmedByAll(grounds: Grounds): boolean {
     return (
       [...grounds.values()].every((ground) => ground === 'report') &&

@@ -101,5 +101,6 @@ function servesOn(machine: Machine, {name, resources}: ServiceConfig): boolean {
 function complaint({ledger, node, service}: Candidate, situation: string, limitMs: number): string {
   const why = ledger.world.daemon(node)!.engine.byName.get(service.name)?.waiting?.detail ?? '-';
   const limit = `${(limitMs / 1_000).toFixed(1)} s`;
-  return `the service is still down after ${limit}, although ${node} may run it (${situation}): ${why}`;
+  const entitled = `${node} may run it (${situation})`;
+  return `the service is still down after ${limit}, although ${entitled}: ${why}`;
 }
