@@ -377,8 +377,8 @@ const serviceCodes = {
   ),
   HA_CONF_PROGRAM_MISSING: warning(
     'A program that a resource needs is missing on this host, or can be changed by other users.',
-    'Install the program, or correct its owner and permissions. docs/reference/resources.md ' +
-      'lists the programs that each resource type needs.',
+    'Install the program, or correct its owner and permissions. The page of each ' +
+      'resource type in docs/reference/types lists the programs that it needs.',
   ),
   HA_CONF_SCRIPT_NOT_EXECUTABLE: warning(
     'A script is not executable.',
