@@ -19,7 +19,7 @@
 
 import {isClusterWide, rivalriesOf} from '../config/service/rivals.ts';
 import {isLeasedByMajority, promiseMs} from '../config/times/inequalities.ts';
-import {claimsToRun, hasReceivedStates} from '../state/claims.ts';
+import {claimsToRun, hasReceivedStates, isDown} from '../state/claims.ts';
 import {isAlive, type PeerRuntime} from '../state/peer.ts';
 import type {ServiceRuntime} from '../state/service.ts';
 import {claimOf, type Engine} from '../state/state.ts';
@@ -185,10 +185,26 @@ function refuseIfPeerMayHaveRun(question: ResumeCheck, peer: PeerRuntime): Refus
   // The peer must not run the service now. In addition, a reachable peer must know of the
   // suspension, and an absent one must have shut down cleanly after reporting all its services.
   const passed = checkPeerStopped({...question, peer});
-  if (!passed.ok) return passed;
+  if (!passed.ok) return isClearedDespiteOneWay(question, peer, passed) ? null : passed;
   if (isAlive(peer)) return refuseUntilAcknowledged(question, peer);
   if (peer.left && peer.complete) return null;
   return no('outcome-unknown', `${peer.name} is out now, but may have run the service meanwhile`);
+}
+
+/**
+ * Returns true if the only objection to a peer is that it does not receive this node's heartbeats,
+ * while it reports the service as down and is known not to have taken over. Such a peer cannot
+ * acknowledge the suspension. But this node is unreachable for it, so it needs a takeover claim
+ * just as if the link had failed in both directions.
+ */
+function isClearedDespiteOneWay(
+  question: ResumeCheck,
+  peer: PeerRuntime,
+  {cause: {reason}}: Refusal,
+): boolean {
+  if (reason !== 'one-way' && reason !== 'peer-unheard') return false;
+  const state = claimOf(question.service, peer)?.state ?? 'UNKNOWN';
+  return isDown(state) && isTakeoverRuledOut(question, peer);
 }
 
 /**
@@ -221,9 +237,9 @@ function isWitnessAwaited(engine: Engine, sinceMs: number): boolean {
 }
 
 /**
- * Returns true if the unreachable peer is known not to have taken the service over. If the cluster
- * has both shared disks and a witness, a takeover needs a claim on both, so it is enough that one
- * of them shows no claim.
+ * Returns true if a peer that is out of contact is known not to have taken the service over. If the
+ * cluster has both shared disks and a witness, a takeover needs a claim on both, so it is enough
+ * that one of them shows no claim.
  */
 function isTakeoverRuledOut(question: ResumeCheck, peer: PeerRuntime): boolean {
   const {engine, service} = question;
