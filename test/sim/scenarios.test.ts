@@ -7,6 +7,7 @@
 import {readFileSync, readdirSync, writeFileSync} from 'node:fs';
 import {describe, expect, it} from 'vitest';
 import {formatAction} from '../../src/tools/sim/actions.ts';
+import {moments} from '../../src/tools/sim/copies/copy.ts';
 import {drawCopies} from '../../src/tools/sim/copy-faults.ts';
 import {drawHiccups} from '../../src/tools/sim/hiccups.ts';
 import {drawMeddling} from '../../src/tools/sim/meddling.ts';
@@ -37,6 +38,24 @@ describe('the scenario', () => {
   it('that says something else is refused with its line', () => {
     const refused = parseScenario('cluster colour=red\nservice web\nfly node1\n');
     expect(refused.ok ? '' : refused.error).toMatchSnapshot();
+  });
+
+  it.each([
+    'rollback etcd TIME',
+    'state-back node1 TIME',
+    'restore node1 TIME',
+    'date node1 TIME',
+    'date node1 -TIME',
+    `crash-after node1 ${moments[0]} TIME`,
+    'medium etcd node1 delay TIME',
+    'replace etcd same TIME',
+    'weather hb#1 delay=TIME',
+    'weather hb#1 jitter=TIME',
+  ])('accepts milliseconds or a duration, and nothing else, in "%s"', (line) => {
+    const parse = (time: string) => parseAction(line.replace('TIME', time));
+    expect(formatAction(parse('40s')!)).toContain('40000');
+    expect(parse('40s')).toEqual(parse('40000'));
+    expect(['', 'soon', '40x', '--40'].map(parse)).toEqual([null, null, null, null]);
   });
 
   it('reads every action that a schedule prints', () => {

@@ -5,6 +5,7 @@
 
 import type {NodeName} from '../../base/common/ids.ts';
 import type {VirtualClock} from '../../base/common/virtual-clock.ts';
+import {parseMs} from './parse-ms.ts';
 
 /**
  * - `delay`: each write of the node takes effect after `ms`, even if the node has no power by then.
@@ -50,11 +51,15 @@ export function formatMediumAction(action: MediumAction): string {
 export function parseMediumAction(words: readonly string[]): MediumAction | null {
   const [verb, medium = '', second = '', third = '', time = ''] = words;
   if (verb === 'replace') {
-    if ((second !== 'same' && second !== 'other') || !/^(?:\d+|empty)$/.test(third)) return null;
-    return {verb, medium, identifier: second, ageMs: third === 'empty' ? null : Number(third)};
+    if (second !== 'same' && second !== 'other') return null;
+    const ageMs = parseMs(third);
+    return ageMs === null && third !== 'empty' ? null : {verb, medium, identifier: second, ageMs};
   }
-  const mode = (/^\d+$/.test(time) ? timedModes : plainModes).find((one) => one === third);
-  return mode === undefined ? null : {verb: 'medium', medium, node: second, mode, ms: Number(time)};
+  const ms = time === '' ? 0 : parseMs(time);
+  const mode = (time === '' ? plainModes : timedModes).find((one) => one === third);
+  return mode === undefined || ms === null
+    ? null
+    : {verb: 'medium', medium, node: second, mode, ms};
 }
 
 interface Fault {

@@ -10,6 +10,7 @@ import {parseEdit} from './files.ts';
 import {guardFaults} from './guard/guards.ts';
 import {parseMediumAction} from './medium-faults.ts';
 import {versions} from './other-version.ts';
+import {parseMs} from './parse-ms.ts';
 import {probeModes, scriptModes} from './resource.ts';
 import {skewKinds} from './skew.ts';
 
@@ -49,7 +50,7 @@ export function parseAction(line: string): Action | null {
       return {verb, link: first, from, to};
     }
     case 'weather':
-      return {verb, link: first, ...parseWeather(line)};
+      return parseWeather(first, line);
     case 'unplug':
     case 'plug':
       return {verb, node: first, link: second};
@@ -58,16 +59,12 @@ export function parseAction(line: string): Action | null {
     case 'restart':
       return {verb, node: first, service: second};
     case 'clock':
-      return {verb, node: first, ppm: Number(second)};
-    case 'date':
-      return {verb, node: first, stepMs: Number(second)};
     case 'load':
-      return {verb, node: first, average: Number(second)};
+    case 'date':
     case 'state-back':
     case 'restore':
-      return {verb, node: first, ageMs: Number(second)};
     case 'rollback':
-      return {verb, disk: first, ageMs: Number(second)};
+      return parseAmount(verb, first, second);
     case 'edit':
     case 'write': {
       const edit = parseEdit(line.trim().split(/\s+/).slice(2));
@@ -90,7 +87,8 @@ export function parseAction(line: string): Action | null {
     }
     case 'crash-after': {
       const moment = moments.find((one) => one === second);
-      return moment === undefined ? null : {verb, node: first, moment, ms: Number(third)};
+      const ms = parseMs(third);
+      return moment === undefined || ms === null ? null : {verb, node: first, moment, ms};
     }
     case 'medium':
     case 'replace':
@@ -100,6 +98,30 @@ export function parseAction(line: string): Action | null {
     default:
       return parseMode([verb, first, second, third, fourth]);
   }
+}
+
+/** Reads actions that end with a number or a time. Returns null if that word is neither. */
+function parseAmount(
+  verb: 'clock' | 'load' | 'date' | 'state-back' | 'restore' | 'rollback',
+  target: string,
+  text: string,
+): Action | null {
+  if (verb === 'clock' || verb === 'load') {
+    const value = parseNumber(text);
+    if (value === null) return null;
+    return verb === 'clock'
+      ? {verb, node: target, ppm: value}
+      : {verb, node: target, average: value};
+  }
+  // Only the wall clock can be stepped in both directions.
+  const ms = parseMs(verb === 'date' ? text.replace(/^[+-]/, '') : text);
+  if (ms === null) return null;
+  if (verb === 'date') return {verb, node: target, stepMs: text.startsWith('-') ? -ms : ms};
+  return verb === 'rollback' ? {verb, disk: target, ageMs: ms} : {verb, node: target, ageMs: ms};
+}
+
+function parseNumber(text: string): number | null {
+  return text !== '' && Number.isFinite(Number(text)) ? Number(text) : null;
 }
 
 /** Reads actions that end with the name of a mode. Returns null if the mode is unknown. */
@@ -165,18 +187,13 @@ function parseMode([verb, first, second, third, fourth]: readonly [
   }
 }
 
-function parseWeather(line: string): {
-  readonly lossPercent: number;
-  readonly duplicatePercent: number;
-  readonly delayMs: number;
-  readonly jitterMs: number;
-} {
-  const value = (name: string): number =>
-    Number(new RegExp(`\\b${name}=([\\d.]+)`).exec(line)?.[1] ?? 0);
-  return {
-    lossPercent: value('loss'),
-    duplicatePercent: value('duplicate'),
-    delayMs: value('delay'),
-    jitterMs: value('jitter'),
-  };
+function parseWeather(link: string, line: string): Action | null {
+  const field = (name: string): string => new RegExp(`\\b${name}=(\\S*)`).exec(line)?.[1] ?? '0';
+  const lossPercent = parseNumber(field('loss'));
+  const duplicatePercent = parseNumber(field('duplicate'));
+  const delayMs = parseMs(field('delay'));
+  const jitterMs = parseMs(field('jitter'));
+  if (lossPercent === null || duplicatePercent === null) return null;
+  if (delayMs === null || jitterMs === null) return null;
+  return {verb: 'weather', link, lossPercent, duplicatePercent, delayMs, jitterMs};
 }
