@@ -38,8 +38,8 @@ export function refuseIfRecordUnread(
   // The media that are in use now cannot show what was stored before a reload set them up.
   if (Math.max(viewSinceMs, arbiter.bornMs) > sinceMs)
     return bringBackRefusal(name, `${detail} was not read before the cluster was changed`);
-  if (hasReadLastRecord(question, peer, sinceMs)) return null;
-  // If a medium was replaced or restored since the doubt arose, the record may be lost.
+  // If a medium was replaced or restored since the doubt arose, the record may be lost. The other
+  // media cannot stand in for it, because they may have been restored too without showing it.
   const broken = [...question.engine.trust.keys()].find(
     (id) => !isUnbrokenSince(question.engine, id, sinceMs),
   );
@@ -48,6 +48,7 @@ export function refuseIfRecordUnread(
       name,
       `${detail} may be lost, because ${broken} was replaced or restored`,
     );
+  if (hasReadLastRecord(question, peer, sinceMs)) return null;
   // The read may still be in progress, so wait for it for one heartbeat timeout.
   if (nowMs > peer.stateSinceMs + config.timing.deadMs)
     return bringBackRefusal(name, `${detail} can not be read`);
