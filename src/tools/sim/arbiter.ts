@@ -41,6 +41,7 @@ export class SimEtcd {
   readonly #strays = new Map<NodeName, EtcdStore>();
   #clusterId = 'simulated';
   #hasMajority = true;
+  #isRestored = false;
 
   constructor(config: ArbiterConfig, clock: VirtualClock, chance: Chance) {
     this.#config = config;
@@ -55,8 +56,16 @@ export class SimEtcd {
 
   /** True if etcd answers this node in time, and has given no reason to distrust it. */
   serves(node: NodeName): boolean {
-    const isReached = this.#hasMajority && this.mode(node) === 'ok';
-    return isReached && this.faults.past.size === 0;
+    return this.#isReached(node) && this.faults.past.size === 0;
+  }
+
+  /** True if the node reaches etcd, and can tell that it was restored or replaced. */
+  showsRestore(node: NodeName): boolean {
+    return this.#isRestored && this.#isReached(node) && !this.unaware.includes(node);
+  }
+
+  #isReached(node: NodeName): boolean {
+    return this.#hasMajority && this.mode(node) === 'ok';
   }
 
   mode(node: NodeName): ArbiterMode {
@@ -105,6 +114,7 @@ export class SimEtcd {
     const lost = this.#store.rollBack(ageMs);
     if (lost === null) return;
     this.faults.isDamaged = true;
+    this.#isRestored = true;
     this.unaware = [...this.#readRevisions]
       .filter(([reader, read]) => lost.every((one) => one.node === reader || one.revision > read))
       .map(([reader]) => reader);
@@ -115,6 +125,7 @@ export class SimEtcd {
     this.rollBack(ageMs ?? Infinity);
     if (isOther) this.#clusterId += '-replaced';
     if (isOther || ageMs === null) this.unaware = [];
+    this.#isRestored ||= isOther;
     this.faults.past.add('replace');
   }
 

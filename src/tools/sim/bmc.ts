@@ -61,6 +61,8 @@ export class SimBmc {
   mode: BmcMode = 'ok';
   /** True once it has reported a running node as off. */
   hasLied = false;
+  /** True if the device has switched the node off, and the node has not booted since. */
+  hasSwitchedOff = false;
   readonly #ports: BmcPorts;
 
   constructor(ports: BmcPorts) {
@@ -110,7 +112,13 @@ export class SimBmc {
     }
     if (action === 'status') return this.#ports.isPowered() ? 'on' : 'off';
     if (action === 'on') this.#ports.powerOn();
-    else if (this.#ports.isPowered()) this.#after(supplyMs, () => this.#ports.powerOff(order));
+    else if (this.#ports.isPowered()) this.#after(supplyMs, () => this.#switchOff(order));
+    else this.hasSwitchedOff = true;
     return 'done';
+  }
+
+  #switchOff(order: OffOrder): void {
+    this.hasSwitchedOff = true;
+    this.#ports.powerOff(order);
   }
 }

@@ -66,6 +66,7 @@ export abstract class SharedDisk<Data = unknown> {
   readonly faults: MediumFaults;
   /** The nodes that had read nothing which the last rollback has undone. */
   unaware: readonly NodeName[] = [];
+  #isRestored = false;
   /** True if a late or repeated write can replace a newer one. */
   abstract readonly acceptsLateWrites: boolean;
   protected readonly clock: VirtualClock;
@@ -154,6 +155,7 @@ export abstract class SharedDisk<Data = unknown> {
     this.unaware = [...this.#readMs]
       .filter(([, read]) => [...read].every(([key, readMs]) => isKept(key, readMs)))
       .map(([reader]) => reader);
+    this.#isRestored = true;
     volume.clear();
     for (const [key, {data, owner}] of image.items) volume.set(key, {data, owner, writtenMs: null});
     this.faults.isDamaged = true;
@@ -165,7 +167,13 @@ export abstract class SharedDisk<Data = unknown> {
     else this.rollBack(ageMs);
     if (isOther) this.replacements += 1;
     if (isOther || ageMs === null) this.unaware = [];
+    this.#isRestored = true;
     this.faults.past.add('replace');
+  }
+
+  /** True if the node reaches the disk, and can tell that it was restored or replaced. */
+  showsRestore(node: NodeName): boolean {
+    return this.#isRestored && this.mode(node) === 'ok' && !this.unaware.includes(node);
   }
 
   /** The version of a slot or object that `reader` gets. Undefined if it was never written. */

@@ -148,6 +148,7 @@ export class SimNode {
     const {clock, noise} = this.#ports;
     if (machine.powered || this.#isDiscarded) return;
     this.#isHung = false;
+    if (this.bmc !== null) this.bmc.hasSwitchedOff = false;
     machine.powerOn();
     const {bootId} = machine;
     this.#report('power-on');

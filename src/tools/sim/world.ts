@@ -216,6 +216,11 @@ export class World {
     return bmc;
   }
 
+  /** True if the node is off, and its fence device has carried out a request to power it off. */
+  isFencedOff(node: NodeName): boolean {
+    return this.#node(node).bmc?.hasSwitchedOff === true;
+  }
+
   /** Throws `Runaway` if the run makes no progress. */
   runUntil(atMs: number): void {
     this.clock.runUntil(atMs, (dueMs, waiting) => this.#pace.timer(dueMs, waiting));

@@ -101,8 +101,8 @@ export const afterRepair: readonly Need[] = [
   {
     exception: 'An alert stays open while a node is powered off',
     scenario:
-      `cluster fence=off; service web; ${up}; disk node2 * eio; run 60s; crash node2; run 20s; ` +
-      'settled 20s',
+      `cluster fence=off; service web; ${up}; disk node2 * eio; run 60s; cut * *>*; run 30s; ` +
+      'heal * *>*; run 10s; settled 20s',
   },
   {
     exception: 'An alert stays open while its service is not running',

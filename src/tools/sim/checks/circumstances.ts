@@ -26,6 +26,8 @@ export interface Sight {
   readonly isCloned: boolean;
   /** True if it was heard after it was confirmed dead, or is seen to renew a lease in etcd. */
   readonly contradicts: boolean;
+  /** True if that node was running when an operator last confirmed it dead. */
+  readonly isWronglyConfirmed: boolean;
   /** True if that machine was told that this node is dead, and has not heard it since. */
   readonly believesUsDead: boolean;
   /** True if one of them uses a copy of a shared disk, and there was no time to notice that. */
@@ -54,6 +56,12 @@ interface Knowledge {
   isCopyEvident: boolean;
 }
 
+interface Confirmation {
+  readonly over: NodeName;
+  /** True if a machine of that name was running when the operator gave the command. */
+  readonly isWrong: boolean;
+}
+
 export class Circumstances implements Observer {
   readonly #ledger: Ledger;
   readonly #starts = new Map<Machine, Map<ServiceName, Start>>();
@@ -65,7 +73,10 @@ export class Circumstances implements Observer {
     comparedSinceMs: Infinity,
     isCopyEvident: false,
   }));
-  readonly #confirming = new Map<number, NodeName>();
+  /** The `confirm-dead` commands that have no answer yet. */
+  readonly #confirming = new Map<number, Confirmation>();
+  /** The last accepted confirmation about each node. The nodes pass it on to each other. */
+  readonly #confirmed = new Map<NodeName, Confirmation>();
   readonly #cloned = new Set<string>();
   readonly #suspendedUntilMs = new Map<string, number>();
   /** The nodes whose guard a fault has hit, and that may not have a new one yet. */
@@ -133,14 +144,19 @@ export class Circumstances implements Observer {
 
   onAsked(node: NodeName, id: number, command: Command, atMs: number): void {
     if (command.verb !== 'confirm-dead') return;
-    this.#confirming.set(id, command.node);
+    const isWrong = this.#ledger.world.machines.some(
+      (one) => one.node === command.node && one.powered,
+    );
+    this.#confirming.set(id, {over: command.node, isWrong});
     this.#known.of(node, command.node).confirmingMs = atMs;
   }
 
   onReply(node: NodeName, id: number, exit: number): void {
-    const over = this.#confirming.get(id);
-    if (over === undefined) return;
-    const known = this.#known.of(node, over);
+    const confirmation = this.#confirming.get(id);
+    if (confirmation === undefined) return;
+    this.#confirming.delete(id);
+    if (exit === 0) this.#confirmed.set(confirmation.over, confirmation);
+    const known = this.#known.of(node, confirmation.over);
     known.confirmingMs = -Infinity;
     if (exit === 0) known.confirmedMs = this.#ledger.world.clock.nowMs();
   }
@@ -235,6 +251,9 @@ export class Circumstances implements Observer {
       isHeard: nowMs - heardMs < mine.config.timing.deadMs,
       isCloned,
       contradicts: heardMs > Math.max(known.confirmedMs, known.confirmingMs) || renews,
+      isWronglyConfirmed: [...this.#confirmed.values(), ...this.#confirming.values()].some(
+        ({over, isWrong}) => over === other.node && isWrong,
+      ),
       believesUsDead: back.confirmedMs < Infinity && back.heardMs <= back.confirmedMs,
       hasUnseenCopy: hasCopy && !known.isCopyEvident,
       hasRemovedUs: !world.configured(other.node).config.nodes.includes(own.node),

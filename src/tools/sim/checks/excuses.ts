@@ -76,7 +76,8 @@ export const excuses: readonly SplitBrainCase[] = [
       'arrives to contradict the operator.',
     example: 'node1 is only disconnected, but somebody runs `ha confirm-dead node1` on node2.',
     remedy: 'Check that the machine is powered off before you confirm.',
-    covers: ({sight}) => sight?.reason === 'operator-confirmed-dead' && !sight.contradicts,
+    covers: ({sight}) =>
+      sight?.reason === 'operator-confirmed-dead' && sight.isWronglyConfirmed && !sight.contradicts,
   },
   {
     when:

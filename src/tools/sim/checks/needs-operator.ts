@@ -3,6 +3,7 @@
  * this table, so rule L1 excuses nothing that the operator is not told.
  */
 
+import type {NodeName} from '../../../base/common/ids.ts';
 import type {ReasonCode} from '../../../base/common/reasons.ts';
 import type {ServiceConfig} from '../../../config/types.ts';
 import {sectionOf} from '../../../engine/proof/fence-test.ts';
@@ -71,7 +72,10 @@ export const holds: readonly Hold[] = [
   {
     what: 'A node that was powered off by fencing',
     why: 'Somebody has to power it on, unless fencing is configured to reboot it.',
-    covers: ({world}) => world.config.nodes.some((node) => !world.machine(node).powered),
+    covers: (lasting) =>
+      lasting.world.config.nodes.some(
+        (node) => lasting.world.isFencedOff(node) && followsFromAbsence(lasting, node),
+      ),
   },
   {
     what:
@@ -166,6 +170,21 @@ export const holds: readonly Hold[] = [
 
 /** The conditions that the simulator can recognize. */
 export const simulatedHolds = holds.filter((one): one is Required<Hold> => 'covers' in one);
+
+/** True if the problem is about this absent node, or about a service that is short of it. */
+function followsFromAbsence({problem, services}: Lasting, node: NodeName): boolean {
+  if (problem === null) return false;
+  if (problem.node === node || problem.code === 'NO_QUORUM') return true;
+  return shortages.has(problem.code) && services.some(({nodes}) => nodes.includes(node));
+}
+const shortages = new Set<string>([
+  'DOWN',
+  'NOT_KNOWN',
+  'NO_STANDBY',
+  'BELOW_MIN',
+  'BELOW_TARGET',
+  'COMMITS_WAITING',
+]);
 
 /** True if the service has lost its reservation on each node that may start it without an order. */
 function hasNoHomeLeft({world, own}: Lasting, {name}: ServiceConfig): boolean {

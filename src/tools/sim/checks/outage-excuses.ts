@@ -36,7 +36,7 @@ export interface Hiccup {
   readonly faultMs: number;
   /** The actions of which the fault consisted. */
   readonly verbs: ReadonlySet<Action['verb']>;
-  /** True if a node has begun to fence another. */
+  /** True if a peer has begun to fence the owner. */
   readonly isFenced: boolean;
   /** True if etcd had a takeover claim against the owner when its service was stopped. */
   readonly isClaimed: boolean;
@@ -76,10 +76,20 @@ function reachesReserve({world: {config}, service, faultMs, isAlone}: Hiccup): b
   return faultMs + 2 * renewalMs(config) >= leaseMs + extraMs - stopReserveMs(service, leases);
 }
 
-function mustStop(hiccup: Hiccup): boolean {
+function isSuspendable(hiccup: Hiccup): boolean {
   const isLoose = natures(hiccup).some((one) => one === 'loose' || one === 'unkillable');
-  const isUnable = isLoose || hasWatchdog(hiccup) || hiccup.service.suspendMs === 0;
-  return isUnable && reachesReserve(hiccup);
+  return !isLoose && !hasWatchdog(hiccup) && hiccup.service.suspendMs !== 0;
+}
+
+function mustStop(hiccup: Hiccup): boolean {
+  return !isSuspendable(hiccup) && reachesReserve(hiccup);
+}
+
+/** True if the service depends on a lease, and the fault may have made the guard suspend it. */
+function mayBeSuspended(hiccup: Hiccup): boolean {
+  const {serviceClass} = hiccup.service;
+  const isLeased = serviceClass === 'exclusive' || serviceClass === 'data';
+  return isLeased && isSuspendable(hiccup) && reachesReserve(hiccup);
 }
 
 function isStopLate(hiccup: Hiccup): boolean {
@@ -138,7 +148,8 @@ const ownExcuses: readonly OutageExcuse[] = [
   {
     when: 'The service stays suspended for longer than `suspend_timeout`.',
     costs: 'restart',
-    covers: ({service, faultMs}) => faultMs > (service.suspendMs ?? suspendMsDefault),
+    covers: (hiccup) =>
+      mayBeSuspended(hiccup) && hiccup.faultMs > (hiccup.service.suspendMs ?? suspendMsDefault),
   },
   {
     when:
@@ -153,7 +164,7 @@ const ownExcuses: readonly OutageExcuse[] = [
       'report](#the-end-of-a-suspension) might come from a restored state directory, and there ' +
       'is no witness that has worked throughout.',
     costs: 'restart',
-    covers: (hiccup) => reachesReserve(hiccup) && isPeerUnvouched(hiccup),
+    covers: (hiccup) => mayBeSuspended(hiccup) && isPeerUnvouched(hiccup),
   },
   {
     when:

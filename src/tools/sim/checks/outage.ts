@@ -135,8 +135,8 @@ export class Outage implements Observer {
     this.#lookSoon();
   }
 
-  onFenceBegin(): void {
-    for (const episode of this.#episodes.values()) episode.isFenced = true;
+  onFenceBegin(_node: NodeName, over: NodeName): void {
+    for (const episode of this.#episodes.values()) episode.isFenced ||= over === episode.owner;
   }
 
   onGuard(node: NodeName, {service, kind}: GuardNews): void {

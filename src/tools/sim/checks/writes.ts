@@ -56,7 +56,7 @@ type Loss = 'old' | 'empty' | undefined;
 interface Traces {
   readonly writer: Loss;
   readonly heir: Loss;
-  /** True if the promoted node can not have noticed the last rollback of the disk or witness. */
+  /** True if the promoted node cannot have noticed a restore on any disk or on the witness. */
   readonly isUnaware: boolean;
 }
 
@@ -206,10 +206,13 @@ class Writes implements Observer, Client {
       return;
     }
     const {disks, etcd} = this.#world;
+    const media = etcd === null ? disks : [...disks, etcd];
     const traces = {
       writer: this.#losses.get(this.#confirmedBy),
       heir: this.#losses.get(copy.node),
-      isUnaware: [...disks, etcd].some((medium) => medium?.unaware.includes(copy.node) === true),
+      isUnaware:
+        media.some(({unaware}) => unaware.includes(copy.node)) &&
+        !media.some((medium) => medium.showsRestore(copy.node)),
     };
     if (isExcused(untraced, traces)) return;
     noteJudged('S23');
