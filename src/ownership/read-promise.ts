@@ -8,17 +8,24 @@
  * from the record. To continue alone, it must be sure that the standby will find out before a
  * promotion. For example, with the primary node1 and the standby node2:
  * 1. node2 decides that it will read the stored record before any takeover (`willReadRecord`).
- * 2. node2 notes a *doubt* about node1, which blocks its promotion until it has read that record
- *    (`mayContinueWithoutUs`, doubts.ts).
+ * 2. node2 notes a *doubt* about node1, which blocks its promotion until it has read that record.
  * 3. Only then does node2 announce the promise in its heartbeats (`promisesToRead`), in the field
  *    `readsStore`.
  * 4. When node1 loses contact, it relies on the promise (`hasPromisedToRead`). It stores a record
  *    without node2, and continues alone.
  * 5. node2 may withdraw the promise, but remains bound by it until node1 has acknowledged that.
+ *    `mayContinueWithoutUs` is true from step 1 until that acknowledgement. While it is true, each
+ *    report from node1 makes node2 note the doubt of step 2, which doubts.ts then enforces.
+ *
+ * Three functions thus describe the standby's side. `willReadRecord` is what it intends now,
+ * `promisesToRead` is what it announces, and `mayContinueWithoutUs` is what the primary may still
+ * be relying on.
  *
  * The record is stored on a medium (the heartbeat disks or the witness, which the code calls
- * `arbiter`), or on a majority of the nodes. A comment that begins with "peer 0.5" marks code that
- * is needed only while a peer may run release 0.5.
+ * `arbiter`), or on a majority of the nodes.
+ *
+ * A comment that begins with "peer 0.5" marks code that is needed only while a peer may run the
+ * released version 0.5. The code under development, which includes this file, will be 0.6.
  */
 
 import {isLeasedByMajority, leavesByStore} from '../config/times/inequalities.ts';
@@ -30,10 +37,10 @@ import {hasOtherConfig} from './skew.ts';
 import {isDiskless, readsSlotOf} from './slot-trust.ts';
 
 /**
- * Returns true if this node, as a standby, promises the primary that it will read the stored record
- * before a takeover. The promise allows the primary to continue without this standby. So this node
- * registers its doubt BEFORE it announces the promise, and keeps the doubt until the primary has
- * acknowledged that the promise is withdrawn.
+ * Returns true if this node, as a standby, announces in its heartbeats that it will read the stored
+ * record before a takeover. It does so only if it intends to read (`willReadRecord`) and has
+ * already noted its doubt about the primary. The doubt must come BEFORE the announcement, because
+ * the primary may continue without this standby as soon as it receives the promise.
  */
 export function promisesToRead(engine: Engine, service: ServiceRuntime): boolean {
   const {record, doubts} = service.replica;
@@ -56,14 +63,15 @@ export function hasPromisedToRead(
   if (report?.readsStore === true && report.record?.writer === engine.node) return true;
   // peer 0.5: that release announces no promise if the settings that both nodes share (those in the
   // configuration digest) already oblige it to read the record.
-  return takesOverByLease(engine, service) && !hasOtherConfig(engine, peer);
+  return usesLeaseAndStoredRecord(engine, service) && !hasOtherConfig(engine, peer);
 }
 
 /**
- * Returns true if a takeover of the service can be based on an expired lease. Only settings that
- * are part of the configuration digest are used, so nodes with the same digest get the same result.
+ * Returns true if a takeover of the service can be based on an expired lease, and its primary may
+ * also drop a standby by storing a record. Only settings that are part of the configuration digest
+ * are used, so nodes with the same digest get the same result.
  */
-function takesOverByLease({config}: Engine, service: ServiceRuntime): boolean {
+function usesLeaseAndStoredRecord({config}: Engine, service: ServiceRuntime): boolean {
   // A service of class `exclusive` may always be taken over on an expired lease. Any other depends
   // on a lease only if a majority of the nodes grants it, or if there is no fence device.
   const isExclusive = service.config.serviceClass === 'exclusive';
@@ -73,14 +81,15 @@ function takesOverByLease({config}: Engine, service: ServiceRuntime): boolean {
 }
 
 /**
- * Chooses whether this node will read the stored record before it takes over from `writer`. Either
- * choice is safe, because it is announced to the primary. A takeover on an expired lease needs the
- * medium anyway, so it always reads. If a takeover requires fencing, this node promises to read
- * only while the medium works, so that a failed medium does not block the takeover.
+ * Returns true if this node currently intends to read the stored record before it takes over from
+ * `writer`. Either choice is safe, because `promisesToRead` announces it to the primary. A takeover
+ * on an expired lease needs the medium anyway, so it always reads. If a takeover requires fencing,
+ * this node intends to read only while the medium works, so that a failed medium does not block the
+ * takeover.
  */
 function willReadRecord(engine: Engine, service: ServiceRuntime, writer: PeerRuntime): boolean {
   const {config} = engine;
-  if (takesOverByLease(engine, service)) return true;
+  if (usesLeaseAndStoredRecord(engine, service)) return true;
   // peer 0.5: if that release has a watchdog in its configuration, it expects us to read the
   // record, even if the watchdog has failed.
   const hasWatchdog = writer.watchdogMs > 0 || config.watchdogs.has(writer.name);
@@ -90,9 +99,10 @@ function willReadRecord(engine: Engine, service: ServiceRuntime, writer: PeerRun
 }
 
 /**
- * Returns true if the peer, as the primary, is allowed to continue without this node, and to record
- * that only on a medium. That is so while this node promises to read the stored record, and until
- * the peer knows that the promise is withdrawn.
+ * Returns true if the peer, as the primary, may drop this standby from the record without telling
+ * it, so that our own copy of the record cannot be trusted. That is so while this node intends to
+ * read the stored record (`willReadRecord`). Unlike that function and `promisesToRead`, this one
+ * stays true after a promise is withdrawn, until the peer has acknowledged the withdrawal.
  */
 export function mayContinueWithoutUs(
   engine: Engine,

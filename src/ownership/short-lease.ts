@@ -1,20 +1,21 @@
 /**
- * Determines whether an unreachable peer's short lease has ended (docs/reference/rules.md).
+ * Determines whether an unreachable peer that had the short lease is now without any lease
+ * (docs/reference/rules.md). That takes two facts: its short lease has *expired*, which is only a
+ * matter of time, and it has not obtained the long lease instead.
  *
- * With `lease = short`, a healthy node's lease lasts for less than one dead time (the heartbeat
+ * With `lease = short`, a healthy node's lease expires less than one dead time (the heartbeat
  * timeout) after it sent a heartbeat that we acknowledged. A node that is in trouble requests the
- * long lease before then. Missing heartbeats therefore end the lease only if there is no such
- * request. For example, node1's heartbeats stop, and node2 does the following:
+ * long lease before then. For example, node1's heartbeats stop, and node2 does the following:
  * 1. It checks that node1's last heartbeat announced the short lease, and waits for one dead time
- *    after node1's last sign of life (`shortEndMs`).
+ *    after node1's last sign of life, by when that lease has expired (`shortEndMs`).
  * 2. It then looks for a request, in the place that grants the lease:
  *    - With heartbeat disks, it writes its own request first, and then reads node1's area (`slot`)
  *      on a majority of the disks (`findsNoRequest`).
  *    - With quorum, a majority of the nodes must report that they have received no request
- *      (`isMissedByMajority`).
+ *      (`majorityGrantedNoLongLease`).
  *    - With the witness (`arbiter`, an etcd server), it writes a takeover claim in a transaction
- *      that fails if node1 has made a request (`shortInArbiter`).
- * 3. If there is no request, node1's lease has ended. Otherwise node2 must respect the long lease.
+ *      that fails if node1 has made a request (`revisionsForEarlyClaim`).
+ * 3. If there is no request, node1 has no lease left. Otherwise node2 must respect the long lease.
  *
  * An `incarnation` (`life` in the witness) is the number of one run of a node's daemon, and a
  * `sequence` is the number of a heartbeat. A `ThirdNodeReport` holds what a third node says about
@@ -35,10 +36,13 @@ import {isAnswering, isLaterThanOurs, majorityOf} from './quorum.ts';
 import {readsSlotOf} from './slot-trust.ts';
 
 /**
- * Returns the time after which the peer can no longer rely on any acknowledgement, or Infinity if
- * the peer may have the long lease. The time counts from the peer's last sign of life. It counts
- * from a later moment if this node began to watch a link or disk only later, or if a third node has
- * received a newer heartbeat from the peer.
+ * Returns the time from which this node may look for the peer's request for the long lease, because
+ * the peer's short lease has certainly expired by then. Returns Infinity if the peer is not known
+ * to have had the short lease.
+ *
+ * The wait is one dead time, for which an acknowledgement is valid, plus `uncertaintyWaitMs`. It
+ * counts from the peer's last sign of life. It counts from a later moment if this node began to
+ * watch a link or disk only later, or if a third node has received a newer heartbeat from the peer.
  */
 export function shortEndMs(engine: Engine, peer: PeerRuntime): number {
   const {config, media} = engine;
@@ -51,9 +55,14 @@ export function shortEndMs(engine: Engine, peer: PeerRuntime): number {
 }
 
 /**
- * Returns the extra wait for what this daemon cannot know. An earlier daemon on this node may have
- * acknowledged a request for the long lease, and so have granted the peer time to stop its
- * services. Returns Infinity if the peer is not known to have the short lease.
+ * Returns the extra wait that keeps a restarted daemon from breaking a promise of its predecessor.
+ * An earlier daemon on this node may have acknowledged the peer's request for the long lease, and
+ * this daemon would not know. Returns Infinity if the peer is not known to have the short lease.
+ *
+ * Half a lease is enough, because an acknowledgement does not grant a whole lease. It lets the peer
+ * run its services for one dead time, which `shortEndMs` already includes, and then stop them, for
+ * which at most half a lease is allowed (`stopReserveMs`). A long lease from the disks, the witness
+ * or a majority is ruled out separately, by looking for the request there.
  */
 function uncertaintyWaitMs(engine: Engine, peer: PeerRuntime): number {
   // Without any heartbeat from the peer, only a clean shutdown of its latest daemon, recorded on
@@ -70,14 +79,16 @@ function uncertaintyWaitMs(engine: Engine, peer: PeerRuntime): number {
 }
 
 /**
- * Returns `{}` until the peer's short lease has ended. After that, `short` says whether the disks,
- * and whether a majority of the nodes, show that the peer has not requested the long lease.
+ * Collects the evidence with which judge/leases.ts can permit a takeover without waiting for the
+ * long lease. Returns `{}` until the peer's short lease has expired. After that, `short` says
+ * whether the disks, and whether a majority of the nodes, show that the peer has not obtained the
+ * long lease.
  */
 export function shortEvidence(engine: Engine, peer: PeerRuntime): Pick<PeerEvidence, 'short'> {
   const endMs = shortEndMs(engine, peer);
   if (engine.nowMs < endMs) return {};
   const onDisks = findsNoRequest(engine, peer, endMs);
-  return {short: {onDisks, byMajority: isMissedByMajority(engine, peer, endMs)}};
+  return {short: {onDisks, byMajority: majorityGrantedNoLongLease(engine, peer, endMs)}};
 }
 
 /**
@@ -98,11 +109,12 @@ function findsNoRequest(engine: Engine, peer: PeerRuntime, endMs: number): boole
 }
 
 /**
- * Returns true if a majority has reported after `endMs` that it has received no request from the
- * peer. `nonGrantingPeers` selects those nodes. The peer therefore had no quorum at that moment,
- * and a lease that has ended stays ended.
+ * Returns true if a majority of the nodes, including this one, has not granted the peer the long
+ * lease. A third node counts if `nonGrantingPeers` selects it and its report dates from `endMs` or
+ * later, when the short lease had expired. The peer therefore had no lease at that moment, and a
+ * later request cannot revive an expired lease.
  */
-function isMissedByMajority(engine: Engine, peer: PeerRuntime, endMs: number): boolean {
+function majorityGrantedNoLongLease(engine: Engine, peer: PeerRuntime, endMs: number): boolean {
   const {config, peerView, nowMs} = engine;
   // An earlier daemon on a third node may have granted a request that its current daemon knows
   // nothing about. So that node counts only if the peer was in contact with us after the current
@@ -137,11 +149,15 @@ function nonGrantingPeers(
 }
 
 /**
- * Returns the etcd revisions that a takeover claim must find unchanged in order to end the peer's
- * short lease on the witness at once. A request for the long lease changes the entry `term`, and so
- * makes the claim fail. Returns null if the claim must wait for the lease to expire.
+ * Returns the etcd revisions for an early takeover claim, which is one that does not wait for the
+ * peer's lease in etcd to run out. Returns null if the claim must wait. etcd accepts an early claim
+ * only if two of the peer's entries still have these revisions:
+ * - `term` says whether the peer's lease is short or long. The name means a duration, not an
+ *   election term. A request for the long lease changes this entry, and so makes the claim fail.
+ * - `member` records which run of the peer's daemon uses the witness, and with which settings. A
+ *   restart of that daemon changes this entry, and so makes the claim fail too.
  */
-export function shortInArbiter(
+export function revisionsForEarlyClaim(
   engine: Engine,
   peer: PeerRuntime,
 ): {readonly termRevision: number; readonly memberRevision: number} | null {

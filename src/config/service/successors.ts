@@ -75,7 +75,7 @@ export function hasCommonClaim(config: ClusterConfig, name: ServiceName): boolea
 const digests = new WeakMap<ClusterConfig, number>();
 
 /** Equal on nodes whose files give each thing to the same service, wherever these files are. */
-export function claimsDigest(config: ClusterConfig): number {
+export function assignmentDigest(config: ClusterConfig): number {
   if (!digests.has(config)) {
     const lines = config.services
       .flatMap((service) => claimsOf(service, config))

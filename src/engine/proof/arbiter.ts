@@ -34,7 +34,7 @@ import type {NodeName} from '../../base/common/ids.ts';
 import {isSameMember, memberOf} from './arbiter-member.ts';
 import {noteLeaseHeld} from './last-node.ts';
 import {noteRequestStored, leaseLengthRequest} from './lease-request.ts';
-import {shortInArbiter} from '../../ownership/short-lease.ts';
+import {revisionsForEarlyClaim} from '../../ownership/short-lease.ts';
 import {holdsWitnessLease} from '../../ownership/arbiter.ts';
 import {cause, notice, record} from '../../state/emit.ts';
 import type {ArbiterRuntime} from '../../state/own-leases.ts';
@@ -158,7 +158,7 @@ function sendNextTakeoverClaim(engine: Engine, config: ArbiterConfig): void {
   const entry = {by: engine.node, life: engine.incarnation};
   const known = engine.peers.get(peer);
   // If the peer's short lease has expired, the claim need not wait for its lease in etcd to end.
-  const short = known && shortInArbiter(engine, known);
+  const short = known && revisionsForEarlyClaim(engine, known);
   sendRequest(engine, config, {kind: 'mark', peer, leaseId, entry, ...(short && {short})});
 }
 

@@ -1,7 +1,14 @@
 /**
  * Evaluates one service, that is, decides what must be done in its current state, and computes when
- * it must be evaluated next. For example, a stopped service is proposed for a start, and a running
- * service is stopped if this node's lease is running out.
+ * it must be evaluated next. For example, a running service is stopped if this node's lease is
+ * running out, and for a stopped service a start is *proposed*. A proposal checks the conditions
+ * for a start on this node, and advances the service by one state if they are met: from STOPPED to
+ * START_READY, which announces the start to the peers, or from there to STARTING.
+ *
+ * An operator can freeze one service or a whole node. A *service freeze* puts the service into the
+ * state FROZEN_START or FROZEN_STOP, in which it is neither started nor stopped automatically. A
+ * *node freeze* covers all services of the node, and exempts those that run from the lease once the
+ * peers know of it (proof/spared.ts).
  *
  * A service is evaluated only if something about it has changed or one of its timers has expired.
  * Each function that an evaluation calls does nothing unless its own work is due. The *guard* is
@@ -61,8 +68,8 @@ import {requestStoreRead} from '../proof/stored-records.ts';
 import {maintainReplicationRecord} from '../service/replication-record.ts';
 
 /**
- * Applies what operators have changed: a rename, directives such as a freeze, and the removal of
- * nodes. Under a freeze of this node, the service may become exempt from the lease.
+ * Applies what operators have changed: a rename, directives such as a service freeze, and the
+ * removal of nodes. Under a node freeze, the service may become exempt from the lease.
  */
 function applyOperatorChanges(engine: Engine, service: ServiceRuntime): void {
   adoptNewNameIfDown(engine, service);
@@ -100,7 +107,9 @@ export function reviewService(
   if (resumeOrEndSuspended(engine, service, reading)) return reviewSuspended(engine, service);
   // Stop putting back the addresses that the guard removed, if the service was stopped or frozen.
   cancelObsoleteAddressRestore(engine, service);
-  // If another node also runs the service (split brain) and this node gives way, skip the rest.
+  // If another node also runs the service (split brain) and this node gives way, its instance is
+  // now being stopped or frozen, so the evaluation ends here. Only the failback state is still
+  // updated, because an expired failback timer would keep waking the engine.
   if (resolveConflict(engine, service, reading)) return decideFailback(engine, service);
 
   endSwitchoverIfOver(engine, service);
@@ -203,7 +212,10 @@ function reviewUnknown(engine: Engine, service: ServiceRuntime, reading: TurnEvi
   setWaitReason(service, cause('waiting-for-probe', detail), null);
 }
 
-/** Proposes the start of a stopped service, and records the reason if it has to wait. */
+/**
+ * Proposes the start of a stopped service, which moves it to START_READY if this node may start it.
+ * Otherwise this records why the service has to wait.
+ */
 function reviewStopped(engine: Engine, service: ServiceRuntime, reading: TurnEvidence): void {
   // With `orchestrate = start`, a service is started automatically only once. That one start is
   // used up if another node already runs the service.
@@ -240,9 +252,9 @@ function reviewStartReady(engine: Engine, service: ServiceRuntime, reading: Turn
 }
 
 /**
- * Second half of the command `freeze-start`: freezes the service once it has started. The caller
- * must first check that this node may still run the service, because a frozen service is not
- * stopped even if the lease is lost.
+ * Completes the command `freeze-start` by applying a service freeze once the service has started.
+ * The caller must first check that this node may still run the service, because the daemon does not
+ * stop a service in FROZEN_START even if the lease is lost.
  */
 function freezeOnceStarted(engine: Engine, service: ServiceRuntime): void {
   const freeze = service.freezeAfterStart;
@@ -254,16 +266,24 @@ function freezeOnceStarted(engine: Engine, service: ServiceRuntime): void {
 }
 
 /**
- * Returns true if the service must be stopped now because the lease is running out. A service on a
- * frozen node needs no lease once the peers know of the freeze (`isSpared`). A service that the
- * guard will suspend is not stopped either, because the guard pauses it when the lease ends.
+ * Returns true if the service must be stopped now because the lease is running out or has lapsed.
+ * Under a node freeze, a service needs no lease once the peers know of the freeze (`isSpared`). A
+ * service that the guard will suspend is not stopped either, because the guard pauses it when the
+ * lease ends.
  */
 function mustStop(engine: Engine, service: ServiceRuntime, {leaseLost, reading}: Review): boolean {
   if (service.lease.isSpared || willSuspend(engine, service)) return false;
   return leaseLost || reading.nodeLease.mustBeginStop(service);
 }
 
-/** Stops a service because this node has lost both its lease and its contact with the peers. */
+/**
+ * Stops a service because this node's lease is about to expire (`mustBeginStop`), or because it has
+ * already lapsed during a stall of the daemon (`lapsedDuringStall`). The callers check for that.
+ *
+ * The alarm also mentions the other nodes, because their acknowledgements of our heartbeats can
+ * stand in for the lease. `mustBeginStop` is true only if those are running out too
+ * (ownership/node-lease.ts).
+ */
 function stopForLostLease(
   engine: Engine,
   service: ServiceRuntime,
@@ -307,9 +327,9 @@ function endSwitchoverIfOver(engine: Engine, service: ServiceRuntime): void {
     peer === undefined || !isAlive(peer) || (claim?.state === 'STOPPED' && acceptsNoServices(peer));
   const hasTimedOut = service.handUntilMs !== null && engine.nowMs >= service.handUntilMs;
   const hasStopFailed = service.state === 'STOP_FAILED';
-  // A target may report `unable` while it only waits for a service that moves along. It is given up
-  // only if the cause is a fault of the whole node (`unfit`), such as a full state directory, or
-  // an instance that must not be promoted.
+  // A target may report `unable` while it only waits for another service that is being moved
+  // together with this one. So the target is given up only if the cause is a fault of the whole
+  // node (`unfit`), such as a full state directory, or an instance that must not be promoted.
   const isTargetUnable =
     claim?.unable === true && (peer?.unfit === true || isBarredOn(service, node!));
   if (!isTargetUnable && !hasOutcome && !isTargetGone && !hasTimedOut && !hasStopFailed) return;

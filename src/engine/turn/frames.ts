@@ -43,7 +43,7 @@ import {hashName} from '../../base/common/hash.ts';
 import {nextPiece, notePieceSent, parcelDue} from '../orders/exchange.ts';
 import {disqualifiedMedia, takeReceipts} from '../media/receipts.ts';
 import {refreshWitnessReceipt} from '../media/witness-access.ts';
-import {heldReport} from '../inventory/holds.ts';
+import {heldReport} from '../inventory/hold-reports.ts';
 
 /**
  * After a change, the heartbeat is repeated at these offsets (in ms). If the first packet is lost,

@@ -50,7 +50,7 @@ import {hearOrders} from '../orders/exchange.ts';
 import {outSince} from '../../ownership/late-write.ts';
 import {noteSlotVersion} from '../media/disk-access.ts';
 import {hearReceipts} from '../media/receipts.ts';
-import {hearHolds} from '../inventory/holds.ts';
+import {hearHolds} from '../inventory/hold-reports.ts';
 import {
   type ReceivedFrame,
   acknowledgedSequence,

@@ -6,7 +6,11 @@ import {addressesEndMs, deadlineOf} from '../../../src/ownership/deadline.ts';
 import {longLeaseDeadlines} from '../../../src/ownership/lease-expiries.ts';
 import {NodeLease} from '../../../src/ownership/node-lease.ts';
 import {quorumLeaseEndMs, shortQuorumEndMs} from '../../../src/ownership/quorum.ts';
-import {shortEndMs, shortEvidence, shortInArbiter} from '../../../src/ownership/short-lease.ts';
+import {
+  shortEndMs,
+  shortEvidence,
+  revisionsForEarlyClaim,
+} from '../../../src/ownership/short-lease.ts';
 import type {ThirdNodeReport} from '../../../src/state/peer.ts';
 import {cases, node2, node3, node4, now, type Scene, type Twist} from './scene.ts';
 import {ago, broken, cluster, disk, diskless, heard, left, link, majority} from './twists.ts';
@@ -108,7 +112,7 @@ cases('no majority has missed it', byMajority, gone, {
 
 const term = (change: object = {}): Twist =>
   row({term: {isShort: true, life: 1, revision: 7, ...change}});
-const inEtcd = ({engine, peer: one}: Scene) => shortInArbiter(engine, one);
+const inEtcd = ({engine, peer: one}: Scene) => revisionsForEarlyClaim(engine, one);
 const revisions = {termRevision: 7, memberRevision: 1};
 
 cases('a claim in etcd may end its lease', inEtcd, [witness, gone, term()], {
