@@ -25,6 +25,8 @@ const morningMs = 25_000;
 /** Before the lease ends, in the suspension, and after a takeover. */
 const pausesMs = [200, 2_000, 5_000, 8_000, 12_000, 20_000];
 const shortQuietMs = 20_000;
+/** By this time after the repair, the nodes that it has powered on have read the witness. */
+const bootedMs = 10_000;
 
 export function drawMeddling(seed: number, options: {readonly nodes: number | null}): Schedule {
   const chance = new Chance(seed ^ 0x3edd_0000);
@@ -64,8 +66,16 @@ function timed(shape: ClusterShape, steps: Steps): {actions: TimedAction[]; atMs
   return {actions, atMs};
 }
 
+function losesWitness(step: Steps[number]): boolean {
+  if (typeof step === 'number') return false;
+  return step.verb === 'etcd-members' || (step.verb === 'rollback' && step.disk === 'etcd');
+}
+
 function repaired(shape: ClusterShape, steps: Steps): Run {
-  const {actions, atMs} = timed(shape, [...steps, {verb: 'repair-all'}]);
+  // The manual tells the operator to reload each node after the witness has lost data.
+  const reloads = nodesOf(shape).map((node): Action => ({verb: 'daemon-reload', node}));
+  const aftercare = shape.etcd === true && steps.some(losesWitness) ? [bootedMs, ...reloads] : [];
+  const {actions, atMs} = timed(shape, [...steps, {verb: 'repair-all'}, ...aftercare]);
   return {shape, actions, quietFromMs: atMs, endMs: atMs + shortQuietMs};
 }
 
