@@ -23,7 +23,13 @@ export function isWanted(candidate: Candidate): boolean {
 }
 
 /** True if the service's parents and hard affinities permit it on the node. */
-function fitsOn({ledger, node, service: {placement}}: Candidate): boolean {
+function fitsOn({ledger, node, service}: Candidate): boolean {
+  const {placement} = service;
+  const foes = ledger.world.config.services.filter(
+    (other) =>
+      placement.hardAntiAffinity.includes(other.name) ||
+      other.placement.hardAntiAffinity.includes(service.name),
+  );
   const runs = (name: ServiceName, on: NodeName | null): boolean =>
     (on === null ? ledger.world.nodes : [on]).some(
       (one) =>
@@ -35,7 +41,7 @@ function fitsOn({ledger, node, service: {placement}}: Candidate): boolean {
     placement.parents.map(parentOf).every((parent) => runs(parent.service, parent.node)) &&
     (placement.softParents ?? []).every((parent) => runs(parent, null)) &&
     placement.hardAffinity.every((friend) => runs(friend, node)) &&
-    placement.hardAntiAffinity.every(isStopped)
+    foes.every(({name}) => isStopped(name))
   );
 }
 

@@ -21,9 +21,10 @@ export interface Candidate {
 
 /**
  * How a node can know that a peer does not run a service. With `report`, the peer is reachable and
- * says so itself. With `silence`, the class of the service requires no proof.
+ * says so itself, and with `disk report` it does so only on a heartbeat disk. With `silence`, the class of the service requires no proof.
  */
-export type Ground = 'report' | 'confirmation' | 'shutdown' | 'silence' | 'lease' | 'fencing';
+export type Ground =
+  'report' | 'disk report' | 'confirmation' | 'shutdown' | 'silence' | 'lease' | 'fencing';
 
 /** Returns the ground for each peer, or null if the node is not entitled to start the service. */
 export function groundsOf(candidate: Candidate): ReadonlyMap<NodeName, Ground> | null {
@@ -42,8 +43,13 @@ function groundFor(candidate: Candidate, peer: NodeName): Ground | null {
   const {ledger, contact, history, node, service} = candidate;
   const {world} = ledger;
   if (world.machine(peer).isActive(service.name)) return null;
-  if (contact.contactMs(node, [peer]) >= world.config.timing.deadMs) {
+  const {deadMs} = world.config.timing;
+  if (contact.contactMs(node, [peer]) >= deadMs) {
     return reportsStopped(candidate, peer) ? 'report' : null;
+  }
+  if (!world.connects(node, peer) && ledger.contactMs(node, peer) >= 2 * deadMs) {
+    const isReliable = history.known(node, peer).isFamiliar && reachesMedia(world, node);
+    return isReliable && reportsStopped(candidate, peer) ? 'disk report' : null;
   }
   const known = history.known(node, peer);
   if (known.isConfirmedDead) return 'confirmation';
