@@ -13,7 +13,7 @@ import {startActor} from './service/machine.ts';
 /** Returns a copy of the engine that can be changed without affecting the original. */
 export function copyEngine(engine: Engine): Engine {
   // A configuration is only ever replaced, so it can be shared even if it is not frozen.
-  const shared = [engine.config, engine.contests, ...engine.services.map(({config}) => config)];
+  const shared = [engine.config, ...engine.services.map(({config}) => config)];
   const copy = copyOf(engine, new Map(shared.map((part) => [part, part]))) as Engine;
   copy.services.forEach((service, index) => {
     copyActor(service, engine.services[index]!.actor, copy.intents);

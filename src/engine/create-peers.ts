@@ -68,6 +68,7 @@ export function addPeer(engine: Engine, name: NodeName): void {
     thirdNodeReports: new Map(),
     daemonSinceMs: engine.nowMs,
     isYoung: false,
+    isOverdue: false,
     claims: new Map(),
     judged: new Map(),
     knownDigest: 0,

@@ -32,7 +32,7 @@ import {currentNameOf, reportWithNames} from '../state/renamed-services.ts';
 import {createNews} from './turn/frames.ts';
 import {knownIncarnations} from './turn/peer-memory.ts';
 import type {EngineOptions} from '../state/ports.ts';
-import {markAllDirty, type Engine} from '../state/state.ts';
+import type {Engine} from '../state/state.ts';
 import {createWatchdog} from './proof/watchdog.ts';
 import {onGuard} from './proof/guard-reports.ts';
 import {createGuard} from '../state/guard.ts';
@@ -55,7 +55,6 @@ export function buildEngine(options: EngineOptions): Engine {
   adoptMedia(engine);
   recordStart(engine);
   addFirstServices(engine, options);
-  markAllDirty(engine);
   return engine;
 }
 
@@ -105,6 +104,13 @@ function emptyEngine(options: EngineOptions): Engine {
     intents: [],
     internal: [],
     dirty: [],
+    marking: {
+      nodeFacts: [],
+      acknowledged: new Map(),
+      effectCount: 0,
+      sweepIndex: 0,
+      sweepDueMs: nowMs,
+    },
     commandsInProgress: new Map(),
     moves: [],
     drains: [],

@@ -13,6 +13,8 @@ import type {ActionPlan, ResourceProbe} from '../failover/types.ts';
 import type {NodeName, ServiceName} from '../base/common/ids.ts';
 import {onCommand} from './commands/commands.ts';
 import {continueMoves} from './service/companions.ts';
+import {markForChanges, markForCommand, markNamed, takeEffects} from './turn/affected.ts';
+import {haveNodeFactsChanged} from './turn/node-facts.ts';
 import {copyEngine} from './copy-engine.ts';
 import {TurnEvidence} from '../ownership/evidence.ts';
 import {chooseTarget} from './service/hand-over.ts';
@@ -25,7 +27,7 @@ import {onProbeResult} from './turn/probes.ts';
 import {isUpState} from './placement/relations.ts';
 import type {ServiceRuntime} from '../state/service.ts';
 import {markDirty, type Engine} from '../state/state.ts';
-import type {Answer, Command} from '../state/commands.ts';
+import type {Answer, Command, CommandSender} from '../state/commands.ts';
 import type {Effect} from '../state/effects.ts';
 import {activeStates, type ServiceState} from '../base/common/words.ts';
 
@@ -89,11 +91,11 @@ export function rehearse(engine: Engine, order: RehearsedOrder): Rehearsal {
   // starts.
   simulateHandOver(copy, order);
   for (const service of order.handed.slice(0, -1)) {
-    onCommand(copy, {verb: 'start', service}, {id: auxiliaryId, actor});
+    giveCommand(copy, {verb: 'start', service}, {id: auxiliaryId, actor});
     runUntilIdle(copy, seen);
   }
   const unfreezeEffects = liftFreeze(copy, order.command) ? runUntilIdle(copy, seen) : [];
-  onCommand(copy, forThisNode(order.command), {id, actor});
+  giveCommand(copy, forThisNode(order.command), {id, actor});
   const effects = [...unfreezeEffects, ...runUntilIdle(copy, seen)];
   const plans = effects.flatMap((effect) => (effect.type === 'run-plan' ? [effect.plan] : []));
   const isLeaving = order.command.verb === 'shutdown';
@@ -116,6 +118,12 @@ export function rehearse(engine: Engine, order: RehearsedOrder): Rehearsal {
     ),
     staying: copy.drains.find((drain) => drain.id === id)?.staying ?? [],
   };
+}
+
+/** Handles a command as a step would. */
+function giveCommand(copy: Engine, command: Command, sender: CommandSender): void {
+  onCommand(copy, command, sender);
+  markForCommand(copy, command);
 }
 
 /** Returns the node that could take the service over from this one, or the reason why none can. */
@@ -142,7 +150,11 @@ function liftFreeze(copy: Engine, command: Command): boolean {
   if (command.verb !== 'start') return false;
   const {service} = command;
   if ((copy.byName.get(service)?.freeze ?? null) === null) return false;
-  onCommand(copy, {verb: 'unfreeze', scope: {kind: 'service', service}}, {id: auxiliaryId, actor});
+  giveCommand(
+    copy,
+    {verb: 'unfreeze', scope: {kind: 'service', service}},
+    {id: auxiliaryId, actor},
+  );
   return true;
 }
 
@@ -193,12 +205,15 @@ function runUntilIdle(
   copy: Engine,
   seen: Map<ServiceName, readonly ResourceProbe[]>,
 ): readonly Effect[] {
-  const effects: Effect[] = copy.out.splice(0);
+  const effects = [...takeEffects(copy)];
   let next = 0;
   for (let round = 0; round < roundsMax; round += 1) {
+    markForChanges(copy);
     assumeHeard(copy);
+    // The assumptions must not wake services that the command does not concern.
+    haveNodeFactsChanged(copy);
     settle(copy);
-    effects.push(...copy.out.splice(0));
+    effects.push(...takeEffects(copy));
     const waiting = effects.slice(next);
     next = effects.length;
     if (waiting.length === 0) break;
@@ -220,6 +235,7 @@ function settle(copy: Engine): void {
       for (const {service: of, event} of copy.internal.splice(0)) sendEvent(copy, of, event);
     }
     continueMoves(copy);
+    markForChanges(copy);
   }
 }
 
@@ -236,7 +252,10 @@ function assumeHeard(copy: Engine): void {
     peer.lacksClaims = false;
   }
   for (const service of copy.services) {
-    if (service.reprobe.request.isOpen && !service.probes.isRunning) confirmProbes(copy, service);
+    if (service.reprobe.request.isOpen && !service.probes.isRunning) {
+      confirmProbes(copy, service);
+      markDirty(copy, service);
+    }
     // START_READY waits until the peers have acknowledged the heartbeat that announces the start.
     // Pretend that it was heartbeat number 1, which the `ackSequence` above covers.
     if (service.state !== 'START_READY') continue;
@@ -265,10 +284,13 @@ function simulateSuccess(
     );
     const outcome = {kind: 'done', clean: true, detail: '', durationMs: 0} as const;
     onPlanResult(copy, {plan: plan.id, service: plan.service, outcome});
+    markNamed(copy, plan.service);
   }
   if (effect.type === 'probe') {
     const service = copy.byName.get(effect.service)!;
     const probe = mergeProbes(seen.get(effect.service) ?? [], service.config.resources);
-    if (probe.resources.length > 0) onProbeResult(copy, {service: effect.service, probe});
+    if (probe.resources.length === 0) return;
+    onProbeResult(copy, {service: effect.service, probe});
+    markDirty(copy, service);
   }
 }

@@ -28,7 +28,7 @@ import {asRemoved, mayStillRun, hasStandbyResourceUp} from './service/removed.ts
 import {avoidTakenName, renameService} from './service/renamed.ts';
 import {knownIncarnations} from './turn/peer-memory.ts';
 import {captureLeaseExpiries} from '../ownership/lease-expiries.ts';
-import {markAllDirty, type Engine} from '../state/state.ts';
+import type {Engine} from '../state/state.ts';
 import {isAlive} from '../state/peer.ts';
 import type {ServiceRuntime} from '../state/service.ts';
 import {saveConfirmations, confirmDeadUntilJoined} from '../ownership/endings.ts';
@@ -98,7 +98,6 @@ export function onReload(engine: Engine, config: ClusterConfig): void {
     data: {digest: config.digest, before: before.digest},
   });
   notice(engine, 'info', null, why);
-  markAllDirty(engine);
 }
 
 /**

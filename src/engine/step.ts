@@ -1,8 +1,8 @@
 /**
  * Runs one step of the engine, also called a *turn*, which takes an input and returns decisions
  * (*effects*) for the daemon to carry out. The order is always the same: check whether the daemon
- * has stalled, handle the input, handle the timers, evaluate the services that have changed (the
- * `dirty` ones), and send the heartbeats.
+ * has stalled, handle the input, handle the timers, evaluate the services that may be affected
+ * (the `dirty` ones, which turn/affected.ts chooses), and send the heartbeats.
  *
  * By convention, a function named `tendX` does the periodic work of the subsystem X. The flag
  * `beat` is true in a step in which a regular heartbeat is due.
@@ -40,8 +40,15 @@ import {continueLeave, countGoodbye, endLeave} from './commands/leave.ts';
 import {onLeftover} from './service/leftovers.ts';
 import {raiseIncarnationIfBehind} from './turn/recovered-incarnation.ts';
 import {sendEvent} from './service/machine.ts';
-import {tendTakeoverCheck} from './service/takeover-check.ts';
-import {wakeOverdueCommands} from './service/commands-in-progress.ts';
+import {tendTakeoverChecks} from './service/takeover-check.ts';
+import {
+  markDueServices,
+  markForChanges,
+  markForEffects,
+  markForInput,
+  markPeriodically,
+  takeEffects,
+} from './turn/affected.ts';
 import {onPacket, onSlot, refreshDuplicate} from './turn/peer-heartbeats.ts';
 import {refreshPeer} from './turn/peer-state.ts';
 import {onPinged} from './proof/ping.ts';
@@ -55,14 +62,13 @@ import {dropEndedHolds, refreshHolds} from './inventory/holds.ts';
 import {onProcessEnded} from './resources/checks.ts';
 import {transferHeldResources} from './resources/hand-on.ts';
 import {onReadyResult} from './readiness/rounds.ts';
-import {expectDueMs, announceLikelyStart} from './readiness/likely-start.ts';
+import {expectDueMs, repeatLikelyStarts} from './readiness/likely-start.ts';
 import {refreshMeansOfProof} from './readiness/proofs.ts';
 import {onTransfers} from './commands/prepare-move.ts';
 import {onPeerChecks, updateReadiness} from './readiness/report.ts';
-import type {NodeLease} from '../ownership/node-lease.ts';
 import {reviewService, serviceDueMs} from './turn/decide-service.ts';
 import {detectStall, endGraceEarly, isRecoveringFromStall, onDrained} from './turn/stall.ts';
-import {markAllDirty, markDirty, type Engine} from '../state/state.ts';
+import type {Engine} from '../state/state.ts';
 import type {Effect} from '../state/effects.ts';
 import type {Input} from '../state/inputs.ts';
 import {onWatchdog} from './proof/watchdog-reports.ts';
@@ -84,9 +90,9 @@ export function takeStep(engine: Engine, input: Input, nowMs: number): readonly 
   // Check for a stall. Once the recovery from a stall is complete, handle the inputs that waited.
   const stalled = detectStall(engine, engine.nowMs, input.waitedMs);
   if (engine.deferred.length > 0 && !isRecoveringFromStall(engine)) {
-    for (const late of engine.deferred.splice(0)) dispatchInput(engine, late);
+    for (const late of engine.deferred.splice(0)) handleInput(engine, late);
   }
-  dispatchInput(engine, input);
+  handleInput(engine, input);
   refreshHolds(engine);
   // If more inputs are queued (`hasMore`), act only after the last of them.
   const isLast = input.hasMore !== true || engine.stall.isDraining;
@@ -95,10 +101,17 @@ export function takeStep(engine: Engine, input: Input, nowMs: number): readonly 
   // Skip the invariant checks if this node is resetting itself, because a failed assertion must not
   // prevent the reset.
   if (engine.selfFenceCause === null) checkInvariants(engine, touched);
+  if (mayAct) markForChanges(engine);
+  const effects = takeEffects(engine);
   if (isLast) engine.dueMs = nextStepMs(engine);
-  const effects = engine.out;
-  engine.out = [];
   return effects;
+}
+
+/** Handles an input, and marks the services that it concerns. */
+function handleInput(engine: Engine, input: Input): void {
+  dispatchInput(engine, input);
+  markForEffects(engine);
+  markForInput(engine, input);
 }
 
 /** Passes an input to the function that handles its type. */
@@ -235,11 +248,9 @@ function decideAndSend(engine: Engine): readonly ServiceRuntime[] {
     raiseIncarnationIfBehind(engine);
     updateClientReach(engine);
     refreshMeansOfProof(engine);
-    for (const service of engine.services) tendTakeoverCheck(engine, service);
+    tendTakeoverChecks(engine);
   }
-  if (beat || nowMs >= engine.expectDueMs) {
-    for (const service of engine.services) announceLikelyStart(engine, service);
-  }
+  if (beat || nowMs >= engine.expectDueMs) repeatLikelyStarts(engine);
   // Update everything that the leases depend on, because `TurnEvidence` caches the evidence for the
   // rest of the step.
   endGraceEarly(engine);
@@ -257,6 +268,8 @@ function decideAndSend(engine: Engine): readonly ServiceRuntime[] {
   if (!isRecoveringFromStall(engine)) transferHeldResources(engine);
   if (!isRecoveringFromStall(engine)) tendPlannedMoves(engine);
   if (beat && !isRecoveringFromStall(engine)) beginFailbacks(engine);
+  markForChanges(engine);
+  if (beat) markPeriodically(engine);
   const reviewed = reviewDirty(engine, evidence);
   if (!isRecoveringFromStall(engine)) processOrders(engine);
   continueMoves(engine);
@@ -266,11 +279,12 @@ function decideAndSend(engine: Engine): readonly ServiceRuntime[] {
     saveTrustIfDue(engine);
     for (const service of engine.services) updateLeaseExemption(engine, service);
     replyToFinishedDrains(engine);
-    wakeOverdueCommands(engine);
     refreshAlarms(engine);
   }
   // Pass the outcome on to the lease, the guard process that enforces it, and the watchdog.
   chooseLeaseLength(engine, beat);
+  // A decision above may have changed a node-wide fact, which the guard's deadlines must follow.
+  if (engine.out.length > engine.marking.effectCount) markForChanges(engine);
   sendGuardDeadlines(engine, evidence, beat);
   if (!isRecoveringFromStall(engine)) continueLeave(engine);
   driveWatchdog(engine, evidence, beat);
@@ -287,29 +301,6 @@ function decideAndSend(engine: Engine): readonly ServiceRuntime[] {
 }
 
 /**
- * Marks the services whose timer (`dueMs`) has expired as dirty, so that they are evaluated.
- * `dueMs` is a cached value, and the real deadline may have moved since. So an expired timer is
- * recomputed before it counts. With `all`, which is set at each heartbeat, all timers are
- * recomputed.
- */
-function markDueServices(
-  engine: Engine,
-  nodeLease: NodeLease,
-  {all}: {readonly all: boolean},
-): void {
-  let laterMs = Infinity;
-  for (const service of engine.services) {
-    if (all || service.dueMs <= engine.nowMs)
-      service.dueMs = serviceDueMs(engine, service, nodeLease);
-    if (service.dueMs <= engine.nowMs) markDirty(engine, service);
-    else laterMs = Math.min(laterMs, service.dueMs);
-  }
-  // `laterMs` is the earliest timer among the services that are not dirty. `reviewDirty` adds the
-  // timers of the dirty services after it has evaluated them.
-  engine.serviceDueMs = laterMs;
-}
-
-/**
  * Evaluates the dirty services, up to a limit per step. The rest are evaluated in the next step,
  * which follows at once.
  */
@@ -321,7 +312,10 @@ export function reviewDirty(engine: Engine, evidence: TurnEvidence): readonly Se
   const reviewed = engine.dirty.splice(0, servicesPerTurnMax);
   engine.reviewLeft = Math.max(0, engine.reviewLeft - reviewed.length);
   for (const service of reviewed) service.dirty = false;
-  for (const service of reviewed) reviewUntilStable(engine, service, evidence);
+  for (const service of reviewed) {
+    reviewUntilStable(engine, service, evidence);
+    markForEffects(engine, service);
+  }
   for (const service of reviewed) updateReadiness(engine, service);
   // Move the engine's next wake-up earlier if one of these services is due before it. The wake-up
   // is never moved later here, so the engine can wake when no service is due. That is harmless:
@@ -372,7 +366,6 @@ function onLinkState(engine: Engine, input: Input & {readonly type: 'link-state'
     data: {link: input.link, fault: input.fault},
   });
   notice(engine, input.fault === null ? 'info' : 'warning', null, why);
-  markAllDirty(engine);
 }
 
 /** Records that the state directory has become unwritable or writable, and tells the peers. */
@@ -386,7 +379,6 @@ function onStorageState(engine: Engine, input: Input & {readonly type: 'storage-
   // Update the alarms at once. An operator whose command could not be saved is likely to check them
   // next.
   refreshAlarms(engine);
-  markAllDirty(engine);
 }
 
 /** Returns when the engine must run its next step, even if no input arrives. */

@@ -21,7 +21,7 @@
  * (`isExcludedAsDead`). After the reboot, the confirmation is only an ending like the others.
  */
 
-import {markAllDirty, writable, type Engine} from '../state/state.ts';
+import {writable, type Engine} from '../state/state.ts';
 import type {NodeName} from '../base/common/ids.ts';
 import {isOff, type PeerRuntime} from '../state/peer.ts';
 import {hearsayOf, isExcludedAsDead, quorumLeaseEndMs} from './quorum.ts';
@@ -69,7 +69,6 @@ export function recordDeathConfirmation(
   peer.state = 'dead';
   peer.stateSinceMs = engine.nowMs;
   saveConfirmations(engine);
-  markAllDirty(engine);
 }
 
 /**
@@ -108,7 +107,6 @@ export function noteHeartbeat(engine: Engine, peer: PeerRuntime): void {
 export function noteCleanShutdown(engine: Engine, peer: PeerRuntime): void {
   if (peer.left || !isShutdownLastReport(engine, peer)) return;
   writable(peer).left = true;
-  markAllDirty(engine);
 }
 
 /**
@@ -140,7 +138,6 @@ export function cancelDeathConfirmation(engine: Engine, peer: PeerRuntime): void
   }
   writable(peer).confirmedDead = null;
   saveConfirmations(engine);
-  markAllDirty(engine);
 }
 
 /**
@@ -160,7 +157,6 @@ function cancelEnding(engine: Engine, peer: PeerRuntime): void {
   cancelDeathConfirmation(engine, peer);
   if (peer.fence.state === 'confirmed') peer.fence.state = 'none';
   engine.peerDueMs = engine.nowMs;
-  markAllDirty(engine);
 }
 
 /**

@@ -7,7 +7,7 @@
  * an operator's maintenance mode, which turns off all automatic actions.
  */
 
-import {claimOf, markAllDirty, writable, type Engine} from '../state/state.ts';
+import {claimOf, writable, type Engine} from '../state/state.ts';
 import type {FreezeInfo, NodeFacts} from '../state/saved-state.ts';
 import type {NodeName} from '../base/common/ids.ts';
 import {isAlive, type PeerRuntime} from '../state/peer.ts';
@@ -50,7 +50,6 @@ export type NodeFreezes = Pick<NodeFacts, 'frozen' | 'drained' | 'clusterFrozen'
 export function setNodeFreezes(engine: Engine, change: Partial<NodeFreezes>): void {
   saveFacts(engine, {...engine.facts, ...change});
   engine.announce = true;
-  markAllDirty(engine);
 }
 
 /** Saves what the next daemon must know about the nodes. This function cannot change a freeze. */

@@ -11,7 +11,7 @@
 
 import type {NodeName} from '../base/common/ids.ts';
 import type {PeerRuntime} from '../state/peer.ts';
-import {markAllDirty, type Engine} from '../state/state.ts';
+import type {Engine} from '../state/state.ts';
 import {remember} from './epoch.ts';
 import {hasOtherConfig} from './skew.ts';
 
@@ -71,7 +71,6 @@ export function saveLeftOut(engine: Engine): void {
     now.join() === saved.join();
   if (isSame(supersededBy, facts.supersededBy) && isSame(refusedBy, facts.refusedBy)) return;
   remember(engine, {supersededBy, refusedBy});
-  markAllDirty(engine);
 }
 
 /**

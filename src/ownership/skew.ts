@@ -9,7 +9,7 @@
  */
 
 import type {PeerRuntime} from '../state/peer.ts';
-import {markAllDirty, type Engine} from '../state/state.ts';
+import type {Engine} from '../state/state.ts';
 import type {NodeName} from '../base/common/ids.ts';
 import {remember} from './epoch.ts';
 
@@ -47,7 +47,6 @@ export function refreshSkew(engine: Engine, unheard: readonly NodeName[] = []): 
     // `assumesSkewUntilReport` (see `doubtUnheard`) lasts only until the next reload, so it is not
     // saved.
     const isSkewed = differs || (peer.configReport === null && change.assumesSkewUntilReport);
-    if (isSkewed !== peer.isSkewed) markAllDirty(engine);
     peer.isSkewed = isSkewed;
   }
   if (skewed.join() !== (facts.skewed ?? []).join()) remember(engine, {skewed});

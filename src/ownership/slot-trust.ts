@@ -15,7 +15,7 @@
 
 import type {DiskId, NodeName} from '../base/common/ids.ts';
 import type {DiskConfig} from '../config/types.ts';
-import {markAllDirty, type Engine, type MediumRuntime} from '../state/state.ts';
+import {type Engine, type MediumRuntime} from '../state/state.ts';
 import type {PeerRuntime, SlotTrust} from '../state/peer.ts';
 import {cause, notice, record} from '../state/emit.ts';
 import {disqualifiedFor, distrustOf} from './medium-trust.ts';
@@ -165,5 +165,4 @@ function setStuck(
   record(engine, {kind: 'link', service: null, cause: why, data: {disk, peer: peer.name, isStill}});
   remember(engine, {stillSlots});
   notice(engine, isStill ? 'alarm' : 'info', null, why);
-  markAllDirty(engine);
 }

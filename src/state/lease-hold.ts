@@ -71,8 +71,8 @@ export class LeaseHold {
   }
 
   /**
-   * Records that the daemon stops the service because the lease is about to expire. If that has
-   * happened recently before, the lease counts as flapping.
+   * Records that the daemon stops the service, or withdraws its announced start, because the lease
+   * is about to expire. If that has happened recently before, the lease counts as flapping.
    */
   noteStopped({nowMs, deadMs}: {readonly nowMs: number; readonly deadMs: number}): void {
     if (nowMs - (this.#stoppedMs ?? -Infinity) < flapWindowDeadTimes * deadMs)

@@ -175,6 +175,11 @@ export interface PeerRuntime {
    */
   isYoung: boolean;
   /**
+   * True if the peer's heartbeats were overdue when this node sent its last regular heartbeat, and
+   * still are (engine/service/takeover-check.ts).
+   */
+  isOverdue: boolean;
+  /**
    * What the node reports about its services. Only `claims.ts` may change these reports, because it
    * also updates their checksum.
    */

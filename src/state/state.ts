@@ -120,6 +120,19 @@ interface PendingShutdown {
   idleSinceMs: number | null;
 }
 
+/** What engine/turn/affected.ts remembers in order to choose the services that it marks. */
+interface Marking {
+  /** The node-wide facts at the last comparison. */
+  readonly nodeFacts: unknown[];
+  /** Each peer's `ackSequence` when its last heartbeat was handled. */
+  readonly acknowledged: Map<NodeName, number>;
+  /** How many effects of the current step have been examined. */
+  effectCount: number;
+  /** The position of the service that the sweep has marked last, and when the next one is due. */
+  sweepIndex: number;
+  sweepDueMs: number;
+}
+
 /** The whole state of one node's engine. */
 export interface Engine {
   /** The active configuration. */
@@ -246,6 +259,7 @@ export interface Engine {
   readonly internal: {readonly service: ServiceRuntime; readonly event: ServiceEvent}[];
   /** The services that must be re-evaluated. */
   readonly dirty: ServiceRuntime[];
+  readonly marking: Marking;
   /** The operators' commands in progress, by their id. */
   readonly commandsInProgress: Map<number, CommandInProgress>;
   /** The unfinished switchovers that move several services together. */
@@ -358,7 +372,10 @@ export function heardAgeMs({media, peerView, nowMs}: Engine, peer: PeerRuntime):
   return ages.length === 0 ? null : Math.min(...ages);
 }
 
-/** Schedules the service to be re-evaluated. */
+/**
+ * Schedules the service to be re-evaluated. Most changes need no such call, and
+ * engine/turn/affected.ts lists those that do.
+ */
 export function markDirty(engine: Engine, service: ServiceRuntime): void {
   if (service.dirty) return;
   service.dirty = true;

@@ -19,7 +19,5 @@ it('every rule has something to judge', {timeout: 1_200_000}, () => {
     runs.flatMap((run) => runSchedule(run, optionsOf(run)) ?? []),
   );
   expect(violations).toEqual([]);
-  // The seeds do not check X3 yet, because the engine still violates it (safety-evidence.md).
-  const unjudged = reportOf(coverage).rules.filter(({cases}) => cases === 0);
-  expect(unjudged.map(({rule}) => rule)).toEqual(['X3']);
+  expect(reportOf(coverage).rules.filter(({cases}) => cases === 0)).toEqual([]);
 });

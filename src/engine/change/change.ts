@@ -36,7 +36,7 @@ import type {Proposal} from '../../state/change.ts';
 import {digestOf} from '../../state/peer-release.ts';
 import {isAlive, type PeerRuntime} from '../../state/peer.ts';
 import type {EngineOptions} from '../../state/ports.ts';
-import {markAllDirty, type Engine} from '../../state/state.ts';
+import type {Engine} from '../../state/state.ts';
 import type {Input} from '../../state/inputs.ts';
 import {followFolders} from '../service/renamed.ts';
 import {admit} from './admit.ts';
@@ -254,7 +254,6 @@ export function notePeerConfigMatch(engine: Engine, peer: PeerRuntime): void {
   if (peer.greeting === 'same' || peer.greeting === greeting) return;
   if (peer.greeting === 'turned-away' && mayHaveRemovedUs(peer)) return;
   peer.greeting = greeting;
-  markAllDirty(engine);
 }
 
 /**
@@ -273,7 +272,6 @@ function onConnectionRefused(engine: Engine, node: NodeName): void {
   if (peer === undefined || peer.greeting === 'same' || peer.greeting === 'turned-away') return;
   if (isAlive(peer) && !mayHaveRemovedUs(peer)) return;
   peer.greeting = 'turned-away';
-  markAllDirty(engine);
 }
 
 /**

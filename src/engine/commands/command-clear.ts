@@ -20,7 +20,7 @@ import {confirmProbes, noteFreezeEnded} from '../service/probe-freshness.ts';
 import {sendEvent} from '../service/machine.ts';
 import {peerRunningService} from '../service/whereabouts.ts';
 import {requestProbe} from '../service/plans.ts';
-import {markDirty, type Engine} from '../../state/state.ts';
+import type {Engine} from '../../state/state.ts';
 import type {ServiceRuntime} from '../../state/service.ts';
 import type {Command, CommandSender} from '../../state/commands.ts';
 import {takeOwnership} from '../../ownership/epoch.ts';
@@ -71,7 +71,6 @@ export function onClear(
     forgetRetired(engine, service);
   } else noteFreezeEnded(engine, service);
   sendEvent(engine, service, {type: 'clear', confirmStopped, cause: why});
-  markDirty(engine, service);
   persistChanged(engine, service);
   const runner = peerRunningService(engine, service) ?? engine.node;
   const here = service.config.flex === undefined ? '' : ` on ${engine.node}`;
@@ -131,7 +130,6 @@ export function handleDeclareIfSuspended(
     return true;
   }
   killSuspended(engine, service, cause('operator-order', `declared STOPPED by ${actor}`));
-  markDirty(engine, service);
   reply(engine, id, answer(exitCodes.done, `${what}, so its processes are killed`));
   return true;
 }

@@ -29,7 +29,7 @@ import {stopRefusal} from '../service/stop-conditions.ts';
 import {answer, cause, persistChanged, reply} from '../../state/emit.ts';
 import type {FreezeInfo} from '../../state/saved-state.ts';
 import type {ServiceRuntime} from '../../state/service.ts';
-import {markAllDirty, markDirty, type Engine} from '../../state/state.ts';
+import type {Engine} from '../../state/state.ts';
 import type {Answer, CommandSender, Command, On} from '../../state/commands.ts';
 import {drainRefusal, beginDrain} from './drain.ts';
 import {isAlive} from '../../state/peer.ts';
@@ -184,7 +184,6 @@ function onFreeze(
   if (scope.kind !== 'service') {
     issueOrCancelOrder(engine, {kind: 'freeze', ...where}, command);
     obeyNodeOrders(engine);
-    markAllDirty(engine);
     return replyWhenStored(engine, command, asked, `${node ?? 'the cluster'} is ${word}`);
   }
   const service = engine.byName.get(scope.service)!;
@@ -197,7 +196,6 @@ function onFreeze(
   } else {
     updateUnreachablePeersAfterUnfreeze(engine, service);
     persistChanged(engine, service);
-    markDirty(engine, service);
   }
   replyWhenStored(engine, command, asked, `${scope.service} is ${word} on ${node ?? 'all nodes'}`);
 }

@@ -23,7 +23,7 @@ import {runsRoleCommand} from '../service/role-commands.ts';
 import {stopStandby} from '../resources/standby.ts';
 import {giveOrder} from '../orders/write.ts';
 import {rememberSlots} from '../proof/last-node.ts';
-import {dateOf, markAllDirty, type Engine, type MediumRuntime} from '../../state/state.ts';
+import {dateOf, type Engine, type MediumRuntime} from '../../state/state.ts';
 import {guardDelaysExit, guardExitWarning} from '../proof/guard-at-exit.ts';
 import {watchdogDelaysExit, watchdogExitWarning} from '../proof/watchdog-at-exit.ts';
 import type {ServiceRuntime} from '../../state/service.ts';
@@ -69,7 +69,6 @@ export function beginLeave(
     idleMsMax: longestStopMs(configs) + slackMs,
     idleSinceMs: null,
   };
-  markAllDirty(engine);
 }
 
 /**

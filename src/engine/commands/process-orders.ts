@@ -20,7 +20,7 @@ import {ordersAbout, standingOrders, type OrderChange} from '../../state/order-r
 import {appliesToNode} from '../../state/order-row.ts';
 import type {StandingOrder} from '../../state/saved-state.ts';
 import type {ServiceRuntime} from '../../state/service.ts';
-import {dateOf, markAllDirty, markDirty, type Engine} from '../../state/state.ts';
+import {dateOf, markDirty, type Engine} from '../../state/state.ts';
 import type {Command} from '../../state/commands.ts';
 import {obeyConfirmations, onConfirmationLifted} from './confirm-dead.ts';
 import {runPostponedLifts} from './command-freeze.ts';
@@ -80,7 +80,6 @@ function mergeParcels(engine: Engine): void {
       changes,
       cause('unfrozen', `unfrozen on another node, as ${node} reports`),
     );
-    markAllDirty(engine);
   }
 }
 
@@ -117,7 +116,6 @@ function applyChanges(engine: Engine, changes: readonly OrderChange[], liftCause
     if (kind === 'confirm-dead' && now === null) onConfirmationLifted(engine, before!);
     const isDrain = kind === 'drain' && node === engine.node && now !== null;
     if (isDrain && !wasDrained) beginDrain(engine, {id: null, actor: now.info.by});
-    if (name === undefined) markAllDirty(engine);
     const service = name === undefined ? undefined : engine.byName.get(name);
     if (name === undefined || service === undefined) continue;
     // `obeyOrders` unfreezes a service only if `applied` shows that an order froze it. That entry
@@ -151,7 +149,6 @@ function updateUnreachableNodeAfterUnfreeze(
   if (remaining.some((order) => appliesToNode(order, node))) return;
   updateUnreachablePeersAfterUnfreeze(engine, service);
   persistChanged(engine, service);
-  markDirty(engine, service);
 }
 
 /**

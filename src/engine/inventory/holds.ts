@@ -23,7 +23,7 @@ import {successorsOf} from '../../config/service/successors.ts';
 import type {Hold} from '../../state/inventory.ts';
 import {isOff} from '../../state/peer.ts';
 import type {ServiceRuntime} from '../../state/service.ts';
-import {markAllDirty, type Engine} from '../../state/state.ts';
+import type {Engine} from '../../state/state.ts';
 import {probeAnew, setInventory} from './update-items.ts';
 import {updatePeerHolds} from './on-reload.ts';
 
@@ -110,11 +110,10 @@ export function dropEndedHolds(engine: Engine): void {
 }
 
 /**
- * Re-evaluates the services after a hold has changed. A successor that is already running is
- * probed, and then starts the resources that have become free.
+ * Probes the services that wait for a resource, after a hold has changed. A successor that is
+ * already running then starts the resources that have become free.
  */
 export function wakeSuccessors(engine: Engine): void {
-  markAllDirty(engine);
   for (const service of engine.services) {
     if (service.waiting?.reason === 'thing-held') service.probes.planAt(engine.nowMs);
   }

@@ -55,6 +55,7 @@ export function setInventory(
   if (resources === old) return;
   service.config = {...service.config, resources};
   engine.guard.needsFullUpdate = true;
+  markDirty(engine, service);
 }
 
 /** Adds the resources with these ids to the inventory, unless they are already in it. */

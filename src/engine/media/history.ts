@@ -21,7 +21,7 @@
 import {cause, notice, record} from '../../state/emit.ts';
 import {isOlderVersion, type MediumTrust, type Version} from '../../state/medium-trust.ts';
 import {isOff, type PeerRuntime} from '../../state/peer.ts';
-import {markAllDirty, type Engine} from '../../state/state.ts';
+import type {Engine} from '../../state/state.ts';
 import {saveTrust} from './saved-trust.ts';
 
 /**
@@ -118,7 +118,6 @@ export function breakHistory(engine: Engine, trust: MediumTrust, why: string): v
   // Discard what was observed about each peer on the old medium, such as an awaited receipt.
   for (const onMedium of trust.peers.values())
     onMedium.awaited = onMedium.missedAt = onMedium.leaseless = null;
-  markAllDirty(engine);
   if (hadHistory) {
     const detail = `${trust.id} is treated as new, because ${why}`;
     const broken = cause('medium-replaced', detail);

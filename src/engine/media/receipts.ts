@@ -30,7 +30,7 @@ import {needsTest} from '../../ownership/medium-trust.ts';
 import {cause, notice, record} from '../../state/emit.ts';
 import type {MediumTrust, Version} from '../../state/medium-trust.ts';
 import {isAlive, type PeerRuntime} from '../../state/peer.ts';
-import {markAllDirty, type Engine} from '../../state/state.ts';
+import type {Engine} from '../../state/state.ts';
 import {peerStateOnMedium, saveTrust} from './saved-trust.ts';
 
 /** A test costs a heartbeat and a read, so a verified medium is tested at most this often. */
@@ -94,7 +94,6 @@ export function hearReceipts(
     const before = onMedium.reported;
     // That the peer has disqualified the medium, or no longer does, counts from any heartbeat.
     const hasChanged = (receipt?.isDisqualified ?? false) !== (before?.isDisqualified ?? false);
-    if (hasChanged) markAllDirty(engine);
     if (hasChanged || isOnLink) onMedium.reported = receipt;
     if (!isOnLink) continue;
     if (receipt?.wantsTest === true && before?.wantsTest !== true) accessNow(engine, trust);
@@ -214,7 +213,6 @@ function setVerified(
   if (isVerified) trust.verified.add(peer.name);
   else trust.verified.delete(peer.name);
   saveTrust(engine);
-  markAllDirty(engine);
 }
 
 /**
@@ -231,5 +229,4 @@ export function disqualify(engine: Engine, trust: MediumTrust, why: string): voi
   saveTrust(engine);
   notice(engine, 'alarm', null, found);
   engine.announce = engine.guard.needsFullUpdate = true;
-  markAllDirty(engine);
 }

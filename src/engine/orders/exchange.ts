@@ -35,7 +35,7 @@ import {readRow, isActiveDirective} from '../../state/order-row.ts';
 import {isAlive, type PeerRuntime} from '../../state/peer.ts';
 import type {OrderRow, StandingOrder} from '../../state/saved-state.ts';
 import {hasOrdersOf, type Inbox, type Parcel, type PeerRecord} from '../../state/standing.ts';
-import {dateOf, markAllDirty, type Engine} from '../../state/state.ts';
+import {dateOf, type Engine} from '../../state/state.ts';
 import {withOwnName} from './follow-renames.ts';
 
 const emptyVersion = {mark: 0, digest: 0} as const;
@@ -61,7 +61,6 @@ export function hearOrders(
   const {standing, nowMs} = engine;
   if (frame.orders === undefined) return void standing.peers.delete(peer.name);
   const {digest, piece} = frame.orders;
-  const hadAllRows = hasOrdersOf(standing, peer.name);
   const known = peerRecordOf(engine, peer);
   // `digestMs` is when the peer's digest last changed, or was last equal to ours.
   if (digest !== known.digest || digest === standing.record.digest) known.digestMs = nowMs;
@@ -77,7 +76,6 @@ export function hearOrders(
   // collect the parcel, and have it merged as soon as it is complete.
   if (hasOrdersOf(standing, peer.name)) {
     known.inbox = null;
-    if (!hadAllRows) markAllDirty(engine);
   } else if (piece !== undefined && addPiece(known, piece, isCurrent)) standing.dueMs = nowMs;
 }
 

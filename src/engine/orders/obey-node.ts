@@ -10,7 +10,7 @@ import {setNodeFreezes, type NodeFreezes} from '../../ownership/epoch.ts';
 import {noteFreezeEnded} from '../service/probe-freshness.ts';
 import {longestOf, nodeOrders, ordersAbout} from '../../state/order-record.ts';
 import type {StandingOrder} from '../../state/saved-state.ts';
-import {markAllDirty, type Engine} from '../../state/state.ts';
+import type {Engine} from '../../state/state.ts';
 import {giveOrder, liftOf, writeRows, type Subject} from './write.ts';
 
 const fields = ['frozen', 'drained', 'clusterFrozen'] as const;
@@ -84,6 +84,5 @@ export function applyKeepOrders(engine: Engine): void {
     if (peer === undefined || peer.keepingUntilMs !== null || incarnation < peer.latestIncarnation)
       continue;
     peer.keepingUntilMs = info.untilMs;
-    markAllDirty(engine);
   }
 }

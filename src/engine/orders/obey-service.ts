@@ -25,7 +25,7 @@ import {appliesToNode} from '../../state/order-row.ts';
 import {isAlive} from '../../state/peer.ts';
 import type {FreezeInfo, StandingOrder} from '../../state/saved-state.ts';
 import type {ServiceRuntime} from '../../state/service.ts';
-import {claimOf, markDirty, type Engine} from '../../state/state.ts';
+import {claimOf, type Engine} from '../../state/state.ts';
 import {peersLackingOrders} from './exchange.ts';
 import {giveOrder, markOrderCarriedOut} from './write.ts';
 
@@ -92,7 +92,6 @@ export function freezeHere(engine: Engine, service: ServiceRuntime, freeze: Free
   const why = `frozen by ${freeze.by}: ${freeze.why || 'no reason given'}`;
   sendEvent(engine, service, {type: 'freeze', cause: cause('frozen-by-operator', why)});
   persistChanged(engine, service);
-  markDirty(engine, service);
 }
 
 /** Stops the service on this node. The caller must already have set the service's freeze. */
@@ -157,7 +156,6 @@ export function unfreezeHere(engine: Engine, service: ServiceRuntime, why: Cause
   if (service.state === 'FROZEN_START' || service.state === 'FROZEN_STOP') service.probe = null;
   sendEvent(engine, service, {type: 'unfreeze', probed: 'unknown', cause: why});
   persistChanged(engine, service);
-  markDirty(engine, service);
 }
 
 /** Records an operator's confirmation that the service does not run on the unreachable nodes. */

@@ -16,7 +16,7 @@ import {announceService} from '../../state/claims.ts';
 import {persistChanged} from '../../state/emit.ts';
 import type {PeerRuntime} from '../../state/peer.ts';
 import type {ServiceRuntime} from '../../state/service.ts';
-import {markDirty, type Engine} from '../../state/state.ts';
+import type {Engine} from '../../state/state.ts';
 
 /** Returns the service's `parents_down` setting, or the default that applies to it. */
 export function parentsDownOf({config, isOf03}: ServiceRuntime): ParentsDown {
@@ -50,5 +50,4 @@ export function hearKeeps(
   service.isOf03 = true;
   persistChanged(engine, service);
   announceService(engine, service);
-  markDirty(engine, service);
 }

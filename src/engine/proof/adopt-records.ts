@@ -50,7 +50,7 @@ import type {PeerRuntime} from '../../state/peer.ts';
 import type {ServiceRuntime} from '../../state/service.ts';
 import {markDirty, type Engine} from '../../state/state.ts';
 import {runs, otherNodes, updateCopyReport, fromWire} from './copy-reports.ts';
-import {wakeServicesAwaitingRecords} from './stored-records.ts';
+import {settleAllDoubts} from './stored-records.ts';
 
 /**
  * Processes the replication part of a peer's report on a service. Call this for each report, BEFORE
@@ -263,7 +263,7 @@ export function adoptWitnessRecords(engine: Engine): void {
       if (hasNoHeartbeatYet) service.copies.heard.set(node, word);
     }
   }
-  wakeServicesAwaitingRecords(engine);
+  settleAllDoubts(engine);
 }
 
 /**
@@ -275,7 +275,8 @@ export function doubtRecordsIfLeaseLost(engine: Engine, nodeLease: NodeLease): v
   const isTakeoverRecorded = engine.arbiter.markedUs !== null;
   for (const service of engine.services) {
     if (service.copies.sent === null || !nodeLease.appliesTo(service)) continue;
-    if (isTakeoverRecorded || engine.nowMs >= nodeLease.mustBeStoppedMs(service))
-      service.replica.lapse(otherNodes(engine, service), engine.nowMs);
+    if (!isTakeoverRecorded && engine.nowMs < nodeLease.mustBeStoppedMs(service)) continue;
+    service.replica.lapse(otherNodes(engine, service), engine.nowMs);
+    markDirty(engine, service);
   }
 }

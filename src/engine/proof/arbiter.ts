@@ -38,7 +38,7 @@ import {revisionsForEarlyClaim} from '../../ownership/short-lease.ts';
 import {holdsWitnessLease} from '../../ownership/arbiter.ts';
 import {cause, notice, record} from '../../state/emit.ts';
 import type {ArbiterRuntime} from '../../state/own-leases.ts';
-import {markAllDirty, markDirty, type Engine} from '../../state/state.ts';
+import type {Engine} from '../../state/state.ts';
 import {mayRunAndBeTakenOver} from './takeover-risk.ts';
 import {noteArbiterRows} from '../../ownership/endings.ts';
 import {needsNoProof} from '../../state/instances.ts';
@@ -316,7 +316,6 @@ export function onArbiterAnswer(engine: Engine, answer: ArbiterAnswer): void {
   applyResponse(engine, config.arbiter, {question: asked.question, issuedMs, outcome});
   refreshWitnessReceipt(engine, {isAnswered: true});
   logLeaseChange(engine, wasHeld);
-  wakeWaitingServices(engine);
 }
 
 /** Updates our copy of the witness's entries, and acts on what they say about each node. */
@@ -392,9 +391,6 @@ function applyResponse(engine: Engine, config: ArbiterConfig, answered: Complete
         `the witness confirms that the lease of ${peer} has ended (revision ${revision})`,
       );
       record(engine, {kind: 'peer', service: null, cause: why, data: {peer, revision}});
-      // Re-evaluate all services, because the accepted claim is also a valid proof for those that
-      // are waiting for fencing.
-      markAllDirty(engine);
     }
   }
 }
@@ -455,7 +451,6 @@ function noteClaimAgainstUs(engine: Engine): void {
  */
 function onRequestFailed(engine: Engine, {fault: kind, detail}: Fault): void {
   const {arbiter, config, nowMs} = engine;
-  const isNewFault = arbiter.fault?.kind !== kind;
   const wasHeld = holdsWitnessLease(engine);
   arbiter.fault = {kind, detail};
   if (kind === 'foreign') {
@@ -467,7 +462,6 @@ function onRequestFailed(engine: Engine, {fault: kind, detail}: Fault): void {
   const pauseMs = kind === 'unreachable' ? timeoutMs / 4 : timeoutMs;
   arbiter.nextMs = nowMs + pauseMs;
   logLeaseChange(engine, wasHeld);
-  if (isNewFault) wakeWaitingServices(engine);
 }
 
 type Fault = ArbiterOutcome & {readonly ok: false};
@@ -492,16 +486,6 @@ function logLeaseChange(engine: Engine, wasHeld: boolean): void {
     data: {arbiter: id, holds, revision: arbiter.revision},
   });
   notice(engine, holds ? 'info' : 'warning', null, why);
-  markAllDirty(engine);
-}
-
-/** Queues for re-evaluation the services whose start is waiting for a lease or a proof. */
-function wakeWaitingServices(engine: Engine): void {
-  for (const service of engine.services) {
-    const reason = service.waiting?.reason ?? '';
-    const waits = reason.startsWith('arbiter-') || reason === 'no-right' || reason === 'disk-wait';
-    if (waits || reason === 'proof-too-weak') markDirty(engine, service);
-  }
 }
 
 /**

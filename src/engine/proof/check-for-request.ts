@@ -20,7 +20,7 @@ import {isLeasedByMajority} from '../../config/times/inequalities.ts';
 import {hasShortLease} from '../../config/times/short-lease.ts';
 import {shortEndMs, shortEvidence} from '../../ownership/short-lease.ts';
 import type {PeerRuntime} from '../../state/peer.ts';
-import {markAllDirty, type Engine} from '../../state/state.ts';
+import type {Engine} from '../../state/state.ts';
 
 /** Begins the check for each peer whose short lease has just expired. */
 export function checkForLongLeaseRequests(engine: Engine): void {
@@ -28,9 +28,8 @@ export function checkForLongLeaseRequests(engine: Engine): void {
   for (const peer of engine.peers.values()) {
     if (engine.nowMs < peerCheckDueMs(engine, peer)) continue;
     peer.checkedMs = engine.nowMs;
-    // Send a heartbeat and read the disks at once, and re-evaluate all services.
+    // Send a heartbeat and read the disks at once.
     engine.announce = engine.readsAgain = true;
-    markAllDirty(engine);
   }
 }
 

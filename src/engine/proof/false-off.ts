@@ -20,7 +20,7 @@
 import {cause, notice, record} from '../../state/emit.ts';
 import {isAlive, type PeerRuntime} from '../../state/peer.ts';
 import {planTests} from './fence-test.ts';
-import {markAllDirty, type Engine} from '../../state/state.ts';
+import type {Engine} from '../../state/state.ts';
 import {rememberFences, forgetFence} from './fence-state.ts';
 
 /**
@@ -66,7 +66,6 @@ export function checkFenceAgainstHeartbeat(
   record(engine, {kind: 'fence', service: null, cause: why, data: {over: peer.name}});
   rememberFences(engine);
   notice(engine, 'alarm', null, why);
-  markAllDirty(engine);
 }
 
 /**

@@ -32,7 +32,7 @@ import {ordersMax} from '../../base/common/limits.ts';
 import {answer, cause, notice, record, reply} from '../../state/emit.ts';
 import type {PeerRuntime} from '../../state/peer.ts';
 import {wasSeenOn, trustedDevices} from './power-check.ts';
-import {markAllDirty, type Engine} from '../../state/state.ts';
+import type {Engine} from '../../state/state.ts';
 import type {CommandSender} from '../../state/commands.ts';
 import type {Input} from '../../state/inputs.ts';
 import {fencesOf} from '../../state/fences.ts';
@@ -112,7 +112,6 @@ export function beginFence(engine: Engine, peer: PeerRuntime, why: Cause): void 
   const trusted = trustedDevices(engine, peer).map(({device}) => device.level);
   const twoPhases = rechecks ? {rechecks: {trusted}} : {};
   engine.out.push({type: 'fence', node: peer.name, attempt, ...known, ...twoPhases});
-  markAllDirty(engine);
 }
 
 /**
@@ -213,7 +212,6 @@ export function cancelFencing(
   const data = {over: node, attempt, recalled: true, sent: isSent};
   record(engine, {kind: 'fence', service: null, cause: why, data});
   notice(engine, isSent ? 'warning' : 'info', null, why);
-  markAllDirty(engine);
 }
 
 /** Handles the result of an attempt, and replies to the commands that are waiting for it. */
@@ -272,7 +270,6 @@ function onFenceResult(
   const exit = fence.state === 'confirmed' ? exitCodes.done : exitCodes.failed;
   for (const id of fence.asked.splice(0)) reply(engine, id, answer(exit, why.detail));
   engine.peerDueMs = engine.nowMs;
-  markAllDirty(engine);
 }
 
 /**

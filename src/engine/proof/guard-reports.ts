@@ -18,7 +18,7 @@
  *    state.
  *
  * A service that can be suspended is reported as `suspended` instead, and later as `resumed` or
- * `ended`. `markDirty` makes the engine review a service.
+ * `ended`.
  *
  * News reaches the engine in two ways. *Live* news comes over the connection to the guard. *Saved*
  * news comes from the notes that the guard left before this daemon started, and has a `date`.
@@ -28,10 +28,9 @@ import type {GuardNews, GuardReport} from '../../guard/types.ts';
 import type {Cause} from '../../base/common/words.ts';
 import {cause, notice, record} from '../../state/emit.ts';
 import type {ServiceRuntime} from '../../state/service.ts';
-import {dateOf, markDirty, type Engine} from '../../state/state.ts';
+import {dateOf, type Engine} from '../../state/state.ts';
 import {onRecovered} from './recovered.ts';
 import {mayRunAndBeTakenOver} from './takeover-risk.ts';
-import {willSuspend} from './guard-abilities.ts';
 
 type Report<Kind extends GuardReport['kind']> = GuardReport & {readonly kind: Kind};
 
@@ -44,10 +43,7 @@ export function onGuard(engine: Engine, report: GuardReport): void {
   if (report.kind === 'kill-targets') {
     const service = engine.byName.get(report.service);
     if (service === undefined || !guard.deadlines.has(report.service)) return;
-    // The new targets can change whether the service can be suspended, so test that first.
-    const wouldSuspend = willSuspend(engine, service);
     guard.measured.set(report.service, report);
-    if (wouldSuspend || service.lease.suspension !== null) markDirty(engine, service);
     guard.changed.add(report.service);
     return;
   }
@@ -166,7 +162,6 @@ function noteEnforcement(
   endMs: number,
 ): void {
   const {guard} = engine;
-  markDirty(engine, service);
   guard.changed.add(name);
   if (kind !== 'unplugged' && service.state !== 'FROZEN_START') guard.doomed.add(name);
   if (kind === 'stopping') return;
@@ -182,7 +177,6 @@ function noteSuspended(engine: Engine, service: ServiceRuntime, endMs: number): 
   // Discard a running check, because it may have seen the service half suspended.
   service.probes.follow('discard');
   engine.guard.changed.add(service.config.name);
-  markDirty(engine, service);
 }
 
 /**
@@ -192,7 +186,6 @@ function noteSuspended(engine: Engine, service: ServiceRuntime, endMs: number): 
 function noteResumed(engine: Engine, service: ServiceRuntime): void {
   service.probes.follow('discard');
   service.probes.planAt(engine.nowMs);
-  markDirty(engine, service);
 }
 
 /** Returns the reason code and the message for an action of the guard. */

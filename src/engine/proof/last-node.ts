@@ -27,7 +27,7 @@ import {remember} from '../../ownership/epoch.ts';
 import {isDown} from '../../state/claims.ts';
 import {cause, notice, record} from '../../state/emit.ts';
 import {isAlive, type PeerRuntime} from '../../state/peer.ts';
-import {markAllDirty, type Engine} from '../../state/state.ts';
+import type {Engine} from '../../state/state.ts';
 
 /**
  * Begins or ends the extended lease. The engine calls this in each step, before anything reads this
@@ -58,7 +58,6 @@ export function endLastLease(engine: Engine): void {
   if (engine.lastLease === null) return;
   engine.lastLease = null;
   engine.guard.needsFullUpdate = true;
-  markAllDirty(engine);
   notify(engine, 'the lease of this node has its ordinary length again');
 }
 

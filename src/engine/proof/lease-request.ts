@@ -10,7 +10,7 @@
 
 import type {ArbiterQuestion} from '../../arbitration/arbiter.ts';
 import {isExcludedAsDead} from '../../ownership/quorum.ts';
-import {markAllDirty, type Engine} from '../../state/state.ts';
+import type {Engine} from '../../state/state.ts';
 
 /**
  * Removes from `unaware` the peers and disks that have received our request. The engine calls this
@@ -47,7 +47,6 @@ function hasReceivedRequest(engine: Engine, id: string): boolean {
 export function noteRequestStored(engine: Engine, id: string): void {
   if (engine.ownLease.isShort || !engine.ownLease.unaware.delete(id)) return;
   engine.guard.needsFullUpdate = true;
-  markAllDirty(engine);
 }
 
 /**

@@ -4,7 +4,7 @@
  */
 
 import type {PingConfig} from '../../config/types.ts';
-import {markAllDirty, type Engine} from '../../state/state.ts';
+import type {Engine} from '../../state/state.ts';
 import type {Input} from '../../state/inputs.ts';
 import type {PingView} from '../../state/view-protection.ts';
 import {answeringTargets, pingReachable, replyAgeMs} from '../../state/ping.ts';
@@ -28,7 +28,6 @@ export function onPinged(engine: Engine, input: Input & {readonly type: 'pinged'
   const reachable = pingReachable(engine);
   if (reachable === ping.reachable) return;
   ping.reachable = reachable;
-  markAllDirty(engine);
 }
 
 /** Returns the state of the ping targets for `ha status`, or null if this node has none. */

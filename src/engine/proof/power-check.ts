@@ -34,7 +34,7 @@ import {isAlive, type PeerRuntime} from '../../state/peer.ts';
 import type {FenceTest, PowerCheck} from '../../state/peer-fencing.ts';
 import {noteCall, onOwnPower, timeOwnDevice} from './call-times.ts';
 import {errorOf, onTested} from './fence-test.ts';
-import {markAllDirty, type Engine} from '../../state/state.ts';
+import type {Engine} from '../../state/state.ts';
 
 /**
  * The intervals between two readings, in ms. `earlyMs` applies within the dead time, `eagerMs` to
@@ -231,7 +231,6 @@ export function noteOff(
   fence.isSilentSincePowerOff = false;
   fence.sinceMs = proof.reportedBy === null ? engine.nowMs : proof.begunMs;
   engine.peerDueMs = engine.nowMs;
-  markAllDirty(engine);
 }
 
 /**

@@ -18,7 +18,7 @@ import type {StoredCopies} from '../../arbitration/arbiter.ts';
 import {isLeasedByMajority} from '../../config/times/inequalities.ts';
 import {settleDoubts} from '../../ownership/doubts.ts';
 import type {ServiceRuntime} from '../../state/service.ts';
-import {markDirty, type Engine} from '../../state/state.ts';
+import type {Engine} from '../../state/state.ts';
 
 /**
  * The size limit for all records in our witness entry. A request to the witness is limited to 32 KB
@@ -27,18 +27,13 @@ import {markDirty, type Engine} from '../../state/state.ts';
 const entryCharsMax = 12_000;
 
 /**
- * Re-evaluates the services that are waiting for a record to be stored or read. Call this after
- * each access to a heartbeat disk or the witness.
+ * Ends the doubts about nodes that are off or shut down, while their stored reports can still be
+ * read. A *doubt* is the suspicion that a peer has a newer record than ours. Call this after each
+ * access to a heartbeat disk or the witness.
  */
-export function wakeServicesAwaitingRecords(engine: Engine): void {
+export function settleAllDoubts(engine: Engine): void {
   for (const service of engine.services) {
-    const {copies, waiting} = service;
-    // A *doubt* is the suspicion that a peer has a newer record than ours. End the doubts about
-    // nodes that are off or shut down, while their stored reports can still be read.
-    if (copies.sent !== null) settleDoubts(engine, service);
-    // `copy-unheard` means that a start is waiting because of such a doubt.
-    if (copies.sent?.stored === 'no' || waiting?.reason === 'copy-unheard')
-      markDirty(engine, service);
+    if (service.copies.sent !== null) settleDoubts(engine, service);
   }
 }
 

@@ -16,7 +16,7 @@ import type {WatchdogReport} from '../../arbitration/watchdog.ts';
 import {feedSlackMs} from '../../config/times/inequalities.ts';
 import type {Cause} from '../../base/common/words.ts';
 import {cause, notice, record} from '../../state/emit.ts';
-import {markAllDirty, type Engine} from '../../state/state.ts';
+import type {Engine} from '../../state/state.ts';
 import {isWatchdogNeeded} from './watchdog.ts';
 
 /** The pause before the next attempt to open the watchdog device after a failure. */
@@ -64,7 +64,6 @@ export function onWatchdog(engine: Engine, report: WatchdogReport): void {
     }
   }
   engine.announce = true;
-  markAllDirty(engine);
 }
 
 /** Accepts a newly armed watchdog, or disarms it again if its timeout is dangerously short. */

@@ -43,15 +43,29 @@ function searchLeadMs(config: ClusterConfig): number {
 }
 
 /**
- * Sends an expectation to the service's drivers if a start here is likely, and repeats it while
- * that remains so. An expectation is never withdrawn, but expires after `expectationLifetimeMs`.
+ * Sends the expectations that have become due, and repeats those that still apply. Call this at
+ * each heartbeat, and at `expectDueMs`.
  */
-export function announceLikelyStart(engine: Engine, service: ServiceRuntime): void {
+export function repeatLikelyStarts(engine: Engine): void {
+  for (const service of engine.services) announceLikelyStart(engine, service, true);
+}
+
+/**
+ * Sends an expectation to the service's drivers if a start here has become likely. With `repeats`,
+ * an unchanged expectation is sent again. An expectation is never withdrawn, but expires after
+ * `expectationLifetimeMs`.
+ */
+export function announceLikelyStart(
+  engine: Engine,
+  service: ServiceRuntime,
+  repeats = false,
+): void {
   const {ready, config} = service;
   const found = hasAddress(config) ? expectationOf(engine, service) : null;
   const last = ready.expected;
   // Skip the message if the same expectation was sent recently. `againMs` is when it is due again.
-  const isSent = last !== null && last.holder === found?.holder && engine.nowMs < last.againMs;
+  const isSame = last !== null && last.holder === found?.holder;
+  const isSent = isSame && (!repeats || engine.nowMs < last.againMs);
   if (found === null) ready.expected = null;
   if (found === null || isSent) return;
   ready.expected = {...found, againMs: engine.nowMs + engine.config.timing.beatMs / 2};

@@ -124,5 +124,4 @@ export function onPeerChecks(
   if (service === undefined || known === undefined) return;
   const checks = report.checks.map((one) => ({...one, detail: saidBy(report.node, one.detail)}));
   service.ready.heard.set(report.node, {...known, checks, atMs: engine.nowMs});
-  markDirty(engine, service);
 }

@@ -24,7 +24,7 @@ import {isUntilCleared} from '../../state/facts.ts';
 import {isAlive} from '../../state/peer.ts';
 import {withCheckResult, type Question} from '../../state/readiness.ts';
 import type {ServiceRuntime} from '../../state/service.ts';
-import {markDirty, type Engine} from '../../state/state.ts';
+import type {Engine} from '../../state/state.ts';
 import {isVacant} from '../../base/common/roles.ts';
 import {setFailureMark} from '../service/failed-start.ts';
 
@@ -136,7 +136,6 @@ export function onReadyResult(
   if (service === undefined || asked === null) return;
   const {ready} = service;
   ready.asked = null;
-  markDirty(engine, service);
   // A start or stop has begun since the round began, so its results are out of date.
   if (asked.planCount !== service.planCount) return;
   if (asked.only !== null) return onObstacleChecked(service, input.checks);

@@ -21,7 +21,7 @@ import {mayLiveUnseen} from '../../failover/plan.ts';
 import type {ResourceProbe, ServiceProbe} from '../../failover/types.ts';
 import {persistChanged} from '../../state/emit.ts';
 import type {ServiceRuntime} from '../../state/service.ts';
-import {markDirty, type Engine} from '../../state/state.ts';
+import type {Engine} from '../../state/state.ts';
 import {itemOf} from '../inventory/items.ts';
 import {dueMsOf, isRunning} from '../service/check-times.ts';
 import {setFailureMark} from '../service/failed-start.ts';
@@ -47,7 +47,6 @@ export function onProcessEnded(
   if (intervalOf(service.config, resource) === 0) return;
   if (isRunning(service)) service.checks.set(news.rid, {...known, againMs: engine.nowMs});
   else service.probes.planAt(engine.nowMs);
-  markDirty(engine, service);
 }
 
 /** Begins a round of the checks that are due, if there are any. */

@@ -17,7 +17,7 @@ import {recoveryGrounds} from '../service/permits.ts';
 import {brokenAndHungResources, probeDiscardingRunning, runPlan} from '../service/plans.ts';
 import type {ServiceRuntime} from '../../state/service.ts';
 import type {SidePlan} from '../../state/running-plans.ts';
-import {markDirty, type Engine} from '../../state/state.ts';
+import type {Engine} from '../../state/state.ts';
 import type {Answer} from '../../state/commands.ts';
 import type {Permit} from '../../ownership/permit.ts';
 import {rolesToSend} from '../../state/roles.ts';
@@ -119,7 +119,6 @@ export function endSidePlan(engine: Engine, service: ServiceRuntime, ended: Side
   });
   persistChanged(engine, service);
   probeDiscardingRunning(engine, service);
-  markDirty(engine, service);
 }
 
 /** A side action that has ended, with its outcome and the reason to record in the journal. */

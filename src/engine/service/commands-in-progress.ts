@@ -108,15 +108,3 @@ export function withdrawStart(service: ServiceRuntime): void {
   service.pendingStart.end();
   service.freezeAfterStart = null;
 }
-
-/**
- * Makes the engine review each service that has a command past its deadline, so that the client
- * gets a reply. Called at each heartbeat, because the engine otherwise only reviews services that
- * have changed.
- */
-export function wakeOverdueCommands(engine: Engine): void {
-  for (const {service: name, deadlineMs} of engine.commandsInProgress.values()) {
-    const service = engine.nowMs < deadlineMs ? undefined : engine.byName.get(name);
-    if (service !== undefined) markDirty(engine, service);
-  }
-}

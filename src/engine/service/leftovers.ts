@@ -19,7 +19,7 @@ import type {Cause} from '../../base/common/words.ts';
 import {cause, notice, persistChanged, record} from '../../state/emit.ts';
 import {sendEvent} from './machine.ts';
 import {requestProbe} from './plans.ts';
-import {markDirty, type Engine} from '../../state/state.ts';
+import type {Engine} from '../../state/state.ts';
 import type {LeftoverKind} from '../../state/ports.ts';
 import type {LeftoverRuntime} from '../../state/running-plans.ts';
 import type {ServiceRuntime} from '../../state/service.ts';
@@ -69,7 +69,6 @@ export function onLeftover(engine: Engine, input: Input & {readonly type: 'lefto
   const service = engine.byName.get(input.service);
   const known = service?.leftover ?? null;
   if (service === undefined || known === null) return;
-  markDirty(engine, service);
   if (input.state === 'lingers') {
     noteLingering(engine, service, {...known, state: 'lingers', detail: input.detail});
     return;

@@ -21,9 +21,8 @@ import {noteRetry} from './failed-start.ts';
 import {withdrawStart} from './commands-in-progress.ts';
 import {abortPlan, startPlan} from './plans.ts';
 import {wasStartedHere} from './owed-stop.ts';
-import {wakeRelated} from '../placement/relations.ts';
 import type {ServiceRuntime} from '../../state/service.ts';
-import {markDirty, type Engine} from '../../state/state.ts';
+import type {Engine} from '../../state/state.ts';
 import {StartRequest} from '../../ownership/start-request.ts';
 import type {Permit} from '../../ownership/permit.ts';
 import {propose} from './permits.ts';
@@ -63,7 +62,6 @@ export function sendEvent(engine: Engine, service: ServiceRuntime, event: Servic
   // saves the state.
   if (engine.intents.splice(0).length === 0) persistChanged(engine, service);
   else beginStop(engine, service, from, event.cause);
-  markDirty(engine, service);
   return true;
 }
 
@@ -81,7 +79,6 @@ export function sendProposal(request: StartRequest, reasonFor: (to: ServiceState
   applyTransition(engine, service, {from, to, cause: why});
   if (permit === null) persistChanged(engine, service);
   else startPlan(engine, service, {type: 'start', cause: why, permit});
-  markDirty(engine, service);
 }
 
 /**
@@ -97,7 +94,6 @@ export function sendResume(request: StartRequest, why: Cause): Permit | null {
     to: stateOf(service.actor.getSnapshot()),
     cause: why,
   });
-  markDirty(engine, service);
   return permit;
 }
 
@@ -168,14 +164,13 @@ function updateUncertainState(
   if (from === 'UNKNOWN' && to === 'STOP_FAILED') service.probes.planAt(engine.nowMs);
 }
 
-/** Records and announces the new state, and wakes the services that depend on it. */
+/** Records and announces the new state. */
 function publishTransition(engine: Engine, service: ServiceRuntime, change: Transition): void {
   const {from, to} = change;
   // Update the inventory of the resources that are in use on this node.
   noteState(engine, service, activeStates.includes(from));
   recordTransition(engine, service, change);
   announceService(engine, service);
-  wakeRelated(engine, service.config.name);
   // Mark the new state as not yet sent in a heartbeat, so that the peers must acknowledge it. This
   // is not needed for the change from STARTING to STARTED, because the peers already treat a
   // STARTING service as running.

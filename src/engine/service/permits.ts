@@ -18,13 +18,20 @@ import type {Engine} from '../../state/state.ts';
  */
 export function propose(type: Proposal['type'], request: StartRequest): Permit | null {
   const {engine, service} = request;
+  const wasAnnounced = service.state === 'START_READY';
   service.actor.send({type, request});
   const {status, error} = service.actor.getSnapshot();
   // XState catches an exception in a transition guard. Rethrow it, because a bug in a start rule
   // must terminate the daemon like any other bug in the engine.
   if (status === 'error') throw error;
   // The rule `entitled` refuses a start if this node lacks its lease.
-  if (request.refusal?.rule === 'entitled') service.lease.noteMissing(engine.nowMs);
+  if (request.refusal?.rule === 'entitled') {
+    const {nowMs, config} = engine;
+    service.lease.noteMissing(nowMs);
+    // A withdrawn announcement counts like a stop. Otherwise a node whose lease comes and goes
+    // would announce its start again and again, and keep the other nodes from starting.
+    if (wasAnnounced) service.lease.noteStopped({nowMs, deadMs: config.timing.deadMs});
+  }
   const [intent] = engine.intents.splice(0);
   return intent?.type === 'start' ? issuePermit(request, intent.scope) : null;
 }

@@ -85,7 +85,6 @@ export function noteReprobed(engine: Engine, service: ServiceRuntime): void {
   if (service.reprobe.owed === null) return;
   service.reprobe.noteProbed();
   announceRequests(engine, service);
-  markDirty(engine, service);
 }
 
 /**

@@ -25,7 +25,7 @@ import type {ServiceProbe} from '../../failover/types.ts';
 import type {Feed} from '../../state/copies.ts';
 import {isAlive} from '../../state/peer.ts';
 import type {ServiceRuntime} from '../../state/service.ts';
-import {claimOf, markDirty, type Engine} from '../../state/state.ts';
+import {claimOf, type Engine} from '../../state/state.ts';
 import {otherNodes} from '../proof/copy-reports.ts';
 import {copyingOf, isReachable, isNodeDown} from './replication-status.ts';
 
@@ -74,7 +74,6 @@ export function onCopied(engine: Engine, copied: Copied): void {
   const {copies} = reports.get(copied.rid) ?? service.replica.record;
   reports.set(copied.rid, allOf([...new Set([...copies, copied.to])]));
   if (start !== null) start.successors = start.successors.filter((node) => node !== copied.to);
-  markDirty(engine, service);
 }
 
 /**

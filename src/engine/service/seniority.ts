@@ -19,6 +19,7 @@ import {hasRoles} from '../../base/common/roles.ts';
 import {leasesOf} from '../../config/times/inequalities.ts';
 import {traitsOf} from '../../drivers/traits.ts';
 import type {TurnEvidence} from '../../ownership/evidence.ts';
+import type {NodeLease} from '../../ownership/node-lease.ts';
 import {isAlive, type PeerClaim, type PeerRuntime} from '../../state/peer.ts';
 import type {ServiceRuntime} from '../../state/service.ts';
 import type {Engine} from '../../state/state.ts';
@@ -30,6 +31,18 @@ import type {Engine} from '../../state/state.ts';
 export function noteAbsence(engine: Engine, service: ServiceRuntime, reading: TurnEvidence): void {
   if (service.state !== 'STARTED' || !toleratesSplitBrain(service)) service.wasAway = false;
   else if (mayHaveLostClients(engine, service, reading)) service.wasAway = true;
+}
+
+/** Returns when a lease that is not renewed will forfeit this node's seniority, or Infinity. */
+export function absenceDueMs(
+  engine: Engine,
+  service: ServiceRuntime,
+  nodeLease: NodeLease,
+): number {
+  const isSeniorSoFar =
+    service.state === 'STARTED' && !service.wasAway && toleratesSplitBrain(service);
+  const hasLeases = isSeniorSoFar && leasesOf(engine.config).length > 0;
+  return hasLeases ? nodeLease.stopBeginsMs(service) : Infinity;
 }
 
 /**

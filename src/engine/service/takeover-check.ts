@@ -30,29 +30,49 @@ const leaseWaits: readonly unknown[] = ['disk-wait', 'arbiter-wait', 'quorum-wai
 
 /**
  * Begins the check when the owner's heartbeats are overdue, and notes when the check is complete.
- * Call this at each heartbeat, and before a start is proposed.
+ * Call this before a start is proposed.
  */
 export function tendTakeoverCheck(engine: Engine, service: ServiceRuntime): void {
-  const {reprobe, config, waiting, waitUntilMs} = service;
+  const {reprobe, config} = service;
   const owner = departingOwner(engine, service);
   if (owner === null) return reprobe.noteTakeoverCheck(null);
-  if (reprobe.takeoverCheck === null) {
-    if (config.orchestrate === 'ha') beginTakeoverCheck(engine, service, owner);
-    return;
-  }
+  const isFirst = reprobe.takeoverCheck === null && config.orchestrate === 'ha';
+  if (isFirst || engine.nowMs >= takeoverCheckDueMs(engine, service))
+    beginTakeoverCheck(engine, service, owner);
+  if (reprobe.takeoverCheck !== 'open') return;
   const isAnswered = (peer: PeerRuntime): boolean => peer === owner || hasProbed(service, peer);
-  if (reprobe.takeoverCheck === 'open') {
-    // `owed` is null once this node has run its own probe.
-    const isDone = reprobe.owed === null && livingPeers(engine, service).every(isAnswered);
-    if (isDone)
-      reprobe.noteTakeoverCheck(engine.nowMs + validDeadTimes * engine.config.timing.deadMs);
-    return;
+  // `owed` is null once this node has run its own probe.
+  if (reprobe.owed === null && livingPeers(engine, service).every(isAnswered))
+    reprobe.noteTakeoverCheck(engine.nowMs + validDeadTimes * engine.config.timing.deadMs);
+}
+
+/**
+ * Returns when a completed check must be repeated, or Infinity if it need not be. A long lease
+ * outlasts the first check, so the check is repeated shortly before the lease ends.
+ */
+export function takeoverCheckDueMs(engine: Engine, service: ServiceRuntime): number {
+  const {takeoverCheck} = service.reprobe;
+  if (typeof takeoverCheck !== 'number') return Infinity;
+  const endMs = leaseWaits.includes(service.waiting?.reason) ? service.waitUntilMs : null;
+  return endMs !== null && endMs > takeoverCheck ? endMs - engine.config.timing.deadMs : Infinity;
+}
+
+/**
+ * Notes which peers are overdue, and advances the checks of all services. Call this at each
+ * heartbeat.
+ */
+export function tendTakeoverChecks(engine: Engine): void {
+  for (const peer of engine.peers.values()) peer.isOverdue = isOverdue(engine, peer);
+  for (const service of engine.services) tendTakeoverCheck(engine, service);
+}
+
+/** Ends the checks for a peer's services if its heartbeats are no longer overdue. */
+export function endChecksIfBack(engine: Engine, peer: PeerRuntime): void {
+  if (!peer.isOverdue || isOverdue(engine, peer)) return;
+  peer.isOverdue = false;
+  for (const service of engine.services) {
+    if (departingOwner(engine, service) === null) service.reprobe.noteTakeoverCheck(null);
   }
-  // If the owner's lease outlasts the result of the check, repeat the check shortly before the
-  // lease ends.
-  const endMs = leaseWaits.includes(waiting?.reason) ? (waitUntilMs ?? Infinity) : Infinity;
-  const isNear = endMs - engine.nowMs < engine.config.timing.deadMs;
-  if (isNear && endMs > reprobe.takeoverCheck) beginTakeoverCheck(engine, service, owner);
 }
 
 /**
@@ -99,9 +119,7 @@ function departingOwner(engine: Engine, service: ServiceRuntime): PeerRuntime | 
   if (peer === undefined) return null;
   // `keepingUntilMs` is set if the peer's daemon exits but leaves its services running.
   const isLeaving = peer.leaving && peer.keepingUntilMs === null;
-  return (isLeaving || !isAlive(peer) || isOverdue(engine, peer)) && !hasRoles(config)
-    ? peer
-    : null;
+  return (isLeaving || !isAlive(peer) || peer.isOverdue) && !hasRoles(config) ? peer : null;
 }
 
 /**

@@ -17,7 +17,7 @@ import {updateClientReachOf} from '../placement/client-reach.ts';
 import {announceService} from '../../state/claims.ts';
 import {cause, notice} from '../../state/emit.ts';
 import type {ServiceRuntime} from '../../state/service.ts';
-import {markDirty, type Engine} from '../../state/state.ts';
+import type {Engine} from '../../state/state.ts';
 import {trackFault, unansweredCheck, type CheckRuntime, type Run} from '../../state/tracking.ts';
 import type {RunCommand} from '../../state/effects.ts';
 import {sendEvent} from './machine.ts';
@@ -86,7 +86,6 @@ export function onCheckResult(
     const known = service.tracking.checks.get(check.id);
     if (known?.run?.id !== id) continue;
     known.run = null;
-    markDirty(engine, service);
     // While a check keeps failing, show its latest error.
     if (typeof known.fault === 'string') known.fault = fault ?? known.fault;
     if (!changesVerdict(service, {check, known, fault})) return;

@@ -15,6 +15,7 @@
  * the separate process that suspends or kills a service when this node's lease expires.
  */
 
+import {absenceDueMs} from '../service/seniority.ts';
 import {isAcross} from '../../config/times/sites.ts';
 import type {ServiceState} from '../../base/common/words.ts';
 import {enforceAffinity} from '../service/affinity.ts';
@@ -29,7 +30,7 @@ import {followClients} from '../service/follow-clients.ts';
 import {endHandOver, cancelHandOverAndRestart} from '../service/hand-over.ts';
 import {keepFormerNodes} from '../service/former-nodes.ts';
 import {reprobeDueMs, tendReprobe} from '../service/probe-freshness.ts';
-import {tendTakeoverCheck} from '../service/takeover-check.ts';
+import {takeoverCheckDueMs, tendTakeoverCheck} from '../service/takeover-check.ts';
 import {sendEvent} from '../service/machine.ts';
 import {peerRunningService} from '../service/whereabouts.ts';
 import {replyToFinishedCommands} from '../service/command-outcomes.ts';
@@ -364,8 +365,10 @@ export function serviceDueMs(
     service.failback.reviewMs ?? Infinity,
     readyDueMs(service),
     reprobeDueMs(service),
+    takeoverCheckDueMs(engine, service),
     conflictDueMs(engine, service),
     trackingDueMs(service),
+    absenceDueMs(engine, service, nodeLease),
   );
   // A service that runs on a lease must also be evaluated when its stop has to begin.
   const needsLease =

@@ -9,11 +9,11 @@
 
 import {noteSlotsRead} from '../../ownership/slot-trust.ts';
 import {cause, notice, record} from '../../state/emit.ts';
-import {markAllDirty, markDirty, type Engine} from '../../state/state.ts';
+import type {Engine} from '../../state/state.ts';
 import type {DiskAccess} from '../../state/medium-trust.ts';
 import {checkDiskAccess} from '../media/disk-access.ts';
 import {expirePeerOnDisks} from '../proof/check-for-request.ts';
-import {wakeServicesAwaitingRecords} from '../proof/stored-records.ts';
+import {settleAllDoubts} from '../proof/stored-records.ts';
 import {noteSlotWritten} from '../proof/last-node.ts';
 import {refreshPeer} from './peer-state.ts';
 
@@ -41,9 +41,9 @@ export function onDiskState(engine: Engine, input: DiskAccess): void {
       if (input.issuedMs >= (medium.writeMs ?? Infinity))
         medium.readSequence = medium.writeSequence!;
       noteSlotsRead(engine, input.disk, input.issuedMs);
-      wakeServicesAwaitingDisk(engine);
+      refreshPeersAfterRead(engine);
     }
-    wakeServicesAwaitingRecords(engine);
+    settleAllDoubts(engine);
   }
   medium.faults[input.action] = accessFault;
   // A disk that can be read but not written is faulty, whichever result came last.
@@ -54,25 +54,17 @@ export function onDiskState(engine: Engine, input: DiskAccess): void {
   const why = cause('disk-unreadable', `${input.disk}: ${fault ?? 'working again'}`);
   record(engine, {kind: 'link', service: null, cause: why, data: {disk: input.disk, fault}});
   notice(engine, fault === null ? 'info' : 'warning', null, why);
-  markAllDirty(engine);
 }
 
 /**
- * Updates the peers' states after a read of a heartbeat disk, and queues the services that wait for
- * a takeover or are suspended (paused because our lease has expired). The new data may show that a
- * peer's lease has expired.
+ * Updates the peers' states after a read of a heartbeat disk. The new data may show that a peer's
+ * lease has expired.
  */
-function wakeServicesAwaitingDisk(engine: Engine): void {
+function refreshPeersAfterRead(engine: Engine): void {
   for (const peer of engine.peers.values()) {
     // Update the peer's state if this read may end its dead time early. That is so if its short
     // lease is over, or if a fence device has reported it as off (`isSilentSincePowerOff`).
     if (expirePeerOnDisks(engine, peer) || peer.fence.isSilentSincePowerOff)
       refreshPeer(engine, peer);
-  }
-  for (const service of engine.services) {
-    const reason = service.waiting?.reason;
-    const waits = reason === 'disk-wait' || reason === 'disk-unreadable' || reason === 'fencing';
-    const isClaiming = service.state === 'START_READY';
-    if (waits || isClaiming || service.lease.suspension !== null) markDirty(engine, service);
   }
 }

@@ -17,7 +17,7 @@
  *
  * For example, node1 announces in its heartbeat 40 that it is about to start `web` (START_READY).
  * node2 answers with its heartbeat 17, which lists 40 in `heard`. In step 3, node1 stores that
- * acknowledgement and queues `web` for evaluation (`markDirty`), so that the start can proceed.
+ * acknowledgement and queues `web` for evaluation (affected.ts), so that the start can proceed.
  * When node2's heartbeat 16 later arrives over a slower link, step 4 ignores it.
  *
  * A heartbeat is *current* if it acknowledges a heartbeat of this daemon, which proves that it was
@@ -38,7 +38,7 @@ import {hearOff} from '../proof/reported-off.ts';
 import {keptUntilMs, rememberPeer} from './peer-memory.ts';
 import {forgetReach} from '../placement/client-reach.ts';
 import type {PeerRuntime} from '../../state/peer.ts';
-import {markAllDirty, markDirty, type Engine} from '../../state/state.ts';
+import type {Engine} from '../../state/state.ts';
 import {expectSlots, forgetPeerWritesSeen, notePeerWriteSeen} from '../../ownership/slot-trust.ts';
 import {
   noteHeardByOther,
@@ -128,11 +128,9 @@ export function onSlot(
   refreshPeer(engine, peer);
 }
 
-/** Notes whether another machine uses this node's name. A change re-evaluates every service. */
+/** Notes whether another machine uses this node's name. */
 export function refreshDuplicate(engine: Engine): void {
-  const isDuplicate = engine.peerView.isDuplicate(engine.nowMs);
-  if (isDuplicate !== engine.duplicateNode) markAllDirty(engine);
-  engine.duplicateNode = isDuplicate;
+  engine.duplicateNode = engine.peerView.isDuplicate(engine.nowMs);
 }
 
 /**
@@ -207,7 +205,6 @@ function beginIncarnation(engine: Engine, peer: PeerRuntime, incarnation: number
     verdicts.delete(peer.name);
     reprobe.forget(peer.name);
   }
-  markAllDirty(engine);
   // The other daemon was restarted and knows nothing about our services. So our states are sent at
   // once.
   engine.announce = true;
@@ -243,23 +240,11 @@ function noteThirdNodeReports(engine: Engine, peer: PeerRuntime, heard: readonly
   }
 }
 
-/**
- * Stores the sequence number of the last heartbeat that the peer has received from us, and wakes
- * the services that are waiting for an acknowledgement.
- */
+/** Stores the sequence number of the last heartbeat that the peer has received from us. */
 function noteAcknowledgement(engine: Engine, peer: PeerRuntime, frame: Frame): void {
   for (const heard of frame.heard) {
     if (heard.peer !== engine.hash || heard.incarnation !== engine.incarnation) continue;
     if (heard.sequence <= peer.ackSequence) continue;
     peer.ackSequence = heard.sequence;
-    for (const service of engine.services) {
-      // A service may be waiting for the acknowledgement of its announced start, for a majority's
-      // reports on the lease, or for the end of a *suspension*, in which it is paused for lack of a
-      // lease.
-      const waits = service.state === 'START_READY' && service.announcement.sequence > 0;
-      if (waits && heard.sequence >= service.announcement.sequence) markDirty(engine, service);
-      const awaitsReport = service.waiting?.reason === 'quorum-wait' && frame.lease !== undefined;
-      if (awaitsReport || service.lease.suspension !== null) markDirty(engine, service);
-    }
   }
 }

@@ -37,7 +37,7 @@ import type {Report} from '../../state/holders.ts';
 import type {ServiceRuntime} from '../../state/service.ts';
 import {unguardedOn} from '../../state/guard.ts';
 import {hearKeeps} from '../placement/parents-down.ts';
-import {markAllDirty, markDirty, type Engine} from '../../state/state.ts';
+import {markDirty, type Engine} from '../../state/state.ts';
 import {cedeOwnership} from '../../ownership/epoch.ts';
 import {noteCleanShutdown} from '../../ownership/endings.ts';
 import {hearConfig} from '../change/change.ts';
@@ -50,13 +50,6 @@ export function applyNodeFlags(engine: Engine, peer: PeerRuntime, received: Rece
   const {frame} = received;
   const {flags} = frame;
   const leaving = flags.leaving || flags.keeping;
-  const isUnchanged =
-    peer.frozen === flags.frozen &&
-    peer.drained === flags.drained &&
-    peer.unfit === flags.unfit &&
-    peer.leaving === leaving &&
-    peer.configDigest === digestOf(peer, frame);
-  if (!isUnchanged) markAllDirty(engine);
   const hasFreezeChanged = peer.frozen !== flags.frozen;
   peer.frozen = flags.frozen;
   peer.drained = flags.drained;
@@ -64,10 +57,6 @@ export function applyNodeFlags(engine: Engine, peer: PeerRuntime, received: Rece
   peer.leaving = leaving;
   // `wantAll` asks us to send the states of all our services at once.
   engine.isResendRequested ||= flags.wantAll;
-  // `isPartial` means that our own states do not fit into one heartbeat. A peer's acknowledgement
-  // then does not show that it has them all, so evaluate the services again once it stops asking.
-  const hasNowAllOurStates = peer.lacksClaims && !flags.wantAll;
-  if (hasNowAllOurStates && engine.isPartial) markAllDirty(engine);
   peer.lacksClaims = flags.wantAll;
   peer.decisionAgeMs = frame.decisionAgeMs;
   peer.configDigest = digestOf(peer, frame);
@@ -93,7 +82,6 @@ export function applyNodeFlags(engine: Engine, peer: PeerRuntime, received: Rece
   if (flags.leaving && isCurrentFrame(received)) noteCleanShutdown(engine, peer);
   if (flags.keeping && peer.keepingUntilMs === null) {
     peer.keepingUntilMs = engine.nowMs + Math.min(frame.leaseMs, keepingMsMax);
-    markAllDirty(engine);
   }
 }
 

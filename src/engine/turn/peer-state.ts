@@ -27,10 +27,11 @@ import {forgetJudged} from '../proof/verdict-log.ts';
 import {isAlive, type PeerRuntime} from '../../state/peer.ts';
 import {isReportedOffAndSilent} from '../../state/fences.ts';
 import {countInstances} from '../../state/instances.ts';
-import {heardAgeMs, markAllDirty, type Engine} from '../../state/state.ts';
+import {heardAgeMs, type Engine} from '../../state/state.ts';
 import type {NodeState} from '../../state/view-nodes.ts';
 import {discardStaleShutdown} from '../../ownership/endings.ts';
 import {notePeerConfigMatch} from '../change/change.ts';
+import {endChecksIfBack} from '../service/takeover-check.ts';
 
 /**
  * Determines a peer's state from its links and disks. If the state changes, all services are
@@ -40,11 +41,9 @@ export function refreshPeer(engine: Engine, peer: PeerRuntime): void {
   // After a stall, do not update a peer's state until all queued packets have been read.
   if (engine.stall.isDraining) return;
   discardStaleShutdown(engine, peer);
-  const wasProven = peer.proven;
   const next = nodeStateOf(engine, peer);
   if (peer.proven && !peer.wasEverConnected) peer.wasEverConnected = true;
   if (next === 'alive' || next === 'degraded') notePeerConfigMatch(engine, peer);
-  if (wasProven !== peer.proven) markAllDirty(engine);
   const isYoung = engine.peerView.youngMs(peer.name, engine.nowMs) > 0;
   // `isYoung` means that the peer's daemon has just restarted, and the old daemon could still be
   // running. We do not acknowledge the peer's heartbeats during that period. Once it is over, send
@@ -55,6 +54,7 @@ export function refreshPeer(engine: Engine, peer: PeerRuntime): void {
   // fence device can report a peer as off before its dead time has passed.
   if (next === 'dead' && isAlive(peer)) enterState(engine, peer, 'silent');
   if (next !== peer.state) enterState(engine, peer, next);
+  endChecksIfBack(engine, peer);
 }
 
 /**
@@ -93,7 +93,6 @@ function enterState(engine: Engine, peer: PeerRuntime, next: NodeState): void {
   peer.state = next;
   peer.stateSinceMs = engine.nowMs;
   if (next === 'silent') forgetJudged(peer);
-  markAllDirty(engine);
   const why = cause(stateReason(next, peer), `${peer.name} ${from} -> ${next}`);
   record(engine, {
     kind: 'peer',

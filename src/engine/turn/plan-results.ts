@@ -24,7 +24,7 @@ import {onElectedStartResult} from '../resources/elected.ts';
 import {restEnded} from '../resources/passive-copies.ts';
 import {standbyEnded} from '../resources/standby.ts';
 import type {ServiceRuntime} from '../../state/service.ts';
-import {markDirty, type Engine} from '../../state/state.ts';
+import type {Engine} from '../../state/state.ts';
 import {noteActionResult} from '../service/failed-start.ts';
 import {notePlanEnd} from '../inventory/track-use.ts';
 import {
@@ -133,7 +133,6 @@ export function onPlanResult(
   persistChanged(engine, service);
   // Probe the service again, and discard any probe that began before the action ended.
   probeDiscardingRunning(engine, service);
-  markDirty(engine, service);
 }
 
 /** Handles the result of an action that restarted failed resources in place. */

@@ -48,7 +48,7 @@ import {restoreAddresses} from '../resources/removed-addresses.ts';
 import {onResourceDown} from '../resources/repair.ts';
 import type {ServiceRuntime} from '../../state/service.ts';
 import {isRecoveringFromStall} from './stall.ts';
-import {markDirty, type Engine} from '../../state/state.ts';
+import type {Engine} from '../../state/state.ts';
 import {strayPrimary} from '../resources/stray-primary.ts';
 import {hasRoles} from '../../base/common/roles.ts';
 import {activeStates} from '../../base/common/words.ts';
@@ -94,7 +94,7 @@ export function onProbeResult(
   const probe = updateInventoryAndChecks(engine, service, input.probe);
   if (probe === null) {
     service.probes.planAt(engine.nowMs + Math.max(unclearProbeMs, service.config.monitorMs));
-    return markDirty(engine, service);
+    return;
   }
   service.probe = probe;
   service.probeAtMs = engine.nowMs;
@@ -107,7 +107,6 @@ export function onProbeResult(
   if (service.copies.isInterrupted || awaitsSyncReplica(engine, service)) {
     service.probes.planBy(engine.nowMs + replicaLagProbeMs);
   }
-  markDirty(engine, service);
   if (service.plan === null)
     actUnlessResourcesAreChanging(engine, service, probe, coversAllResources);
 }

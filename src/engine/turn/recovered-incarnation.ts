@@ -8,7 +8,7 @@
  */
 
 import {cause, notice, record} from '../../state/emit.ts';
-import {markAllDirty, type Engine} from '../../state/state.ts';
+import type {Engine} from '../../state/state.ts';
 import {remember} from '../../ownership/epoch.ts';
 
 /**
@@ -32,5 +32,4 @@ export function raiseIncarnationIfBehind(engine: Engine): void {
   for (const peer of engine.peers.values()) peer.ackSequence = 0;
   remember(engine, {life: raised});
   engine.announce = true;
-  markAllDirty(engine);
 }

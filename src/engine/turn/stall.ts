@@ -101,7 +101,6 @@ export function endGraceEarly(engine: Engine): void {
     if (!isAlive(peer) || !peer.complete || !engine.stall.isBefore(peer.ackSequence)) return;
   }
   engine.stall.endGrace(engine.nowMs);
-  markAllDirty(engine);
 }
 
 /**

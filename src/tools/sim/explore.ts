@@ -17,8 +17,14 @@ export interface RunOptions {
   readonly settledStride?: number;
 }
 
-/** Alerts make a run slower by a seventh, so only every tenth seed has them. */
-export const optionsOf = ({seed}: Schedule): RunOptions => ({hasAlerts: seed % 10 === 0});
+/**
+ * Alerts make a run slower by a seventh, so only every tenth seed has them. Rule X3 copies the
+ * engine, so only every fifth seed checks it, and only after some of its steps.
+ */
+export const optionsOf = ({seed}: Schedule): RunOptions => ({
+  hasAlerts: seed % 10 === 0,
+  ...(seed % 5 === 1 && {settledStride: 199}),
+});
 
 /** Runs a simulation until a rule is violated. Returns the violation, or null if there was none. */
 export function runSchedule(schedule: Schedule, options: RunOptions = {}): Violation | null {

@@ -3,6 +3,7 @@
 import {describe, expect, it} from 'vitest';
 import {diskId} from '../../../src/base/common/ids.ts';
 import {byAddition} from '../../../src/base/common/proof.ts';
+import {haveNodeFactsChanged} from '../../../src/engine/turn/node-facts.ts';
 import * as endings from '../../../src/ownership/endings.ts';
 import {isEndingOutdated} from '../../../src/ownership/outdated-endings.ts';
 import {doubtUnheard, hasOtherConfig, isUnmet, refreshSkew} from '../../../src/ownership/skew.ts';
@@ -18,6 +19,7 @@ const byRoot = {node: node2, by: 'root', incarnation: 4, bootId: 'boot'};
 const after =
   (act: (scene: Scene) => unknown) =>
   (scene: Scene): string => {
+    haveNodeFactsChanged(scene.engine);
     act(scene);
     const {engine, peer: other} = scene;
     const words = {
@@ -27,7 +29,7 @@ const after =
       spared: other.graceAfterReturn !== null,
       saved: engine.out.some(({type}) => type === 'persist-node'),
       due: engine.peerDueMs === now,
-      dirty: engine.dirty.length > 0,
+      dirty: haveNodeFactsChanged(engine),
     };
     return Object.entries(words)
       .flatMap(([word, holds]) => (holds ? [word] : []))
@@ -90,8 +92,8 @@ cases(
   [],
   {
     'not if there were none and are none': [''],
-    'if the last one has gone': ['saved', onDisk],
-    'if there is one': ['confirmed saved', confirmed(), onDisk],
+    'if the last one has gone': ['saved dirty', onDisk],
+    'if there is one': ['confirmed saved dirty', confirmed(), onDisk],
   },
 );
 
@@ -124,7 +126,7 @@ cases(
   [],
   {
     'while it is the last report': ['left', left()],
-    'not beside a second machine': ['', left(), heard({hadStranger: true})],
+    'not beside a second machine': ['dirty', left(), heard({hadStranger: true})],
     'not if there was none': [''],
     'not for a new daemon': [
       '',

@@ -4,6 +4,7 @@ import {describe, expect, it} from 'vitest';
 import type {ActionPlan} from '../../../src/failover/types.ts';
 import {rulesOf} from '../../../src/fsm/service-machine.ts';
 import type {PermitScope, Rule} from '../../../src/fsm/types.ts';
+import {haveNodeFactsChanged} from '../../../src/engine/turn/node-facts.ts';
 import * as epoch from '../../../src/ownership/epoch.ts';
 import {checkInvariants} from '../../../src/ownership/invariants.ts';
 import {issuePermit} from '../../../src/ownership/permit.ts';
@@ -256,9 +257,10 @@ describe('the ownership', () => {
 
   it('of a node is saved and announced', () => {
     const {engine} = sceneOf();
+    haveNodeFactsChanged(engine);
     epoch.setNodeFreezes(engine, {drained: freeze});
     expect(engine.out).toEqual([{type: 'persist-node', facts: having({drained: freeze})}]);
-    expect([engine.announce, engine.dirty.length]).toEqual([true, 1]);
+    expect([engine.announce, haveNodeFactsChanged(engine)]).toEqual([true, true]);
   });
 });
 
