@@ -21,12 +21,37 @@
  * If the network returns before node2 has taken over, the same processes continue. Otherwise they
  * are killed without running again.
  *
- * A deadline with the scope `addresses` belongs to a service without a lease, and only removes its
- * IP addresses. The other scope is `service`.
+ * A service's *class* is a setting, whereas a deadline's *scope* says what the guard acts on. A
+ * service of class `address` has no lease, so its deadline has the scope `addresses`, and the guard
+ * only removes its IP addresses. The deadline of a leased service has the scope `service`.
+ *
+ * As an example of the times, take a suspension that begins punctually at `endMs` = 10,000, with
+ * `suspendMs` = 60,000:
+ * - At 10,000 the guard begins to pause the processes.
+ * - At 10,300 (`#pauseDueMs`) it kills them if they have not all paused.
+ * - At 10,600 (`#resetMs`) it resets the node if anything has survived that kill.
+ * - At 70,000 (`#giveUpMs`) it kills a service that did pause but was never resumed. The reset then
+ *   follows at 70,400 if anything is left.
+ *
+ * After a stall:
+ * 1. `Guard.tick` notices that it runs more than `stalledMs` late, and records the time in
+ *    `wokeMs`.
+ * 2. If all other nodes are off, a stop or kill that is due waits up to `watcherGraceMs` for the
+ *    lease watcher to postpone the deadline (`awaitLeaseWatcher`).
+ * 3. If the deadline has passed and the guard woke less than `watcherGraceMs` ago, it pauses what
+ *    it can, even of a service that it would normally kill. A service that is being stopped or was
+ *    taken over is still killed at once (`#atDeadline`).
+ * 4. If that pause begins more than `lastStepsMs` after the deadline, another node may already run
+ *    the service. The daemon then gets `takeoverInquiryMs` to find out, before the guard kills a
+ *    service that cannot stay suspended.
+ * 5. A deadline with the scope `addresses` skips steps 2 to 4. If it was missed, the daemon gets
+ *    `addressGraceMs`, once, to postpone it.
  *
  * Terms:
  * - A *kill target* lists the processes and addresses of one resource. It is complete (`isWhole`)
- *   if killing these leaves nothing of the resource running.
+ *   if killing these leaves nothing of the resource running. The daemon obtains the kill targets
+ *   from its drivers and sends them to the guard (kill-target-book.ts). A new daemon starts without
+ *   them, so its backup guard, and any guard that it launches, has none at first.
  * - A *stall* is a time in which the guard did not run, for example in a paused virtual machine.
  * - The *lease watcher* is a helper process that postpones the deadlines while all other nodes are
  *   off.
@@ -134,8 +159,9 @@ export class DeadlineEnforcer {
   }
 
   /**
-   * True if some part of the service may still run, and the deadline is the end of a lease (scope
-   * `service`). The other scope, `addresses`, only requires that the IP addresses are removed.
+   * True if the deadline is the end of a lease (scope `service`), and the service is neither
+   * completely suspended nor finished with. `Guard.toSave` saves these deadlines, so that they are
+   * still enforced if both the guard and the daemon die.
    */
   get isPendingLease(): boolean {
     const isSuspended = this.#phase === 'suspended' && this.#suspension!.hasTakenEffect;
@@ -147,13 +173,24 @@ export class DeadlineEnforcer {
     return this.#phase === 'stopping' || this.#phase === 'tried';
   }
 
-  /** The deadline if it may still lead to a reset, else Infinity. */
+  /**
+   * The deadline from which the guard process computes its kernel timer, or Infinity if this
+   * service needs no timer. That timer resets the node if the guard hangs in a system call
+   * (`#withResetTimer` in process.ts).
+   *
+   * This differs from `isPendingLease` while a completely suspended service is being killed or is
+   * about to resume. Its deadline must then be saved again, but it needs no timer, because its
+   * processes are still paused.
+   */
   get resettableMs(): number {
     const isSafe = this.isOver || this.#suspension?.hasTakenEffect === true;
     return this.#deadline.scope === 'service' && !isSafe ? this.endMs : Infinity;
   }
 
-  /** The deadline and its state, as they are reported to a new daemon. */
+  /**
+   * The deadline and its state. A new daemon that connects to a running guard receives these
+   * through `Guard.pendingDeadlines`, and so learns which services the guard has already acted on.
+   */
   get found(): PendingDeadline {
     return {
       service: this.#service,
@@ -210,8 +247,10 @@ export class DeadlineEnforcer {
   }
 
   /**
-   * Postpones the deadline to `untilMs`, the time before which the lease watcher has ruled out a
-   * takeover. This also moves a deadline that has already passed, unless the guard has acted on it.
+   * Applies the extension that the caller has stored in `noTakeoverBeforeMs` of the shared state.
+   * `untilMs` is the time before which the lease watcher has just ruled out a takeover, and serves
+   * only to skip a deadline that is already that late. This also moves a deadline that has already
+   * passed, unless the guard has acted on it.
    */
   extendByWatcher(untilMs: number): void {
     if (!this.#hasNotActed || this.endMs >= untilMs) return;
@@ -220,9 +259,10 @@ export class DeadlineEnforcer {
   }
 
   /**
-   * Postpones the deadline after the guard's request for a longer lease, which completed at `atMs`.
-   * A request that completed after the deadline does not count, because another node may by then
-   * have looked for it, found none, and taken over.
+   * Applies the extension that the caller has stored in `grantedMs` of the shared state, after the
+   * guard's request for the long lease completed at `atMs`. A request that completed after the
+   * deadline does not count, because another node may by then have looked for it, found none, and
+   * taken over.
    */
   extendByLeaseRequest(atMs: number): void {
     if (this.#hasNotActed && atMs < this.endMs)
@@ -242,7 +282,11 @@ export class DeadlineEnforcer {
 
   /**
    * Delays the guard's action after a stall, so that the lease watcher can report first. A deadline
-   * that has not passed yet is still met. An earlier delay is renewed only if `isAgain` is true.
+   * that has not passed yet is still met.
+   *
+   * An earlier delay is renewed only if `isAgain` is true. The caller sets it if this stall lasted
+   * longer than `watcherGraceMs`, so that it may have used up the whole delay, and if there have
+   * been at most `stallsMax` stalls since the watcher last postponed the deadlines (guard.ts).
    */
   awaitLeaseWatcher(nowMs: number, isAgain: boolean): void {
     const {scope, stopMs, endMs} = this.#deadline;

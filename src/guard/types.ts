@@ -3,12 +3,25 @@
  * that suspends or stops each service at a deadline, so that none outlives the node's lease. To
  * suspend a service is to pause its processes and remove its IP addresses.
  *
- * With `lease = short`, a healthy node has a short lease, and must request the long lease when it
- * is in trouble. All times are on a monotonic clock.
+ * With `lease = short`, a healthy node has a short lease, which expires within the heartbeat
+ * timeout, so that a takeover after a crash need not wait any longer than that. A node that is
+ * alive but in trouble, for example because a peer's acknowledgement is overdue, requests the long
+ * lease in order to keep its services. The daemon writes that request into its heartbeats, to the
+ * shared disks and to the witness (etcd). If the daemon has exited or is late, the guard writes it
+ * to the disks and the witness instead (lease-request.ts).
  *
- * A service's *class* says which proof a takeover needs. A service of class `address` has no lease,
- * and only loses its IP addresses at its deadline. The *lease watcher* is a helper process of the
- * guard that checks for takeovers while all other nodes are off.
+ * A *proof* is the evidence about a failed node on which a takeover is based, for example that its
+ * lease has expired or that it was fenced. A service's *class* says which proof a takeover needs. A
+ * service of class `address` has no lease, and moves as soon as its node is unreachable. Its
+ * deadline therefore follows from this node's last heartbeat, and comes just before the peers'
+ * heartbeat timeout (`addressesEndMs` in ownership/deadline.ts). At that deadline the service only
+ * loses its IP addresses.
+ *
+ * The *lease watcher* is a helper process of the guard that keeps the services running without a
+ * daemon while all other nodes are off. It has the deadlines postponed for as long as the disks or
+ * the witness show that no other node has returned.
+ *
+ * All times are on a monotonic clock.
  */
 
 import type {KillTarget} from '../base/common/kill-target.ts';

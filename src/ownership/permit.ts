@@ -128,11 +128,15 @@ function groundsFor(stoppedPeers: readonly StoppedPeer[]): Grounds {
 const epochMax = 0xffff_fff0;
 
 /**
- * Returns a lower bound for the service's new epoch after a takeover. If the cluster has a witness
- * (an etcd server), this node first announces the takeover there, by writing a *takeover claim*
- * against each unreachable node in `stoppedPeers`. The bound is the highest etcd revision of these
- * claims, because that revision is higher than the epoch of every earlier start on those nodes.
- * Returns 0 if there is no claim.
+ * Returns a lower bound for the service's new epoch, or 0 if there is none. If the cluster has a
+ * witness (an etcd server), this node writes a *takeover claim* there before it takes over on a
+ * peer's expired lease (`requestTakeoverClaim` in arbiter.ts). This function writes nothing. It
+ * only looks up the claims against the nodes in `stoppedPeers`, and returns their highest etcd
+ * revision.
+ *
+ * A revision can serve as an epoch because etcd increases it with every write, whichever node makes
+ * that write. An earlier takeover that took its epoch from its own claim therefore has a lower
+ * epoch than this one, even if this node has never heard of that takeover.
  */
 function claimRevisionOf(engine: Engine, stoppedPeers: readonly StoppedPeer[]): number {
   const revisions = stoppedPeers.map(
@@ -142,9 +146,16 @@ function claimRevisionOf(engine: Engine, stoppedPeers: readonly StoppedPeer[]): 
 }
 
 /**
- * Returns true if the local replica may lack the latest writes. This is assumed whenever the
- * service last ran on another node that is still reachable, even if no replication fault is known,
- * because replication can fail unnoticed, for example while that node was stopping the service.
+ * Returns true if a reachable peer may have writes that the local replica lacks. The drivers get
+ * this as `behind`, and HAST, for example, then waits until that peer is connected. It is assumed
+ * whenever the service last ran on another node that is still reachable, even if no replication
+ * fault is known, because replication can fail unnoticed, for example while that node was stopping
+ * the service.
+ *
+ * The result is false if the last owner is unreachable, although the replica may lack writes then
+ * too, because nothing could be fetched from that node. The start condition `copyWhole` handles
+ * that case before a permit is issued: without `--force`, it refuses a replica that is not known to
+ * be up to date (`refuseUnsafePromotion` in copies.ts).
  */
 function mayLackLatestWrites(engine: Engine, service: ServiceRuntime): boolean {
   const last = service.replica.ahead ?? lastOwner(engine, service);

@@ -105,8 +105,9 @@ export function quorumLeaseEndMs(
       (peerView.echoSentMs(peer) ?? -Infinity) +
       (ownLease.unaware.has(peer) ? shortLeaseMs(config) : leaseMs),
   );
-  // When a confirmation that a peer is dead is cancelled, the majority grows. The lease that this
-  // node had until then stays valid (`graceAfterReturn`).
+  // When a confirmation that a peer is dead is cancelled, that peer counts as a voter again, so a
+  // majority may need more votes than before. The lease that this node had obtained with fewer
+  // votes stays valid (`graceAfterReturn`).
   const sparedMs = [...peers.values()].map(
     ({graceAfterReturn}) => graceAfterReturn?.quorumMs ?? -Infinity,
   );
@@ -120,6 +121,10 @@ export function quorumLeaseEndMs(
 /**
  * Returns when the short lease that a quorum has granted ends. Returns -Infinity if all peers know
  * that this node has the long lease, or if quorum does not act as a lease.
+ *
+ * `NodeLease.stopBeginsMs` needs this time to decide when the daemon must begin to stop a service.
+ * That is normally some time before the lease ends, to leave room for the stop. The short lease has
+ * no such room, and relies on the guard to suspend the service, so no stop begins before this time.
  */
 export function shortQuorumEndMs(engine: Engine): number {
   const {config, ownLease, peers, peerView, nowMs} = engine;
@@ -138,9 +143,16 @@ function ofMajority(engine: Engine, ownMs: number, othersMs: readonly number[]):
 }
 
 /**
- * Collects the evidence that a peer has lost quorum, and so its lease. `quietMs` says for how long
- * this node, and each node that acknowledges our heartbeats, has received no heartbeat from the
- * peer. Returns null if quorum does not act as a lease.
+ * Collects the evidence that a peer has lost quorum, and so its lease, for judge/leases.ts. Returns
+ * null if quorum does not act as a lease. The result has these fields:
+ * - `needed` is the number of nodes that form a majority.
+ * - `quietMs` says for how long each node has received no heartbeat from the peer. The first value
+ *   is this node's own, and the others are those of the nodes that acknowledge our heartbeats.
+ * - `waitMs` is the time that `needed` of those values must reach before the peer's long lease
+ *   counts as expired.
+ * - `stopMs` is the longest time that the peer may take to stop its services, which is half a
+ *   lease.
+ * - `stepMs` is the heartbeat interval, at which new reports from the other nodes can be expected.
  */
 export function quorumEvidence(
   engine: Engine,

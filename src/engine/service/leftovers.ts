@@ -4,9 +4,14 @@
  * the probe then finds only some resources up, the service is stopped. This rolls back an
  * interrupted start, or completes an interrupted stop.
  *
- * `service.leftover` is such an action while its processes may still exist. `service.interrupted`
- * is the saved record that an action was under way, and its `isCut` is true if this daemon has
- * killed the action's scripts.
+ * Two fields describe such an action, and either can be set without the other:
+ * - `service.leftover` is about processes. It is set if the previous daemon has recorded a program
+ *   that may still be running, which can also be a task. It blocks probes, and is cleared when
+ *   those processes are gone.
+ * - `service.interrupted` is about the service's state. It comes from the saved fact that a start
+ *   or stop was under way, even if no process of it is found, and it remains until a probe shows
+ *   what that action has left behind. Its `isCut` is true if this daemon has killed the action's
+ *   scripts.
  */
 
 import type {ServiceConfig} from '../../config/types.ts';
@@ -46,8 +51,8 @@ const settlesMs = 5_000;
 
 /**
  * Returns the start or stop that was in progress when the daemon last exited. Its scripts may still
- * be running until `untilMs`, which allows for the timeouts of all resources. Returns null if there
- * was no such action, or if the machine has rebooted since.
+ * be running until `untilMs`, which normally allows for the timeouts of all resources. Returns null
+ * if there was no such action, or if the machine has rebooted since.
  */
 export function interruptedPlan(
   engine: Engine,
@@ -56,15 +61,20 @@ export function interruptedPlan(
 ): ServiceRuntime['interrupted'] {
   if (facts.underWay === null || facts.bootId !== engine.bootId) return null;
   // For a resource type with `endsWithDaemon`, the daemon itself drives each action and records
-  // every program that it launches, so no unknown script can still be running. A short wait is
-  // enough in that case.
+  // every program that it launches, so no unknown script of that resource can still be running. One
+  // such resource selects the short wait for the whole service, whatever its other resources are.
   const limitMs = service.resources.some((one) => traitsOf(one).endsWithDaemon === true)
     ? settlesMs
     : service.resources.reduce((sum, one) => sum + one.startMs + one.stopMs, 0);
   return {kind: facts.underWay, untilMs: engine.nowMs + limitMs, isCut: false};
 }
 
-/** Handles the daemon's report that a leftover action has ended, or that it cannot be ended. */
+/**
+ * Handles the daemon's report on a leftover action. `input.state` is one of these:
+ * - `ended`: the action was still running, and this daemon has killed it.
+ * - `gone`: the action had finished by itself.
+ * - `lingers`: the action could not be killed or checked, so it may still be running.
+ */
 export function onLeftover(engine: Engine, input: Input & {readonly type: 'leftover'}): void {
   const service = engine.byName.get(input.service);
   const known = service?.leftover ?? null;

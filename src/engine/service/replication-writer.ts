@@ -7,11 +7,17 @@
  * data would then count as the newest. The first of these rules that applies decides:
  * 1. If there is no record, or this node has started the service (`owner`) in a later epoch than
  *    that of the record, it writes the record in the service's epoch.
- * 2. If the record is this node's own, the node continues it in the same epoch. The exception is a
- *    record that another node contests while all other nodes report the service as down.
- * 3. If all other nodes are reachable and report the service as down, and no other primary can have
- *    run since this node's lease expired, this node replaces the record under a higher epoch.
+ * 2. If the record is this node's own, the node continues it in the same epoch. But if the record
+ *    is contested, and the service is down on all other nodes, rules 3 and 4 decide instead.
+ * 3. If the service has finished starting here, all its other nodes are reachable and report it as
+ *    down, and nothing suggests that this node's lease has lapsed (`mayHaveNewerPrimary`), this
+ *    node replaces the record under a higher epoch.
  * 4. Otherwise this node writes no record.
+ *
+ * A peer *contests* a record if it reports one of the same epoch with a different primary, as after
+ * a split brain. Neither record is then newer, and a node that sees both promotes nothing without
+ * `--force` (ownership/copies.ts). Rule 3 ends the conflict, because its higher epoch outranks
+ * both.
  *
  * For example, the primary on node1 is paused, and node2 takes over and is later stopped. When
  * node1 resumes, it finds node2's record and sees the service down on node2. But its lease has
@@ -32,7 +38,10 @@ import {isReachable} from './replication-status.ts';
 
 /**
  * Returns the epoch and the writer for the next record of a service that runs here. Returns null if
- * the newest record belongs to another primary and this node must not replace it.
+ * this node may write no record (rule 4).
+ *
+ * When rule 3 applies, this function also clears `start` and `reports` in `service.copies`. The new
+ * record thus does not rely on what this node knew about the replicas under the replaced one.
  */
 export function nextEpochAndWriter(
   engine: Engine,
@@ -63,13 +72,14 @@ export function nextEpochAndWriter(
 }
 
 /**
- * Returns true if another primary may have started after this node's lease expired, and so may have
- * newer writes than this node.
+ * Returns true if this node's lease may have lapsed, so that another primary may have started in
+ * the meantime and have newer writes than this node.
  *
- * A valid lease does not rule that out: the other primary may have stopped again, and then renewed
- * this node's lease by acknowledging a heartbeat. So the result is also true if the guard has acted
- * on an expired lease, and shortly after a stall of this daemon, when it is not yet known whether
- * the lease expired during the stall.
+ * A lease that is valid now does not rule that out. Not only the disks and the witness renew this
+ * node's permission to run the service: so do the peers, by acknowledging its heartbeats. A peer
+ * may thus have taken over, stopped the service again, and then renewed this node's lease. So the
+ * result is also true if the guard has acted on an expired lease, and shortly after a stall of this
+ * daemon, when it is not yet known whether the lease expired during the stall.
  */
 function mayHaveNewerPrimary(engine: Engine, service: ServiceRuntime): boolean {
   const {guard, config, nowMs} = engine;

@@ -19,6 +19,15 @@
  * `/sync` key, says that one of node2 and node3 has every commit. node2 reports no score while it
  * could still receive WAL from node1. After that, the scores show which standby is further.
  *
+ * There are three grades of "not ready":
+ * - A result with `bars` forbids the promotion, in a failover as well as in a switchover. Only
+ *   `--force` overrides it. A result of "unknown" can have `bars` too.
+ * - A plain "not ready" blocks a switchover to this node. A failover prefers a node that is ready,
+ *   but may still promote this one if there is none.
+ * - A result with `isMendedByMove` has the same effect on a failover as a plain one, but does not
+ *   block a switchover. The switchover either fixes the fault, or runs a check of its own that
+ *   decides (see `clientObstacle`).
+ *
  * `own` is the status of the local server, and `here` is its postmaster process. The record's
  * `writer` is the last primary. A *copy* is a replica. In `context.roles`, `living` lists the
  * reachable nodes, and `out` those that are known to be off or shut down.
@@ -53,12 +62,17 @@ const rejoinMs = 15_000;
 /**
  * Reports whether this node could be promoted. While there is a primary, the local replica is
  * compared with it. Otherwise it is compared with the other replicas, and gets a promotion score.
- * `bars` in the result forbids a promotion, and is more than a warning.
+ * The header of this file explains `bars` and the other grades of the result.
  */
 export async function readiness(server: Server): Promise<Readiness> {
   const here = await findPostmaster(server);
-  // The server is not running, and has not been left shut down on purpose as the next primary.
+  // A primary that was shut down cleanly, and will probably be the primary again, is left shut down
+  // on purpose, because starting it as a standby would empty its unlogged tables (`staysShutDown`).
+  // It is judged from its files below. Any other stopped server is barred.
   if (here === null && !staysShutDown(server)) {
+    // `admit` is called only because it throws if the server could not start on this data
+    // directory. The driver then reports that error, with `bars`, in place of the vaguer result
+    // below. To find out, `admit` may query the primary and the other nodes' daemons.
     await admit(server);
     return {
       ...unknown('PostgreSQL does not run there yet'),
@@ -103,8 +117,14 @@ async function scoreAfterShutdown(server: Server): Promise<Pick<Readiness, 'scor
 }
 
 /**
- * Collects the status of all replicas. In a switchover to an asynchronous site, the former primary
- * may be the only one that can show that nothing is lost, so this waits for it to return.
+ * Collects the facts from which `promotionObstacle` and `scoreOf` judge the local replica while
+ * there is no primary. These are the replication record and the status of each reachable replica.
+ * If another replica has more WAL, `candidateOf` also makes the local standby stream from it.
+ *
+ * Normally one attempt is enough. But in a switchover to an asynchronous site, the former primary
+ * may be the only server that can show that nothing is lost. While its node is reachable and an
+ * obstacle remains, this function therefore tries again for up to `rejoinMs`, so that the former
+ * primary can come back as a standby.
  */
 async function collectCandidate(server: Server, here: Postmaster | null): Promise<Candidate> {
   let candidate: Candidate | undefined;
@@ -207,6 +227,9 @@ async function whyNotStreaming(server: Server): Promise<string> {
  * database that serves most clients is better than none, so such a fault blocks a switchover but is
  * otherwise only a warning. A failover to this node remains possible, and read-only clients stay
  * here.
+ *
+ * As a side effect, this function stores the warning in `server.memory.warning`, or clears it.
+ * `readiness` repeats the stored warning once there is no primary left to compare with.
  */
 async function clientObstacle(server: Server, here: Postmaster): Promise<Readiness | null> {
   const lack = await whyClientsWouldFail(server, here);
