@@ -12,6 +12,7 @@ import {renewsLease} from '../../ownership/arbiter.ts';
 import {TurnEvidence} from '../../ownership/evidence.ts';
 import type {MediumTrust} from '../../state/medium-trust.ts';
 import {isAlive, type PeerRuntime} from '../../state/peer.ts';
+import {pingReachable} from '../../state/ping.ts';
 import {hasOrdersOf} from '../../state/standing.ts';
 import type {Engine} from '../../state/state.ts';
 
@@ -26,13 +27,15 @@ export function haveNodeFactsChanged(engine: Engine): boolean {
 
 function compareOwnFacts(facts: Comparison, engine: Engine): void {
   const {facts: saved, arbiter, watchdog} = engine;
+  const {proposal} = engine.change;
   // The configuration, and what operators have requested for the node or the cluster.
   facts.add(engine.config).add(engine.leaving).add(engine.pendingShutdown);
+  facts.add(proposal?.isFromStart === true && proposal.reportsValidFromMs);
   facts.add(saved.frozen).add(saved.drained).add(saved.clusterFrozen);
   facts.add(engine.standing.record.bySubject.get(null));
   // Whether this node is fit to run services.
   facts.add(engine.incarnation).add(engine.duplicateNode).add(engine.storageFault);
-  facts.add(engine.stall.graceEndsMs).add(engine.ping.reachable);
+  facts.add(engine.stall.graceEndsMs).add(pingReachable(engine));
   facts.add(watchdog.state).add(watchdog.detail);
   // This node's leases.
   facts.add(arbiter.lease.isHeld(engine.nowMs)).add(engine.lastLease === null);
