@@ -14,8 +14,8 @@
  *   scripts.
  */
 
-import type {ServiceConfig} from '../../config/types.ts';
-import {traitsOf} from '../../drivers/traits.ts';
+import type {ResourceConfig, ServiceConfig} from '../../config/types.ts';
+import {isPlainAddress, traitsOf} from '../../drivers/traits.ts';
 import type {ServiceFacts} from '../../state/saved-state.ts';
 import {isUnproven} from '../../failover/merge-probes.ts';
 import type {ServiceProbe} from '../../failover/types.ts';
@@ -61,11 +61,17 @@ export function interruptedPlan(
 ): ServiceRuntime['interrupted'] {
   if (facts.underWay === null || facts.bootId !== engine.bootId) return null;
   // For a resource type with `endsWithDaemon`, the daemon itself drives each action and records
-  // every program that it launches, so no unknown script of that resource can still be running. One
-  // such resource selects the short wait for the whole service, whatever its other resources are.
-  const limitMs = service.resources.some((one) => traitsOf(one).endsWithDaemon === true)
-    ? settlesMs
-    : service.resources.reduce((sum, one) => sum + one.startMs + one.stopMs, 0);
+  // every program that it launches, so no unknown script of that resource can still be running. The
+  // service's other resources still need their whole timeouts, except for plain addresses.
+  const isDriven = (one: ResourceConfig): boolean => traitsOf(one).endsWithDaemon === true;
+  const hasDriven = service.resources.some(isDriven);
+  const awaited = service.resources.filter(
+    (one) => !isDriven(one) && !(hasDriven && isPlainAddress(one)),
+  );
+  const limitMs = awaited.reduce(
+    (sum, one) => sum + one.startMs + one.stopMs,
+    hasDriven ? settlesMs : 0,
+  );
   return {kind: facts.underWay, untilMs: engine.nowMs + limitMs, isCut: false};
 }
 

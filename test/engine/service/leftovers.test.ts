@@ -2,6 +2,7 @@
 
 import {describe, expect, it} from 'vitest';
 import type {ServiceFacts} from '../../../src/engine/index.ts';
+import {interruptedPlan} from '../../../src/engine/service/leftovers.ts';
 import {Desk, clusterConfig, startedHere, web} from '../rig.ts';
 
 function restarted(kind: 'start' | 'stop', change: Partial<ServiceFacts> = {}): Desk {
@@ -117,5 +118,26 @@ describe('a stop that was cut short after its daemon', () => {
     desk.take();
     desk.probe(state, verifiable);
     expect(plans(desk)).toEqual(['run-plan stop']);
+  });
+});
+
+describe('the wait for an interrupted action whose processes were not found', () => {
+  const [script] = clusterConfig({}).services[0]!.resources;
+  const limits = {startMs: 20_000, stopMs: 10_000};
+  const waitMs = (types: readonly string[]): number | undefined => {
+    const {engine} = restarted('start');
+    const resources = types.map((type) => ({...script!, ...limits, type}) as typeof script & {});
+    const service = {...engine.services[0]!.config, resources};
+    const facts = {...startedHere, underWay: 'start', bootId: engine.bootId} as const;
+    const interrupted = interruptedPlan(engine, service, facts);
+    return interrupted === null ? undefined : interrupted.untilMs - engine.nowMs;
+  };
+
+  it.each([
+    [['ip', 'script'], 60_000],
+    [['ip', 'app.postgresql'], 5_000],
+    [['app.postgresql', 'script'], 35_000],
+  ])('of %j lasts %i ms', (types, ms) => {
+    expect(waitMs(types)).toBe(ms);
   });
 });
