@@ -30,7 +30,7 @@ export class CurrentData {
     this.#history = history;
   }
 
-  /** Call this once per second. */
+  /** Call this once per second, and before each fault. */
   inspect(): void {
     const world = this.#world;
     const copies = world.replication?.copies ?? [];

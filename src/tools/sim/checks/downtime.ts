@@ -10,6 +10,7 @@
 
 import type {ServiceConfig} from '../../../config/types.ts';
 import type {Machine} from '../machine.ts';
+import type {Observer} from '../observer.ts';
 import type {World} from '../world.ts';
 import {isAble, isWanted} from './ability.ts';
 import type {Contact} from './contact.ts';
@@ -24,7 +25,7 @@ import {isExcused, type Excuse} from './rule.ts';
 
 export const unserved: readonly Excuse<Candidate>[] = [cloned, oldFiles];
 
-export class Downtime {
+export class Downtime implements Observer {
   readonly #ledger: Ledger;
   readonly #contact: Contact;
   readonly #history: History;
@@ -37,6 +38,11 @@ export class Downtime {
     this.#contact = contact;
     this.#history = history;
     this.#data = new CurrentData(ledger.world, history);
+  }
+
+  /** The action may end the primary, so note now whether its standbys are still current. */
+  onAction(): void {
+    this.#data.inspect();
   }
 
   duties(): readonly Duty[] {

@@ -89,7 +89,7 @@ export function checksOfCopies(world: World, replication: Replication, report: R
   const history = new History(world, contact);
   const downtime = new Downtime(ledger, contact, history);
   watchDuties(world, () => downtime.duties(), report);
-  const more = [contact, history, new Restless(world, report), new Media(world, report)];
+  const more = [contact, history, downtime, new Restless(world, report), new Media(world, report)];
   return {
     observers: [...Object.values(witnesses), once, ...more, orders, writes],
     checkEnd(quietMs: number): void {
