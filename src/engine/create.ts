@@ -58,6 +58,10 @@ export function buildEngine(options: EngineOptions): Engine {
   return engine;
 }
 
+function createMarking(nowMs: number): Engine['marking'] {
+  return {nodeFacts: [], acknowledged: new Map(), effectCount: 0, sweepIndex: 0, sweepDueMs: nowMs};
+}
+
 /** Returns an engine that has no peers or services yet. state/state.ts explains the fields. */
 function emptyEngine(options: EngineOptions): Engine {
   const {config, node, nowMs} = options;
@@ -104,13 +108,7 @@ function emptyEngine(options: EngineOptions): Engine {
     intents: [],
     internal: [],
     dirty: [],
-    marking: {
-      nodeFacts: [],
-      acknowledged: new Map(),
-      effectCount: 0,
-      sweepIndex: 0,
-      sweepDueMs: nowMs,
-    },
+    marking: createMarking(nowMs),
     commandsInProgress: new Map(),
     moves: [],
     drains: [],

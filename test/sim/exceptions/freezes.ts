@@ -2,6 +2,8 @@
 
 import {up, type Need} from './need.ts';
 
+const freezeAndStop = 'ha node1 freeze --node; run 2s; ha node1 stop web';
+
 export const freezes: readonly Need[] = [
   {
     exception: 'The action resumes a suspended service',
@@ -17,8 +19,7 @@ export const freezes: readonly Need[] = [
   },
   {
     exception: 'Only the node is frozen, not the service',
-    scenario:
-      `cluster; service web; ${up}; ` + 'ha node1 freeze --node; run 2s; ha node1 stop web; run 5s',
+    scenario: `cluster; service web; ${up}; ${freezeAndStop}; run 5s`,
   },
   {
     exception: 'The lease expires before all other nodes have acknowledged',

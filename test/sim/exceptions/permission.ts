@@ -2,6 +2,8 @@
 
 import {up, type Need} from './need.ts';
 
+const falseOff = 'bmc node1 lie; cut * node1>*';
+
 export const permission: readonly Need[] = [
   {
     exception: 'A stop is carried out without a record',
@@ -25,8 +27,7 @@ export const permission: readonly Need[] = [
   },
   {
     exception: 'has wrongly reported a running node',
-    scenario:
-      `cluster disks=0 fence=off; service web; ${up}; ` + 'bmc node1 lie; cut * node1>*; run 10s',
+    scenario: `cluster disks=0 fence=off; service web; ${up}; ${falseOff}; run 10s`,
   },
   {
     exception: 'has informed the node of the earlier start',
