@@ -73,7 +73,10 @@ export class Downtime implements Observer {
     if (!isAble(candidate)) return 'unable';
     const grounds = groundsOf(candidate);
     if (grounds === null || !this.#data.isOn(node, service, grounds)) return 'unentitled';
-    if (isExcused(unserved, candidate)) return 'excused';
+    // The configuration of a node that was confirmed dead no longer matters.
+    const {nodes} = this.#ledger.world;
+    const isAlone = nodes.every((one) => one === node || grounds.get(one) === 'confirmation');
+    if (isExcused(isAlone ? [cloned] : unserved, candidate)) return 'excused';
     const failures = this.#ledger.facts(node, service.name)?.tries?.count ?? 0;
     const situation = [...grounds]
       .map(([peer, ground]) => `${peer}: ${ground}`)

@@ -21,7 +21,8 @@ export interface Candidate {
 
 /**
  * How a node can know that a peer does not run a service. With `report`, the peer is reachable and
- * says so itself, and with `disk report` it does so only on a heartbeat disk. With `silence`, the class of the service requires no proof.
+ * says so itself, and with `disk report` it does so only on a heartbeat disk. With `silence`, the
+ * class of the service requires no proof.
  */
 export type Ground =
   'report' | 'disk report' | 'confirmation' | 'shutdown' | 'silence' | 'lease' | 'fencing';

@@ -14,8 +14,13 @@ export function limitOf(candidate: Candidate, grounds: readonly Ground[]): numbe
   const {world} = ledger;
   const {deadMs, graceMs} = world.config.timing;
   const isTakeover = grounds.some((ground) => ['silence', 'lease', 'fencing'].includes(ground));
-  // If no proof is needed, the longest wait is that of a node that has lost its lease repeatedly.
-  const decisionMs = isTakeover ? promisedMs(candidate, grounds) : 4 * deadMs + 3 * graceMs;
+  // The status promises nothing about a start without a proof, or about the last owner's restart.
+  // The longest wait is then that of a node that has lost its lease repeatedly.
+  const isOwner = ledger.facts(node, service.name)?.owner === true;
+  const decisionMs = Math.max(
+    isTakeover ? promisedMs(candidate, grounds) : 0,
+    !isTakeover || isOwner ? 4 * deadMs + 3 * graceMs : 0,
+  );
   // A node that runs few starts at a time may have to start the other services first.
   const queued = world.shape.plans === undefined ? [service] : world.config.services;
   const scripts = queued.flatMap(({name}) => world.machine(node).resourcesOf(name));
