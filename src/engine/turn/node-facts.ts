@@ -76,7 +76,8 @@ function comparePeerFacts(facts: Comparison, engine: Engine, peer: PeerRuntime):
 
 /**
  * The verdict on an unreachable peer changes with many inputs, and with time alone. Apart from
- * their class, services differ only in facts that mark them anyway, so any of them can be asked for.
+ * their class, services differ only in facts that mark them anyway, so any of them can be asked
+ * for.
  */
 function compareVerdicts(facts: Comparison, engine: Engine, peer: PeerRuntime): void {
   const [service] = engine.services;
