@@ -100,7 +100,7 @@ test('the gate runs the checks, seeds, the fast tests as a stranger, and the slo
   expect(textOf('.ci/run')).toMatch(/ npm run test:gate\n$/);
   expect(named(['gate']).map((slice) => slice.steps[0])).toEqual([
     'lint',
-    'sim --keep-going --seeds 60 --from 1',
+    'sim --keep-going --seeds 42 --from 1',
     'test --clean-root --slow --project=cluster',
     'test --clean-root --stranger',
     'test --clean-root --slow --project=!cluster',
