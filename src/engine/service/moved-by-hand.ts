@@ -155,7 +155,8 @@ export function askWhereItIs(engine: Engine, service: ServiceRuntime): void {
 }
 
 /**
- * Stops the resources that a manual move has left running here. Returns true if a stop has begun.
+ * Stops the resources that a manual move has left running here, or reports them as a split brain if
+ * the service has class `data`. Returns true if it has done either.
  */
 export function stopRemainingResources(
   engine: Engine,
@@ -163,10 +164,17 @@ export function stopRemainingResources(
   probe: ServiceProbe,
 ): boolean {
   if (!probe.partial || isUnderFreeze(engine, service) || service.failed !== null) return false;
-  // If the service has data, only an operator can decide which node keeps it (see conflict.ts).
-  if (service.config.serviceClass === 'data') return false;
   const runner = peerRunningService(engine, service, ['STARTED', 'FROZEN_START']);
   if (runner === null || !wasStartedHere(engine, service)) return false;
+  // If the service has data, only an operator can decide which node keeps it. It therefore counts
+  // as running here, so that conflict.ts freezes it on both nodes and raises the alarm.
+  if (service.config.serviceClass === 'data') {
+    const found = cause(
+      'adopted',
+      `a part of the service is still up here, and it runs on ${runner}`,
+    );
+    return sendEvent(engine, service, {type: 'probe.done', probed: 'up', cause: found});
+  }
   const why = cause('dual-active', `the service runs on ${runner}; stopping what is left here`);
   notice(engine, 'alarm', service, why);
   return sendEvent(engine, service, {type: 'stop', failed: false, cause: why});
