@@ -339,10 +339,11 @@ export function wakeRelated(engine: Engine, name: ServiceName): void {
   for (const service of forbids.flatMap((other) => engine.byName.get(other) ?? [])) {
     if (service.state === 'START_READY') markDirty(engine, service);
   }
-  // Mark the stopped or running services that name it in a constraint, or that it forbids.
+  // Mark the services that name it in a constraint, or that it forbids. Their readiness depends on
+  // it in any state.
   for (const {name: other, placement} of withRelations(services)) {
     const service = engine.byName.get(other);
-    if (service === undefined || !['STOPPED', 'STARTED'].includes(service.state)) continue;
+    if (service === undefined) continue;
     const {policy: _policy, ...relations} = placement;
     const names = Object.values(relations).flat();
     const isNamed = names.some((text) => text === name || text.startsWith(`${name}@`));
