@@ -1,8 +1,8 @@
-/** Takeovers that do not happen, or happen late. The first 33 seeds, or 99 runs, must find each. */
+/** Takeovers that do not happen, or happen late. The 42 seeds of the gate must find each. */
 
 import type {Defect} from './defect.ts';
 
-const by = {seeds: 33};
+const by = {seeds: 42};
 const build = '  const build = (part: RuleDecision): Verdict => ({\n    decision: part.decision,';
 
 const copyWhole =
