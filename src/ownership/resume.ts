@@ -20,7 +20,7 @@
 import {isClusterWide, rivalriesOf} from '../config/service/rivals.ts';
 import {isLeasedByMajority, promiseMs} from '../config/times/inequalities.ts';
 import {claimsToRun, hasReceivedStates, isDown} from '../state/claims.ts';
-import {isAlive, type PeerRuntime} from '../state/peer.ts';
+import {isAlive, isOff, type PeerRuntime} from '../state/peer.ts';
 import type {ServiceRuntime} from '../state/service.ts';
 import {claimOf, type Engine} from '../state/state.ts';
 import {holdsWitnessLease} from './arbiter.ts';
@@ -174,7 +174,7 @@ function hasPrecedence(engine: Engine, service: ServiceRuntime, peer: PeerRuntim
 
 /** Returns a refusal if this peer may have run the service since the suspension. */
 function refuseIfPeerMayHaveRun(question: ResumeCheck, peer: PeerRuntime): Refusal | null {
-  const {service} = question;
+  const {engine, service} = question;
   // After a pause of this machine, an unreachable peer still counts as alive for one dead time. So
   // the time of its last heartbeat is checked as well.
   const {endMs} = service.lease.suspension!;
@@ -188,7 +188,27 @@ function refuseIfPeerMayHaveRun(question: ResumeCheck, peer: PeerRuntime): Refus
   if (!passed.ok) return isClearedDespiteOneWay(question, peer, passed) ? null : passed;
   if (isAlive(peer)) return refuseUntilAcknowledged(question, peer);
   if (peer.left && peer.complete) return null;
-  return no('outcome-unknown', `${peer.name} is out now, but may have run the service meanwhile`);
+  return (
+    awaitEndOfPartition(engine, peer) ??
+    no('outcome-unknown', `${peer.name} is out now, but may have run the service meanwhile`)
+  );
+}
+
+/**
+ * Postpones the permanent refusal while an unreachable peer may be about to return. When a
+ * partition ends, the first heartbeats of the other nodes arrive up to one interval apart. So the
+ * peer gets two intervals from the moment at which another node became reachable.
+ */
+function awaitEndOfPartition(engine: Engine, peer: PeerRuntime): Refusal | null {
+  if (isOff(peer)) return null;
+  const {peers, config, nowMs} = engine;
+  const returnsMs = [...peers.values()].filter(isAlive).map(({stateSinceMs}) => stateSinceMs);
+  const waitMs = Math.max(...returnsMs) + 2 * config.timing.beatMs - nowMs;
+  if (waitMs <= 0) return null;
+  return {
+    ...no('peer-unheard', `the partition is ending, but ${peer.name} is not back yet`),
+    waitMs,
+  };
 }
 
 /**

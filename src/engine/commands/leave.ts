@@ -128,6 +128,9 @@ export function continueLeave(engine: Engine): void {
   if (kept && !isMemberWritten(engine) && !isOverdue) return;
   // After a clean stop, delay the exit until our lease on the witness has been released.
   if (!kept && failed.length === 0 && !releaseWitnessLease(engine) && !isOverdue) return;
+  // A peer trusts the goodbye only if it acknowledges a heartbeat of that peer's current daemon.
+  // We do not acknowledge a daemon that has just been restarted (`isYoung`), so wait until we do.
+  if ([...engine.peers.values()].some(({isYoung}) => isYoung) && !kept && !isOverdue) return;
   if (!kept) engine.leaving = 'gone';
   engine.announce = true;
   const exit = !kept && failed.length > 0 ? exitCodes.failed : exitCodes.done;

@@ -147,9 +147,12 @@ export function noteLeaseHeld(engine: Engine): void {
 }
 
 /**
- * Saves the sequence number of each peer's disk slot. Call this when this node announces its clean
- * shutdown. The remaining node may then take an extended lease, and the saved numbers let our next
- * daemon detect an older disk image that would hide that lease.
+ * Saves the sequence number of each peer's disk slot, so that our next daemon ignores any older
+ * heartbeat there. Call this on two occasions:
+ * - When this node announces its clean shutdown. The remaining node may then take an extended
+ *   lease, which an older disk image would hide.
+ * - When a peer becomes unreachable. The storage may later repeat the peer's old writes, which
+ *   would make the peer look alive to a daemon that has not seen the newer ones.
  */
 export function rememberSlots(engine: Engine): void {
   const {facts, config, peerView} = engine;

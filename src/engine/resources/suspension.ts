@@ -69,12 +69,13 @@ export function resumeOrEndSuspended(
   const request = new StartRequest(engine, service, reading);
   const permit = sendResume(request, resumed);
   if (permit !== null) return resume(engine, service, permit);
-  const refusal = request.refusal!.cause;
+  const {cause: refusal, waitMs} = request.refusal!;
   // Two refusals are final: another node has started the service (`higher-epoch`), or a safe
   // resumption can no longer be proved (`outcome-unknown`). Any other one is waited out.
   if (refusal.reason === 'higher-epoch' || refusal.reason === 'outcome-unknown')
     return killSuspended(engine, service, refusal);
   service.waiting = refusal;
+  service.waitUntilMs = engine.nowMs + Math.min(waitMs || Infinity, engine.config.timing.beatMs);
   return true;
 }
 

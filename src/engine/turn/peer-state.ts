@@ -23,6 +23,7 @@
 
 import type {ReasonCode} from '../../base/common/reasons.ts';
 import {cause, notice, record} from '../../state/emit.ts';
+import {rememberSlots} from '../proof/last-node.ts';
 import {forgetJudged} from '../proof/verdict-log.ts';
 import {isAlive, type PeerRuntime} from '../../state/peer.ts';
 import {isReportedOffAndSilent} from '../../state/fences.ts';
@@ -92,7 +93,10 @@ function enterState(engine: Engine, peer: PeerRuntime, next: NodeState): void {
   const from = peer.state;
   peer.state = next;
   peer.stateSinceMs = engine.nowMs;
-  if (next === 'silent') forgetJudged(peer);
+  if (next === 'silent') {
+    forgetJudged(peer);
+    rememberSlots(engine);
+  }
   const why = cause(stateReason(next, peer), `${peer.name} ${from} -> ${next}`);
   record(engine, {
     kind: 'peer',
