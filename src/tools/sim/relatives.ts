@@ -9,8 +9,12 @@ import {defaultService, type ClusterShape, type ServiceShape} from './shape.ts';
 /** The first of these seeds, and the first one after them. */
 const [firstSeed, endSeed] = [2_000_000, 3_000_000];
 
+export function isRelativesSeed(seed: number): boolean {
+  return seed >= firstSeed && seed < endSeed;
+}
+
 export function withRelatives(seed: number, shape: ClusterShape): ClusterShape {
-  if (seed < firstSeed || seed >= endSeed) return shape;
+  if (!isRelativesSeed(seed)) return shape;
   const chance = new Chance(seed ^ 0xfa3117);
   const drawn =
     shape.services.length > 1

@@ -6,6 +6,8 @@ import {drawHiccups, isHiccupSeed} from './hiccups.ts';
 import {drawLosses} from './losses.ts';
 import {drawMeddling, isMeddlingSeed} from './meddling.ts';
 import {drawMediumRun, isMediumSeed} from './medium-runs.ts';
+import {drawParentFailure} from './parent-failure.ts';
+import {isRelativesSeed} from './relatives.ts';
 import type {Schedule} from './schedule.ts';
 import {drawShort, isShortSeed} from './short-lease.ts';
 import {drawSchedule, type SwarmOptions} from './swarm.ts';
@@ -18,5 +20,6 @@ export function runsOf(seed: number, options: SwarmOptions): readonly Schedule[]
   if (isMeddlingSeed(seed)) return [drawMeddling(seed, options)];
   if (isMediumSeed(seed)) return [drawMediumRun(seed, options)];
   if (isCopySeed(seed)) return [drawCopies(seed, options)];
-  return [drawSchedule(seed, options), drawWorkday(seed, options), drawLosses(seed, options)];
+  const runs = [drawSchedule(seed, options), drawWorkday(seed, options), drawLosses(seed, options)];
+  return isRelativesSeed(seed) ? [...runs, drawParentFailure(seed, options)] : runs;
 }

@@ -5,6 +5,9 @@
 
 import type {ServiceConfig} from '../../../config/types.ts';
 import type {NodeName, ServiceName} from '../../../base/common/ids.ts';
+import {isDown} from '../../../state/claims.ts';
+import type {Observer, Turn} from '../observer.ts';
+import {noteJudged} from './coverage.ts';
 import type {Ledger} from './ledger.ts';
 import * as duties from './duties.ts';
 import {isExcused, type Excuse} from './rule.ts';
@@ -23,17 +26,34 @@ export const misplaced: readonly Excuse<duties.AtService>[] = [
   },
 ];
 
-export function affinityDuties(ledger: Ledger): readonly duties.Duty[] {
-  const open: duties.Duty[] = [];
-  for (const node of ledger.world.nodes) {
-    for (const service of ledger.world.configured(node).config.services) {
-      if (!mustStop(ledger, node, service) || isExcused(misplaced, {ledger, node, service}))
-        continue;
-      const text = 'the service still runs against its affinity';
-      open.push({rule: 'L13', node, service: service.name, text});
+export class Affinity implements Observer {
+  readonly #ledger: Ledger;
+
+  constructor(ledger: Ledger) {
+    this.#ledger = ledger;
+  }
+
+  onDecision({node, effects}: Turn): void {
+    const ledger = this.#ledger;
+    for (const name of duties.stoppedFor('affinity', effects)) {
+      const {services} = ledger.world.configured(node).config;
+      const service = services.find((one) => one.name === name);
+      if (service === undefined || isExcused(misplaced, {ledger, node, service})) continue;
+      noteJudged('L13');
     }
   }
-  return open;
+
+  duties(): readonly duties.Duty[] {
+    const ledger = this.#ledger;
+    const text = 'the service still runs against its affinity';
+    return ledger.world.nodes.flatMap((node) =>
+      ledger.world
+        .configured(node)
+        .config.services.filter((service) => mustStop(ledger, node, service))
+        .filter((service) => !isExcused(misplaced, {ledger, node, service}))
+        .map(({name}): duties.Duty => ({rule: 'L13', node, service: name, text})),
+    );
+  }
 }
 
 function mustStop(ledger: Ledger, node: NodeName, {name, placement}: ServiceConfig): boolean {
@@ -48,7 +68,9 @@ function mustStop(ledger: Ledger, node: NodeName, {name, placement}: ServiceConf
   return (
     placement.hardAntiAffinity.some((foe) => runs(foe, node)) ||
     placement.hardAffinity.some(
-      (friend) => !isBeside(friend) && heard.some((other) => runs(friend, other)),
+      (friend) =>
+        isDown(ledger.state(node, friend)?.state) ||
+        (!isBeside(friend) && heard.some((other) => runs(friend, other))),
     )
   );
 }

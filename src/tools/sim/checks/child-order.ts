@@ -12,7 +12,7 @@ import type {RecordEntry} from '../../../state/effects.ts';
 import type {Observer, Turn} from '../observer.ts';
 import type {Contact} from './contact.ts';
 import {noteJudged} from './coverage.ts';
-import {areInStep, type AtService, type Duty} from './duties.ts';
+import {areInStep, stoppedFor, type AtService, type Duty} from './duties.ts';
 import type {Ledger} from './ledger.ts';
 import {isExcused, type Excuse, type Report} from './rule.ts';
 
@@ -68,6 +68,7 @@ export class ChildOrder implements Observer {
       this.#stops.delete(`${node}/${service}`);
       if (reason !== undefined) this.#checkStop(node, service, reason);
     }
+    if (stoppedFor('parent-down', effects).length > 0 && this.#isCalm()) noteJudged('L18');
   }
 
   #note({kind, node, service, data, cause}: RecordEntry, atMs: number): void {

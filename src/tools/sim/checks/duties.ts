@@ -1,9 +1,11 @@
 /** What the rules with a time limit share: the limit, and what may keep a node from its duty. */
 
-import type {NodeName} from '../../../base/common/ids.ts';
+import type {NodeName, ServiceName} from '../../../base/common/ids.ts';
+import type {ReasonCode} from '../../../base/common/reasons.ts';
 import type {ServiceConfig} from '../../../config/types.ts';
 import {isPlain} from '../../../config/options/placement.ts';
 import {view} from '../../../engine/index.ts';
+import type {Effect} from '../../../state/effects.ts';
 import type {World} from '../world.ts';
 import type {Contact} from './contact.ts';
 import {noteJudged} from './coverage.ts';
@@ -36,6 +38,21 @@ export function watchDuties(world: World, open: () => readonly Duty[], report: R
     clock.at(nowMs + checkEveryMs, () => check(since));
   };
   clock.at(checkEveryMs, () => check(new Map()));
+}
+
+/**
+ * Returns the running services that these effects begin to stop for the given reason. A node
+ * usually does its duty to stop a service in the very step in which the duty arises, so that
+ * `watchDuties` never finds it open. Such a stop counts as a case that the rule has judged. It has
+ * no influence on whether the rule is violated.
+ */
+export function stoppedFor(reason: ReasonCode, effects: readonly Effect[]): readonly ServiceName[] {
+  return effects.flatMap((effect) => {
+    if (effect.type !== 'record' || effect.entry.kind !== 'transition') return [];
+    const {service, data, cause} = effect.entry;
+    const stops = data['from'] === 'STARTED' && data['to'] === 'STOPPING';
+    return stops && cause.reason === reason ? (service ?? []) : [];
+  });
 }
 
 export interface AtNode {

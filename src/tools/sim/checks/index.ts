@@ -41,7 +41,7 @@ import {OneOwner, checkNothingLeft} from './one-owner.ts';
 import {Orders} from './orders.ts';
 import {Outage, unjudged} from './outage.ts';
 import {outageExcuses, staysDown} from './outage-excuses.ts';
-import {affinityDuties, misplaced} from './affinity.ts';
+import {Affinity, misplaced} from './affinity.ts';
 import {checkRecovery} from './recovery.ts';
 import {Restless, restarts} from './restless.ts';
 import {Restraint, undamped} from './restraint.ts';
@@ -144,11 +144,11 @@ export function createChecks(world: World, {hasAlerts = false} = {}): Checks {
     new Clients(ledger, contact, report),
     new NumberKept(ledger, contact),
     new ChildOrder(ledger, contact, report),
+    new Affinity(ledger),
   ];
   const history = new History(world, contact);
   const downtime = new Downtime(ledger, contact, history);
-  const open = () =>
-    [downtime, ...timed].flatMap((one) => one.duties()).concat(affinityDuties(ledger));
+  const open = () => [downtime, ...timed].flatMap((one) => one.duties());
   watchDuties(world, open, report);
   return {
     observers: [
