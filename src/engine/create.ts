@@ -59,7 +59,16 @@ export function buildEngine(options: EngineOptions): Engine {
 }
 
 function createMarking(nowMs: number): Engine['marking'] {
-  return {nodeFacts: [], acknowledged: new Map(), effectCount: 0, sweepIndex: 0, sweepDueMs: nowMs};
+  return {
+    nodeFacts: [],
+    verdicts: [],
+    verdictReaders: new Set(),
+    evaluating: null,
+    acknowledged: new Map(),
+    effectCount: 0,
+    sweepIndex: 0,
+    sweepDueMs: nowMs,
+  };
 }
 
 /** Returns an engine that has no peers or services yet. state/state.ts explains the fields. */

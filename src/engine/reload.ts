@@ -199,7 +199,7 @@ function reloadServices(engine: Engine, old: ClusterConfig): void {
       if (!activeStates.includes(service.state)) {
         // Cancel any pending start. It would keep the removed service in the engine, whose probes
         // could then claim resources that belong to other services.
-        withdrawStart(service);
+        withdrawStart(engine, service);
         continue;
       }
       const detail =

@@ -49,6 +49,7 @@ import {
   markPeriodically,
   takeEffects,
 } from './turn/affected.ts';
+import {noteFirstVerdicts} from './turn/node-facts.ts';
 import {onPacket, onSlot, refreshDuplicate} from './turn/peer-heartbeats.ts';
 import {refreshPeer} from './turn/peer-state.ts';
 import {onPinged} from './proof/ping.ts';
@@ -311,12 +312,20 @@ export function reviewDirty(engine: Engine, evidence: TurnEvidence): readonly Se
   if (engine.reviewLeft === 0) engine.dirty.sort(byPriority);
   const reviewed = engine.dirty.splice(0, servicesPerTurnMax);
   engine.reviewLeft = Math.max(0, engine.reviewLeft - reviewed.length);
+  const {marking} = engine;
   for (const service of reviewed) service.dirty = false;
   for (const service of reviewed) {
+    marking.evaluating = service.config.name;
+    marking.verdictReaders.delete(service.config.name);
     reviewUntilStable(engine, service, evidence);
     markForEffects(engine, service);
   }
-  for (const service of reviewed) updateReadiness(engine, service);
+  for (const service of reviewed) {
+    marking.evaluating = service.config.name;
+    updateReadiness(engine, service);
+  }
+  marking.evaluating = null;
+  noteFirstVerdicts(engine);
   // Move the engine's next wake-up earlier if one of these services is due before it. The wake-up
   // is never moved later here, so the engine can wake when no service is due. That is harmless:
   // `markDueServices` then recomputes the time.

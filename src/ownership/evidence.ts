@@ -71,6 +71,9 @@ export class TurnEvidence {
    * together with the evidence on which it is based, because the journal records both.
    */
   judgePeer(peer: PeerRuntime, service: ServiceName, serviceClass: ServiceClass): Judged {
+    // The service that asks must be evaluated again when a verdict changes.
+    const {evaluating, verdictReaders} = this.#engine.marking;
+    if (evaluating !== null) verdictReaders.add(evaluating);
     const takeover = this.#takeoverOf(service);
     // Two facts depend on the service rather than on its class, so they are part of the cache key:
     // whether it keeps running after the peer's lease has expired (`unguarded`), and whether it may

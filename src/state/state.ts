@@ -124,6 +124,12 @@ interface PendingShutdown {
 interface Marking {
   /** The node-wide facts at the last comparison. */
   readonly nodeFacts: unknown[];
+  /** The verdicts on the unreachable peers at the last comparison. */
+  readonly verdicts: unknown[];
+  /** The services whose last evaluation has asked for a verdict on a peer. */
+  readonly verdictReaders: Set<ServiceName>;
+  /** The service that is being evaluated, if any. */
+  evaluating: ServiceName | null;
   /** Each peer's `ackSequence` when its last heartbeat was handled. */
   readonly acknowledged: Map<NodeName, number>;
   /** How many effects of the current step have been examined. */

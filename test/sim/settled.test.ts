@@ -4,20 +4,41 @@ import {expect, it} from 'vitest';
 import {step as engineStep} from '../../src/engine/index.ts';
 import type {StepFunction} from '../../src/tools/sim/daemon-ports.ts';
 import {runSchedule} from '../../src/tools/sim/explore.ts';
+import type {Schedule} from '../../src/tools/sim/schedule.ts';
 import {parseScenario} from '../../src/tools/sim/scenario.ts';
 
-/** Boots two nodes, and returns the rule that is violated within 15 seconds, if any. */
-function brokenRule(step: StepFunction): string | null {
-  const scenario = parseScenario('cluster\nservice web\nboot node1\nboot node2\n');
+const boot = 'boot node1\nboot node2\n';
+
+/** Plays a scenario with X3 checked at each step, and returns the rule that is violated, if any. */
+function brokenRule(
+  step: StepFunction,
+  text = `cluster\nservice web\n${boot}run 15s\n`,
+): string | null {
+  const scenario = parseScenario(text);
   if (!scenario.ok) throw new Error(scenario.error);
   const {shape, lines} = scenario.value;
-  const actions = lines.flatMap((line) =>
-    line.step.kind === 'do' ? [{atMs: 0, action: line.step.action}] : [],
-  );
-  const endMs = 15_000;
+  const actions: Schedule['actions'][number][] = [];
+  let endMs = 0;
+  for (const {step: line} of lines) {
+    if (line.kind === 'do') actions.push({atMs: endMs, action: line.action});
+    else if (line.kind === 'run') endMs += line.ms;
+  }
   const schedule = {seed: 1, shape, actions, quietFromMs: endMs, endMs};
   return runSchedule(schedule, {step, settledStride: 1})?.rule ?? null;
 }
+
+it.each([
+  ['a refused start', 'service web drp=2', 'ha node2 start web\nrun 2s'],
+  ['a freeze', 'service web', 'ha node2 freeze --all\nrun 3s'],
+  [
+    'a takeover and a failback',
+    'service web failback=0ms',
+    'crash node1\nrun 12s\nboot node1\nrun 12s',
+  ],
+])('finds nothing to do during %s', {timeout: 60_000}, (_, service, rest) => {
+  const text = `cluster disks=1\n${service}\n${boot}run 5s\n${rest}\n`;
+  expect(brokenRule(engineStep, text)).toBeNull();
+});
 
 it('finds nothing to do after the steps of the real engine', () => {
   expect(brokenRule(engineStep)).toBeNull();

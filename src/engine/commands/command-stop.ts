@@ -59,7 +59,7 @@ export function onStop(
   const target = mayHandOver ? chooseTarget(engine, service, null, 'not-ready') : null;
   // Cancel any pending start. Setting `autostarted` also uses up the one automatic start that a
   // service with `orchestrate = start` gets.
-  withdrawStart(service);
+  withdrawStart(engine, service);
   service.autostarted = true;
   // A numeric `target` is the index of the node that takes over. Companions are the services that
   // must move together with this one.

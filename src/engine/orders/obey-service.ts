@@ -88,7 +88,7 @@ export function addOrderForLocalFreeze(
 /** Freezes the service on this node, and cancels any start that is pending here. */
 export function freezeHere(engine: Engine, service: ServiceRuntime, freeze: FreezeInfo): void {
   setFreeze(service, freeze);
-  withdrawStart(service);
+  withdrawStart(engine, service);
   const why = `frozen by ${freeze.by}: ${freeze.why || 'no reason given'}`;
   sendEvent(engine, service, {type: 'freeze', cause: cause('frozen-by-operator', why)});
   persistChanged(engine, service);
@@ -101,7 +101,7 @@ export function stopHere(
   {by, force}: {readonly by: string; readonly force: boolean | undefined},
 ): void {
   if (force === true) forceStandby(engine, service);
-  withdrawStart(service);
+  withdrawStart(engine, service);
   if (service.plan?.kind === 'start') abortPlan(engine, service);
   const why = cause('frozen-by-operator', `freeze-stop by ${by}`);
   sendEvent(engine, service, {type: 'freeze.stop', cause: why});

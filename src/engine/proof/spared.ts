@@ -74,11 +74,15 @@ export function isAnnouncementKnown(
   {sequence, atMs}: {readonly sequence: number; readonly atMs: number},
 ): boolean {
   const others = [...engine.peers.values()].filter(({name}) => config.nodes.includes(name));
-  const knows = (peer: PeerRuntime): boolean =>
-    hasReceivedStates(engine, peer, sequence) || isExcludedAsDead(engine, peer);
+  const knows = (peer: PeerRuntime): boolean => knowsAnnouncement(engine, peer, sequence);
   // `isPartial` means that our heartbeats have no room for all services, so a write may have
   // omitted this one.
   return others.every(knows) || (!engine.isPartial && isAnnouncementStored(engine, atMs));
+}
+
+/** Returns true if the peer has received heartbeat number `sequence`, or is excluded as dead. */
+export function knowsAnnouncement(engine: Engine, peer: PeerRuntime, sequence: number): boolean {
+  return hasReceivedStates(engine, peer, sequence) || isExcludedAsDead(engine, peer);
 }
 
 /**

@@ -55,7 +55,7 @@ export function runMonitorAction(
 function freezeAndStop(engine: Engine, service: ServiceRuntime, why: Cause): void {
   const since = dateOf(engine, engine.nowMs);
   setFreeze(service, {by: 'monitor_action', why: why.detail, since, untilMs: null, until: null});
-  withdrawStart(service);
+  withdrawStart(engine, service);
   notice(engine, 'alarm', service, why);
   sendEvent(engine, service, {type: 'freeze.stop', cause: why});
   persistChanged(engine, service);

@@ -140,7 +140,7 @@ function startOutcome(
     return null;
   }
   // For any other reason the command fails at once, and does not wait.
-  withdrawStart(service);
+  withdrawStart(engine, service);
   const exit = exitCodeOfRefusal(reason);
   const runningPeer = peerRunningService(engine, service);
   const hint = runningPeer === null ? '' : `; to move it: ha switch ${name} --to ${engine.node}`;
@@ -287,7 +287,7 @@ function restartAfterFailedSwitch(
     return null;
   }
   if (waiting === null || transientWaitReasons.includes(waiting.reason)) return null;
-  withdrawStart(service);
+  withdrawStart(engine, service);
   const target = command.target ?? 'another node';
   const text = `${command.service} did not start on ${target}, and can not be restarted here`;
   return answer(exitCodes.failed, `${text}: ${waiting.detail}`);

@@ -103,7 +103,9 @@ export function trackCommand(
  * Cancels a start that an operator has requested, and the freeze that `ha freeze-start` would add
  * after it. Otherwise they could happen later, when nobody expects it.
  */
-export function withdrawStart(service: ServiceRuntime): void {
+export function withdrawStart(engine: Engine, service: ServiceRuntime): void {
+  // The reason for the service's wait was found under the rules for a requested start.
+  if (service.pendingStart.kind !== null) markDirty(engine, service);
   service.resumes = false;
   service.pendingStart.end();
   service.freezeAfterStart = null;

@@ -211,9 +211,12 @@ function scheduleFailback(
     baseDelayMs,
     backoff(baseDelayMs, tries + (refused?.count ?? 0), backoffMsMax),
   );
-  const readyMs = Math.max(nowMs, candidate!.sinceMs + delayMs);
-  const dueMs = windowOpensMs(engine, config.failback!, readyMs);
-  if (dueMs === null) return postponed(service, to, 'its failback_window never opens');
+  const readyMs = candidate!.sinceMs + delayMs;
+  const earliestMs = Math.max(nowMs, readyMs);
+  const opensMs = windowOpensMs(engine, config.failback!, earliestMs);
+  if (opensMs === null) return postponed(service, to, 'its failback_window never opens');
+  // An overdue failback keeps the end of its delay, so that no evaluation moves the time.
+  const dueMs = opensMs > earliestMs ? opensMs : readyMs;
   const isActive = (one: ServiceRuntime): boolean => one.plan !== null || isBusy(engine, one);
   if (dueMs <= nowMs && [service, ...companionsOf(engine, service)].some(isActive)) {
     return postponed(service, to, 'another action is running');
@@ -250,7 +253,8 @@ function windowOpensMs(
   if (window === undefined) return atMs;
   const fromMs = Math.floor(atMs + localOffsetMs);
   const openMs = nextRun(window, {clock: plainClock, fromMs, lastMs: null, spread: ''});
-  return openMs === null ? null : atMs + (openMs - fromMs);
+  if (openMs === null) return null;
+  return openMs > fromMs ? Math.ceil(openMs - localOffsetMs) : atMs;
 }
 
 /** Writes the failback decision to the journal and the log, if its reason has changed. */
@@ -261,7 +265,7 @@ function logDecision(engine: Engine, service: ServiceRuntime, decision: Failback
   const count = failback.lastRecorded?.count ?? 0;
   if (failback.lastRecorded?.reason === why.reason || count >= recordsMax) return;
   writable(failback).lastRecorded = {reason: why.reason, count: count + 1};
-  const leftMs = dueMs === null ? null : Math.round(dueMs - engine.nowMs);
+  const leftMs = dueMs === null ? null : Math.max(0, Math.round(dueMs - engine.nowMs));
   const data = {to, leftMs, tries: failback.tries};
   record(engine, {kind: 'failback', service: config.name, cause: why, data});
   notice(engine, why.reason === 'failback-given-up' ? 'warning' : 'info', service, why);

@@ -119,7 +119,7 @@ function applyTransition(engine: Engine, service: ServiceRuntime, change: Transi
   }
   updateSavedOutcome(engine, service, change);
   publishTransition(engine, service, change);
-  clearObsoleteFields(service, change);
+  clearObsoleteFields(engine, service, change);
   if (to === 'STARTED' && from === 'STARTING') noteStartSucceeded(engine, service);
   if (to === 'STARTED' || to === 'FROZEN_START') service.probes.planAt(null);
 }
@@ -178,12 +178,16 @@ function publishTransition(engine: Engine, service: ServiceRuntime, change: Tran
 }
 
 /** Resets the fields and the pending requests that belonged to the previous state. */
-function clearObsoleteFields(service: ServiceRuntime, {from, to}: Transition): void {
+function clearObsoleteFields(
+  engine: Engine,
+  service: ServiceRuntime,
+  {from, to}: Transition,
+): void {
   if (to === 'STARTING') service.deferredMs = null;
   if (to === 'STARTING') service.ailing.clear();
   if (to === 'STOPPING') service.freezeAfterStart = null;
   else if (to !== 'STOP_FAILED') service.fallback = null;
-  if (to === 'START_FAILED' || to === 'STOP_FAILED') withdrawStart(service);
+  if (to === 'START_FAILED' || to === 'STOP_FAILED') withdrawStart(engine, service);
   if (from === 'STOPPING' && to !== 'STOP_FAILED') service.stopAll = false;
   if (isDown(to) && from !== 'UNKNOWN') forgetOperatorStops(service);
   // The service is up, so any pending request to start it is fulfilled.

@@ -5,7 +5,8 @@
  * 2. The step has changed the service's state or saved data (`markForEffects`). A new state also
  *    marks its relatives, such as its parents and children.
  * 3. A node-wide fact has changed, such as a peer's state, a lease or a freeze (`markForChanges`
- *    and node-facts.ts). That marks all services.
+ *    and node-facts.ts). That marks all services. A new verdict on an unreachable peer marks only
+ *    those whose last evaluation has asked for a verdict.
  * 4. One of its timers has expired (`markDueServices`).
  * 5. It is the service's turn in a slow sweep (`markPeriodically`), which limits the delay if the
  *    other rules should overlook something.
@@ -34,7 +35,7 @@ import type {ServiceRuntime} from '../../state/service.ts';
 import {markAllDirty, markDirty, type Engine} from '../../state/state.ts';
 import {wakeRelated} from '../placement/relations.ts';
 import {serviceDueMs} from './decide-service.ts';
-import {haveNodeFactsChanged} from './node-facts.ts';
+import {haveNodeFactsChanged, haveVerdictsChanged} from './node-facts.ts';
 
 /** The sweep evaluates each service once in this time. */
 const sweepMs = 600_000;
@@ -50,6 +51,9 @@ export function markForInput(engine: Engine, input: Input): void {
       return markWhere(engine, awaitsDisk);
     case 'arbiter-answer':
       return input.answer.outcome.ok ? markWhere(engine, awaitsWitness) : undefined;
+    case 'local-time':
+    case 'patching':
+      return markWhere(engine, ({failback}) => failback.status !== null);
     case 'reload':
       return markAllDirty(engine);
     case 'command':
@@ -80,7 +84,18 @@ export function markForCommand(engine: Engine, command: Command): void {
 /** Marks the services that are affected by what the step has changed since the previous call. */
 export function markForChanges(engine: Engine): void {
   if (haveNodeFactsChanged(engine)) markAllDirty(engine);
+  markForVerdicts(engine);
   markForEffects(engine);
+}
+
+/** Marks the services that depend on a verdict, if one has changed. */
+function markForVerdicts(engine: Engine): void {
+  if (!haveVerdictsChanged(engine)) return;
+  const {verdictReaders} = engine.marking;
+  for (const name of verdictReaders) {
+    if (engine.byName.has(name)) markNamed(engine, name);
+    else verdictReaders.delete(name);
+  }
 }
 
 /** Removes the effects from the engine and returns them, after marking what they have changed. */

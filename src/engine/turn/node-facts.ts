@@ -15,6 +15,7 @@ import {isAlive, type PeerRuntime} from '../../state/peer.ts';
 import {pingReachable} from '../../state/ping.ts';
 import {hasOrdersOf} from '../../state/standing.ts';
 import type {Engine} from '../../state/state.ts';
+import {isAnnouncementStored, knowsAnnouncement} from '../proof/spared.ts';
 
 /** Returns true if a node-wide fact differs from what it was at the previous call. */
 export function haveNodeFactsChanged(engine: Engine): boolean {
@@ -22,7 +23,27 @@ export function haveNodeFactsChanged(engine: Engine): boolean {
   compareOwnFacts(facts, engine);
   for (const peer of engine.peers.values()) comparePeerFacts(facts, engine, peer);
   for (const trust of engine.trust.values()) compareMediumFacts(facts, trust);
+  compareFreezeKnowledge(facts, engine);
   return facts.finish();
+}
+
+/**
+ * Returns true if a verdict on an unreachable peer differs from what it was at the previous call.
+ * Verdicts are expensive, so they are computed only while a service depends on one.
+ */
+export function haveVerdictsChanged(engine: Engine): boolean {
+  const {verdicts, verdictReaders} = engine.marking;
+  const facts = new Comparison(verdicts);
+  if (verdictReaders.size === 0) return facts.finish();
+  for (const peer of engine.peers.values()) {
+    if (!isAlive(peer)) compareVerdicts(facts, engine, peer);
+  }
+  return facts.finish();
+}
+
+/** Stores the verdicts for later comparisons if an evaluation has just begun to use them. */
+export function noteFirstVerdicts(engine: Engine): void {
+  if (engine.marking.verdicts.length === 0) haveVerdictsChanged(engine);
 }
 
 function compareOwnFacts(facts: Comparison, engine: Engine): void {
@@ -47,6 +68,16 @@ function compareOwnFacts(facts: Comparison, engine: Engine): void {
   facts.add(saved.supersededBy).add(saved.refusedBy);
 }
 
+/** A freeze exempts the running services from the lease once the other nodes know of it. */
+function compareFreezeKnowledge(facts: Comparison, engine: Engine): void {
+  const announced = engine.guard.announcedFreezeOrKeep;
+  if (announced === null || announced.isKeep) return;
+  facts.add(!engine.isPartial && isAnnouncementStored(engine, announced.atMs));
+  for (const peer of engine.peers.values()) {
+    facts.add(knowsAnnouncement(engine, peer, announced.sequence));
+  }
+}
+
 /** A disk proves nothing unless this node has read and written it within the disk's dead time. */
 function hasAnsweredLately({media, nowMs}: Engine, {id, deadMs}: DiskConfig): boolean {
   const {readMs = null, writeMs = null} = media.find((medium) => medium.id === id) ?? {};
@@ -69,9 +100,8 @@ function comparePeerFacts(facts: Comparison, engine: Engine, peer: PeerRuntime):
   // The evidence that the peer has stopped its services.
   facts.add(peer.left).add(peer.confirmedDead).add(peer.checkedMs);
   facts.add(fence.state).add(fence.attempt).add(fence.sinceMs);
-  facts.add(fence.lied).add(fence.recheck?.isRecalled);
+  facts.add(fence.autoAtMs).add(fence.lied).add(fence.recheck?.isRecalled);
   facts.add(engine.arbiter.lease.markOf(name, engine.nowMs));
-  if (!isAlive(peer)) compareVerdicts(facts, engine, peer);
 }
 
 /**

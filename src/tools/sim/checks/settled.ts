@@ -25,6 +25,7 @@ const bookkeeping: ReadonlySet<string> = new Set([
   '.dueMs',
   '.verdicts',
   '.waiting.detail',
+  '.failback.status.cause.detail',
   '.ready.expected',
 ]);
 
