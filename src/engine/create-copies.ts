@@ -111,6 +111,16 @@ export function savedCopies(
       // True if the previous daemon may have told its peers that it would read the record on the
       // shared disk or witness before a takeover.
       hasPromised: leavesByStore(cluster, config),
+      storePromise: {
+        promisedBy: new Set(),
+        isRelied: saved?.relies === true,
+        // The previous daemon may have ended its reliance in a write that is not yet on the disk.
+        mayBeSaved: record !== null,
+        awaitedWrite: null,
+        writeCount: 0,
+        releasedBy: new Set(),
+        excluded: {nodes: [], version: 0},
+      },
       reports: new Map(),
       // The replica sets of earlier records on which another node may still base a promotion. Only
       // the fact that there were some is saved, so assume one for each other node.

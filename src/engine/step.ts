@@ -54,6 +54,7 @@ import {onPacket, onSlot, refreshDuplicate} from './turn/peer-heartbeats.ts';
 import {refreshPeer} from './turn/peer-state.ts';
 import {onPinged} from './proof/ping.ts';
 import {onPlanProgress, onPlanResult} from './turn/plan-results.ts';
+import {onSaved} from './proof/store-promises.ts';
 import {onPower} from './proof/power-check.ts';
 import {onProbeResult} from './turn/probes.ts';
 import {onCommandResult} from './service/role-commands.ts';
@@ -175,7 +176,8 @@ function dispatchInput(engine: Engine, input: Input): void {
     case 'arbiter-answer':
       return onArbiterAnswer(engine, input.answer);
     case 'storage-state':
-      return onStorageState(engine, input);
+    case 'saved':
+      return input.type === 'saved' ? onSaved(engine, input) : onStorageState(engine, input);
     case 'propose':
     case 'packet-beside':
     case 'turned-away':

@@ -30,6 +30,8 @@ export function writeCopies(
       (copy.isUnsure ? copyBit.unsure : 0) |
       (copy.isReloaded === true ? copyBit.reloaded : 0) |
       (copy.readsStore === true ? copyBit.reads : 0) |
+      (copy.storesFirst === true ? copyBit.stores : 0) |
+      (copy.reliesOnStore === true ? copyBit.relies : 0) |
       (copy.follows ? copyBit.follows : 0);
     for (const byte of [index, bits, acks, copies.length]) view.setUint8(position++, byte);
     for (const number of [epoch, version, writer, ...copies]) {
@@ -64,6 +66,8 @@ export function readCopies(view: DataView, valueAt: number, claims: ServiceClaim
       follows: (bits & copyBit.follows) !== 0,
       ...((bits & copyBit.reloaded) !== 0 && {isReloaded: true as const}),
       ...((bits & copyBit.reads) !== 0 && {readsStore: true as const}),
+      ...((bits & copyBit.stores) !== 0 && {storesFirst: true as const}),
+      ...((bits & copyBit.relies) !== 0 && {reliesOnStore: true as const}),
     };
     claims[index] = {...claims[index]!, copy};
   }

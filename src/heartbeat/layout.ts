@@ -125,6 +125,8 @@ export const copyBit = {
   blank: 8,
   reloaded: 16,
   reads: 32,
+  stores: 64,
+  relies: 128,
 } as const;
 
 /** Extension `keeps`: one bit per service, as in `unable`. */

@@ -126,6 +126,10 @@ export interface CopyReport {
   readonly isReloaded?: true;
   /** A promise to the writer: the sender reads its stored record before a promotion. */
   readonly readsStore?: true;
+  /** A promise to all peers: the sender stores its record before it continues without one. */
+  readonly storesFirst?: true;
+  /** Set if the sender's next daemon may rely on that promise of its peers. */
+  readonly reliesOnStore?: true;
 }
 
 /**

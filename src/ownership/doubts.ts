@@ -14,7 +14,8 @@
  * The promotion is refused in these cases, which are checked in order:
  * 1. A doubted peer has lost its saved state, and so cannot tell whether it has been the primary.
  * 2. A doubted peer that could have been promoted was removed from the service.
- * 3. An unreachable peer is `unheard`, or may have started the service without us.
+ * 3. An unreachable peer is `unheard` and was not bound to store its records, or it may have
+ *    started the service without us.
  * 4. An unreachable peer is doubted, and this node has not read the last record that it stored on
  *    the heartbeat disks, the witness (`arbiter`) or a majority of the nodes (last-record.ts).
  *
@@ -33,6 +34,8 @@ import {claimOf, type Engine} from '../state/state.ts';
 import type {Refusal} from './refusal.ts';
 import {type PromotionCheck, dataLossRefusal, bringBackRefusal} from './promotion-check.ts';
 import {refuseIfRecordUnread} from './last-record.ts';
+import {hasOtherConfig} from './skew.ts';
+import {namesNode, usesStorePromise} from './store-promise.ts';
 
 /**
  * Returns a refusal if another node may have newer data than the known record shows, and null
@@ -111,7 +114,9 @@ export function hasLostSavedState(
 function isOutsideAllRecords(service: ServiceRuntime, node: NodeName): boolean {
   const {replica, copies} = service;
   return (
-    replica.record !== null && !isNamedInRecord(service, node) && copies.earlierQuorums.length === 0
+    replica.record !== null &&
+    !namesNode(replica.record, node) &&
+    copies.earlierQuorums.length === 0
   );
 }
 
@@ -139,18 +144,13 @@ function isServiceNode({config}: ServiceRuntime, name: NodeName): boolean {
   return config.nodes.includes(name);
 }
 
-/** Returns true if the record names the node as the primary or as a replica. */
-function isNamedInRecord({replica: {record}}: ServiceRuntime, name: NodeName): boolean {
-  return record !== null && (record.writer === name || record.copies.includes(name));
-}
-
 /**
  * Returns true if the record names the node, so that it could have been promoted. If there is no
  * record yet, any node could have started the service while this node had no lease (`lapsed`).
  */
 function wasInRecord(service: ServiceRuntime, name: NodeName): boolean {
   const {record, doubts} = service.replica;
-  return record === null ? doubts.get(name)!.cause === 'lapsed' : isNamedInRecord(service, name);
+  return record === null ? doubts.get(name)!.cause === 'lapsed' : namesNode(record, name);
 }
 
 /** Returns the doubt about the node if it could hide a confirmed write, and null otherwise. */
@@ -170,8 +170,7 @@ function doubtAbout({service: {replica}, copying}: PromotionCheck, name: NodeNam
 function refuseIfPeerMayBeAhead(check: PromotionCheck, peer: PeerRuntime): Refusal | null {
   const {name} = peer;
   const doubt = doubtAbout(check, name);
-  if (doubt?.cause === 'unheard')
-    return bringBackRefusal(name, `${name} has not been heard since this daemon started`);
+  if (doubt?.cause === 'unheard') return refuseUnlessMediumShowsAll(check, peer);
   if (peer.left) return null;
   const wasWithoutLease = doubt?.cause === 'lapsed';
   if (mayHaveStartedAlone(check, peer, wasWithoutLease))
@@ -179,6 +178,26 @@ function refuseIfPeerMayBeAhead(check: PromotionCheck, peer: PeerRuntime): Refus
   if (wasWithoutLease && !storesRecords(check, name))
     return bringBackRefusal(name, `${name} may have taken over while this node had no lease`);
   return doubt === null ? null : refuseIfRecordUnread(check, peer, doubt);
+}
+
+/**
+ * Decides about a peer that has been unreachable since this daemon started, as after a blackout.
+ * If the peer was bound to store its records (store-promise.ts), the medium stands in for its
+ * report. The medium must be the one that the previous daemon knew, and must have lost nothing.
+ */
+function refuseUnlessMediumShowsAll(check: PromotionCheck, peer: PeerRuntime): Refusal | null {
+  const {engine, service} = check;
+  const {name} = peer;
+  const isBound = service.copies.storePromise.isRelied && usesStorePromise(engine, service);
+  if (!isBound || hasOtherConfig(engine, peer))
+    return bringBackRefusal(name, `${name} has not been heard since this daemon started`);
+  const unread = refuseIfRecordUnread(check, peer, {cause: 'unheard', sinceMs: engine.startedMs});
+  if (unread !== null) return unread;
+  if (!storesRecords(check, name))
+    return bringBackRefusal(name, `${name} has left no record on the disk or the witness`);
+  return mayHaveStartedAlone(check, peer, true)
+    ? bringBackRefusal(name, `${name} was about to start the service`)
+    : null;
 }
 
 /**

@@ -33,6 +33,7 @@ import {
   refuseIfTakenOver,
   refuseUnlessLeaseRenewed,
 } from './resume.ts';
+import {peerAwaitingStore, unstoredText} from './store-promise.ts';
 import {refuseIfConfigMayBeStale} from './listening.ts';
 import {rivalsYield, unrivalled, unshared} from './rival-services.ts';
 import {refuseIfDirectivesMissing} from './directives-rule.ts';
@@ -205,6 +206,9 @@ function acknowledged({engine, service, stoppedPeers}: StartRequest): Refusal | 
   if (isByLease && (!hasClaimed(engine, service) || service.copies.sent?.stored === 'no')) {
     return no('unacknowledged', 'the disk or the witness does not know of this start yet');
   }
+  // With any other proof, the start must be stored for a peer that relies on the medium.
+  const relying = service.pendingStart.isForced ? null : peerAwaitingStore(engine, service);
+  if (relying !== null) return no('unacknowledged', unstoredText(relying));
   const late = livingPeers(engine, service).filter(
     (peer) => !hasReceivedStates(engine, peer, service.announcement.sequence),
   );

@@ -88,6 +88,27 @@ export interface HeardCopies {
    * counts only if the peer is known to have sent it after this daemon started.
    */
   readonly readsStore?: true | undefined;
+  /** Set if the peer promises to store its record before it continues without another node. */
+  readonly storesFirst?: true;
+  /** Set if the peer's next daemon may rely on that promise of the other nodes. */
+  readonly reliesOnStore?: true;
+}
+
+/** Both sides of the promise to store the record first (ownership/store-promise.ts). */
+export interface StorePromise {
+  /** The peers whose last report has contained the promise. */
+  readonly promisedBy: Set<NodeName>;
+  /** True if all peers are bound to store their records first. This flag is saved. */
+  isRelied: boolean;
+  /** True while the state on this node's disk may say `isRelied`. */
+  mayBeSaved: boolean;
+  /** The number of the write that ends the saved reliance, while that write is under way. */
+  awaitedWrite: number | null;
+  writeCount: number;
+  /** The peers that have stopped relying on this node since it has withdrawn its promise. */
+  readonly releasedBy: Set<NodeName>;
+  /** The peers that no record has named, from a stored one up to the one with `version`. */
+  excluded: {readonly nodes: readonly NodeName[]; readonly version: number};
 }
 
 /** The replication state of one service on this node, apart from the record (replica.ts). */
@@ -136,6 +157,7 @@ export interface CopiesRuntime {
    * It stays true, because the primary may rely on a promise until it learns of the withdrawal.
    */
   hasPromised: boolean;
+  readonly storePromise: StorePromise;
   /**
    * The replicas that each feed has most recently reported as up to date, since the service
    * started.

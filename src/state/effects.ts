@@ -126,6 +126,11 @@ export type Effect =
    * to do with `ha drain`.
    */
   | {readonly type: 'drain'}
+  /**
+   * Asks for the input `saved` once the preceding effects of this step are on disk. There is no
+   * response if they cannot be written.
+   */
+  | {readonly type: 'confirm-saved'; readonly service: ServiceName; readonly id: number}
   | {
       readonly type: 'notice';
       readonly level: NoticeLevel;

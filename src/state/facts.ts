@@ -70,6 +70,7 @@ function copiesOf({replica, copies, config}: ServiceRuntime): Partial<ServiceFac
     ...(isUnsure && {unsure: true as const}),
     ...(copies.earlierQuorums.length > 0 && {open: true as const}),
     ...(copies.isReloaded && {reloaded: true as const}),
+    ...(copies.storePromise.isRelied && {relies: true as const}),
   };
   const isBehind = ahead !== null && replica.copyingOf(config)?.isSynchronous === true;
   return {...(record && {copies: {record, ...marks}}), ...(isBehind && {ahead})};

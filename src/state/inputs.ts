@@ -73,6 +73,8 @@ type News =
   | {readonly type: 'tick'}
   /** The response to the effect `drain`: all packets that were waiting have been read. */
   | {readonly type: 'drained'}
+  /** The response to the effect `confirm-saved`. */
+  | {readonly type: 'saved'; readonly service: ServiceName; readonly id: number}
   | {
       readonly type: 'command';
       readonly id: number;

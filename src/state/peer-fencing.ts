@@ -78,6 +78,12 @@ export interface FenceRuntime {
    * last.
    */
   failureStreak: {readonly count: number; readonly lastMs: number};
+  /**
+   * Whether the peer is supposed to be running, so that it may be powered on if it is found off. It
+   * is `off` if the peer has shut down, was drained or must stay off, or if this node has never
+   * seen it. It is `unknown` if this node was shut down cleanly and has not seen the peer since.
+   */
+  expected: 'on' | 'off' | 'unknown';
   /** The number of failed attempts since the peer became unreachable. */
   failures: number;
   /** When an automatic attempt last succeeded. */

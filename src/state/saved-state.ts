@@ -69,12 +69,14 @@ export interface ServiceFacts {
    * - `unsure`: this node's saved state was lost or restored (see `Belief`).
    * - `open`: this node made the record, and another node may still act on an earlier one.
    * - `reloaded`: the local instance has crashed, and may have lost writes (see `CopiesRuntime`).
+   * - `relies`: all peers are bound to store any newer record (see `StorePromise`).
    */
   readonly copies?: {
     readonly record: CopyRecord;
     readonly unsure?: true;
     readonly open?: true;
     readonly reloaded?: true;
+    readonly relies?: true;
   };
   /**
    * The last primary, if the local replica is behind. It is kept for compatibility with release
@@ -231,6 +233,8 @@ export interface FenceFact {
   readonly lied: boolean;
   /** True if the node was recently fenced automatically. */
   readonly spent: boolean;
+  /** Whether the node is supposed to be running (see `FenceRuntime`). Absent if it is not. */
+  readonly expected?: 'on' | 'unknown';
   /**
    * Identifies the fence device that has reported "on" while the node was alive, by a checksum of
    * the device's settings. Absent if no device has reported "on".

@@ -145,6 +145,8 @@ function carryOut(effect: OutwardEffect, ports: EffectPorts): void {
       return ports.arbiter.ask(effect.id, effect.question);
     case 'drain':
       return ports.drain();
+    case 'confirm-saved':
+      return ports.give({...effect, type: 'saved'});
     case 'notice':
       return notice(effect, ports);
     case 'progress':
@@ -199,6 +201,7 @@ function drop(effect: OutwardEffect, error: HaError, ports: EffectPorts): void {
       return; // The heartbeat is dropped. The next one has the current state of this node.
     case 'read-slots':
     case 'use-config':
+    case 'confirm-saved':
       return; // The engine asks again.
     case 'open-beside':
     case 'adopt':
@@ -280,6 +283,7 @@ function failEffect(effect: OutwardEffect, why: string, ports: EffectPorts): voi
     case 'send':
     case 'send-beside':
     case 'open-beside':
+    case 'confirm-saved': // The peers merely stay bound by their promise.
     case 'run-command': // The engine's wait for its result has a limit.
     case 'use-config':
     case 'write-slot':

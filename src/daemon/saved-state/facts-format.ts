@@ -154,7 +154,9 @@ const serviceFacts = object({
   // Version 1 of the file has no `underWay`. Assume that no start or stop was running.
   underWay: or(action, null),
   held: ifFits(mapped(rids, (all) => all.slice(0, resourcesMax))),
-  copies: ifFits(object({record: copyRecordField, unsure: isSet, open: isSet, reloaded: isSet})),
+  copies: ifFits(
+    object({record: copyRecordField, unsure: isSet, open: isSet, reloaded: isSet, relies: isSet}),
+  ),
   ahead: ifFits(node),
   holder: ifFits(node),
   outlives: ifFits(choice(['service', 'frozen'])),
@@ -179,7 +181,13 @@ const isOwnLink = fits<OwnLink>(
   object({id: anyText, end: object({listen: addresses, sendTo: addresses})}),
 );
 /** Older files lack the flags that block automatic fencing. To be safe, they then count as set. */
-const fence = object({node, lied: or(flag, true), spent: or(flag, true), saidOn: ifFits(anyText)});
+const fence = object({
+  node,
+  lied: or(flag, true),
+  spent: or(flag, true),
+  saidOn: ifFits(anyText),
+  expected: ifFits(choice(['on', 'unknown'])),
+});
 const peer = object({
   node,
   incarnation: count(),

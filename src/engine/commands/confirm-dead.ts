@@ -27,6 +27,7 @@ import {exitCodes} from '../../base/common/exit-codes.ts';
 import {peerEvidence} from '../../ownership/evidence.ts';
 import {signOfLife} from '../../judge/signs-of-life.ts';
 import {isExcludedAsDead} from '../../ownership/quorum.ts';
+import {canStoreRecord, usesStorePromise} from '../../ownership/store-promise.ts';
 import {awaitNodes, patienceMs} from '../orders/awaited.ts';
 import {giveOrder, liftOf, markOrderCarriedOut, writeRows} from '../orders/write.ts';
 import {nodeOrders, ordersAbout} from '../../state/order-record.ts';
@@ -57,7 +58,13 @@ export function confirmDead(
   const caution = lacksLease
     ? `. This node has no lease, so do not start ${node} again before its heartbeat links work`
     : '';
-  const text = `${node} counts as dead until it is heard again${caution}`;
+  const isUnrecorded =
+    !canStoreRecord(engine) && engine.services.some((one) => usesStorePromise(engine, one));
+  const bootOrder = isUnrecorded
+    ? `. This node cannot record on the heartbeat disk or the witness that the replica on ${node} ` +
+      `is falling behind, so boot ${node} only while this node is running`
+    : '';
+  const text = `${node} counts as dead until it is heard again${caution}${bootOrder}`;
   // If the command has `on`, the reply waits until all reachable nodes have the order.
   if (on === undefined) reply(engine, asked.id, answer(exitCodes.done, text));
   else awaitNodes(engine, asked, answer(exitCodes.done, text), {dead: node});

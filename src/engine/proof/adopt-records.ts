@@ -50,6 +50,7 @@ import type {PeerRuntime} from '../../state/peer.ts';
 import type {ServiceRuntime} from '../../state/service.ts';
 import {markDirty, type Engine} from '../../state/state.ts';
 import {runs, otherNodes, updateCopyReport, fromWire} from './copy-reports.ts';
+import {hearStorePromise} from './store-promises.ts';
 import {settleAllDoubts} from './stored-records.ts';
 
 /**
@@ -88,6 +89,7 @@ export function onPeerReplicaReport(
   // Step 4: let the running primary confirm our record.
   const wasUnsure = replica.isUnsure;
   if (isNewHeartbeat && isWriter && runs(claim.state)) confirmRecord(engine, service, record);
+  hearStorePromise(engine, service, {peer, report, isCurrent});
   // Re-evaluate the service if the peer's report or our promise has changed, or if a decision may
   // have been waiting for this report.
   const isSame = JSON.stringify(before.report) === JSON.stringify(report);

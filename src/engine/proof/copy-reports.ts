@@ -24,6 +24,8 @@ import {hashName, hex32} from '../../base/common/hash.ts';
 import type {NodeName} from '../../base/common/ids.ts';
 import type {CopyReport} from '../../heartbeat/types.ts';
 import {promisesToRead} from '../../ownership/read-promise.ts';
+import {canStoreRecord, usesStorePromise} from '../../ownership/store-promise.ts';
+import {hasRoomOnMedia} from './stored-records.ts';
 import type {HeardCopies} from '../../state/copies.ts';
 import type {ServiceRuntime} from '../../state/service.ts';
 import type {Engine} from '../../state/state.ts';
@@ -65,7 +67,10 @@ export function updateCopyReport(engine: Engine, service: ServiceRuntime): boole
     follows: copies.follows,
     ...(copies.isReloaded && {isReloaded: true as const}),
     ...(promisesToRead(engine, service) && {readsStore: true as const}),
+    ...(usesStorePromise(engine, service) && storePromiseOf(engine, service)),
   };
+  // A renewed promise binds this node to all peers again.
+  if (word.storesFirst === true) copies.storePromise.releasedBy.clear();
   // Remember the promise for good, because the primary may rely on it after it was withdrawn.
   copies.hasPromised ||= word.readsStore === true;
   const starts = state === 'START_READY' || state === 'STARTING';
@@ -84,6 +89,18 @@ export function updateCopyReport(engine: Engine, service: ServiceRuntime): boole
   copies.sent = {word, starts, sequence: 0, stored: 'no'};
   copies.warnsOldPeer = mustWarnOldPeer;
   return true;
+}
+
+/** Returns what this node announces about the promise to store a record first. */
+function storePromiseOf(
+  engine: Engine,
+  service: ServiceRuntime,
+): Pick<CopyReport, 'storesFirst' | 'reliesOnStore'> {
+  const promises = canStoreRecord(engine) && hasRoomOnMedia(engine, service);
+  return {
+    ...(promises && {storesFirst: true}),
+    ...(service.copies.storePromise.mayBeSaved && {reliesOnStore: true}),
+  };
 }
 
 /** Converts a record to its heartbeat form, in which node names are replaced by their hashes. */

@@ -5,12 +5,13 @@
  * node2 fences node1, and the state becomes `confirmed`. When node1 has booted and its new daemon
  * sends a heartbeat, the state returns to `none`.
  *
- * Three facts about each peer survive a restart of this daemon:
+ * Four facts about each peer survive a restart of this daemon:
  * - `lied`: its fence device has reported "off" while the peer kept running, so the device is not
  *   trusted (false-off.ts). While `strayMs` is set, that is only a suspicion.
  * - `spent`: the peer has been fenced automatically, which starts a cooldown.
  * - `saidOn`: its device has reported "on" while the peer was alive, which makes a later "off"
  *   credible.
+ * - `expected`: the peer is supposed to be running, so it may be powered on after a blackout.
  */
 
 import type {FenceRuntime} from '../../state/peer-fencing.ts';
@@ -45,6 +46,7 @@ export function createFence(known: FenceFact | undefined, nowMs: number): FenceR
     isSilentSincePowerOff: false,
     boot: null,
     failureStreak: {count: 0, lastMs: -Infinity},
+    expected: known?.expected ?? 'off',
     failures: 0,
     autoAtMs: known?.spent === true ? nowMs : null,
     power: createPowerCheck(known?.saidOn ?? null),
@@ -62,7 +64,11 @@ export function rememberFences(engine: Engine): void {
   for (const {name, fence} of engine.peers.values()) {
     const spent = fence.autoAtMs !== null;
     const {known} = fence.power;
-    const reported = known === null ? {} : {saidOn: known};
+    // If this node is shut down on purpose, the peer may follow without this node's knowledge.
+    const isLeaving = engine.leaving === 'stopping' || engine.leaving === 'gone';
+    const expected = isLeaving ? 'unknown' : fence.expected;
+    const isExpected = fence.expected !== 'off' && expected !== 'off';
+    const reported = known === null ? {} : {saidOn: known, ...(isExpected && {expected})};
     // While `strayMs` is set, the false answer is only a suspicion, and is not saved.
     const lied = fence.lied && fence.strayMs === null;
     if (lied || spent || known !== null) fences.push({node: name, lied, spent, ...reported});
@@ -74,9 +80,9 @@ export function rememberFences(engine: Engine): void {
 /** Returns true if the two lists of saved fencing data are equal. */
 function isSameFences(left: readonly FenceFact[], right: readonly FenceFact[]): boolean {
   if (left.length !== right.length) return false;
-  return left.every(({node, lied, spent, saidOn}, index) => {
+  return left.every(({node, lied, spent, saidOn, expected}, index) => {
     const other = right[index]!;
-    const isSame = node === other.node && saidOn === other.saidOn;
+    const isSame = node === other.node && saidOn === other.saidOn && expected === other.expected;
     return isSame && lied === other.lied && spent === other.spent;
   });
 }

@@ -59,20 +59,33 @@ export function storedCopies(engine: Engine): Readonly<Record<string, StoredCopi
 }
 
 /**
+ * Returns true if the disks and the witness have room for the service's record. A disk `isCramped`
+ * if our area on it is too small for the reports of all services.
+ */
+export function hasRoomOnMedia(engine: Engine, {config, copies}: ServiceRuntime): boolean {
+  if (engine.media.some(({isCramped}) => isCramped === true)) return false;
+  if (engine.config.arbiter === null) return true;
+  // A service is listed in our entry only from its first report on.
+  return copies.sent === null || storedCopies(engine)[config.name] !== undefined;
+}
+
+/**
  * Updates `sent.stored`, which becomes `yes` once the record that this node sends has reached a
  * majority of the heartbeat disks as well as the witness. It becomes `never` if the cluster does
  * not store records there, or if there is no room for this one.
  */
-export function noteStored(engine: Engine, {copies: {sent}, config}: ServiceRuntime): void {
+export function noteStored(engine: Engine, service: ServiceRuntime): void {
+  const {
+    copies: {sent},
+    config,
+  } = service;
   if (sent?.stored !== 'no') return;
   const {disks, arbiter} = engine.config;
   const slots = engine.media.filter(({kind}) => kind === 'disk');
-  // `entry` is null without a witness, and undefined if the record is left out of our entry there.
-  // A disk `isCramped` if our area on it is too small for the reports of all services.
   const entry = arbiter === null ? null : storedCopies(engine)[config.name];
   const storesNoRecords =
     (disks.length === 0 && arbiter === null) || isLeasedByMajority(engine.config);
-  if (storesNoRecords || entry === undefined || slots.some(({isCramped}) => isCramped === true)) {
+  if (storesNoRecords || !hasRoomOnMedia(engine, service)) {
     sent.stored = 'never';
     return;
   }

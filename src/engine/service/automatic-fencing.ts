@@ -49,6 +49,7 @@ import {
   turnEndsMs,
   turnsOf,
 } from './fence-turn.ts';
+import {noteExpectedPower, powerOnIfAwaited} from './awaited-node.ts';
 import type {Cause} from '../../base/common/words.ts';
 
 /** The first and the longest pause after a failed fencing attempt, in ms. */
@@ -74,6 +75,8 @@ export function driveFencing(engine: Engine, reading: () => TurnEvidence): void 
     if (isAllowedToFence && peer.fence.power.deviceThatFoundOff !== null)
       powerOnAgain(engine, peer, peer.fence.power.deviceThatFoundOff);
     peer.fence.power.deviceThatFoundOff = null;
+    noteExpectedPower(engine, peer);
+    if (isAllowedToFence) powerOnIfAwaited(engine, peer);
     scheduleFencing(engine, peer, why);
     if (engine.nowMs >= peer.fence.dueMs) beginAutomaticFencing(engine, peer, why ?? '');
     testDevices(engine, peer);

@@ -12,7 +12,8 @@
  *    record in its heartbeats, if the record is stored and the peer has promised to read it before
  *    a takeover, or if the peer is known to be down.
  * 3. Keep an earlier quorum only if the new record does not imply it, and an unaware peer could be
- *    promoted under it.
+ *    promoted under it. Also keep it while the new record is not stored, if a peer relies on the
+ *    stored record after a reboot (ownership/store-promise.ts).
  *
  * For example, the network between node1 and its standby node2 fails, and node1 publishes a record
  * without node2. Once that record is on the heartbeat disk, which node2 has promised to read before
@@ -25,6 +26,7 @@
 import {implies, isComplete, isCoveredBy, type Quorum} from '../../base/common/copy-record.ts';
 import {isLeasedByMajority} from '../../config/times/inequalities.ts';
 import {hasPromisedToRead} from '../../ownership/read-promise.ts';
+import {peerAwaitingStore} from '../../ownership/store-promise.ts';
 import {NodeLease} from '../../ownership/node-lease.ts';
 import {hasReceivedStates} from '../../state/claims.ts';
 import {persistChanged} from '../../state/emit.ts';
@@ -57,7 +59,7 @@ export function dropHarmlessEarlierQuorums(engine: Engine, service: ServiceRunti
   const isStored = isWritten && !new NodeLease(engine).mustBeginStop(service);
   const cannotUseOlderRecord = (peer: PeerRuntime): boolean => {
     // A node that is down will return with a new daemon, which promotes nothing until it has
-    // received this node's record.
+    // received this node's record or has read it from the medium.
     if (isNodeDown(engine, peer.name)) return true;
     // A peer knows the record if it announces it. It is also enough that the record is stored, if
     // the peer has announced that it reads the stored record before any takeover.
@@ -74,9 +76,12 @@ export function dropHarmlessEarlierQuorums(engine: Engine, service: ServiceRunti
   // Include the nodes that are down, because one of them may return and compare its position with
   // that of a node that is unaware of the new record.
   const downNodes = peers.map(({name}) => name).filter((name) => isNodeDown(engine, name));
+  // Whatever a peer knows now, it may boot later and rely on the record that the medium shows.
+  const isMediumBehind = peerAwaitingStore(engine, service) !== null;
   const mayAllowPromotion = (one: Quorum): boolean =>
-    unaware.some((name) => one.copies.includes(name)) &&
-    isCoveredBy(one, [...unaware, ...downNodes]);
+    isMediumBehind ||
+    (unaware.some((name) => one.copies.includes(name)) &&
+      isCoveredBy(one, [...unaware, ...downNodes]));
   // Keep an earlier quorum if an unaware peer could be promoted under it, unless the new record
   // implies it, that is, unless every write that satisfies the new quorum satisfies it too.
   copies.earlierQuorums = copies.earlierQuorums.filter(

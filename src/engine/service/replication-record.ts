@@ -59,6 +59,7 @@ import {copyingOf} from './replication-status.ts';
 import {quorumOfFeed, intersectQuorums} from './replication-quorum.ts';
 import {quorumWithoutGaps} from './replication-gaps.ts';
 import {nextEpochAndWriter} from './replication-writer.ts';
+import {noteExcludedPeers, saveEndOfReliance} from '../proof/store-promises.ts';
 import {dropHarmlessEarlierQuorums} from './replication-earlier-quorums.ts';
 
 /**
@@ -110,8 +111,10 @@ export function maintainReplicationRecord(engine: Engine, service: ServiceRuntim
     copying !== null &&
     (runs(service.state) || runsFinalTransfer) &&
     updateRecord(engine, service, copying);
+  if (copying !== null) saveEndOfReliance(engine, service);
   announceRecord(engine, service);
   noteStored(engine, service);
+  noteExcludedPeers(engine, service);
   if (!isWriter) return false;
   dropHarmlessEarlierQuorums(engine, service);
   // The new record is weaker if it drops a guarantee of the previous one, for example a replica.

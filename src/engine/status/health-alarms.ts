@@ -3,6 +3,8 @@
 import {alarmOf, type Alarm, type RecordedCode} from '../../base/common/problem-codes.ts';
 import {atRest} from '../resources/health.ts';
 import type {FaultKind, ResourceFault} from '../../state/resource-health.ts';
+import {canStoreRecord, peerAwaitingStore, unstoredText} from '../../ownership/store-promise.ts';
+import {isAlive} from '../../state/peer.ts';
 import type {ServiceRuntime} from '../../state/service.ts';
 import type {Engine} from '../../state/state.ts';
 import {commandsToRenew} from '../inventory/differences.ts';
@@ -81,18 +83,21 @@ export function healthAlarms(engine: Engine, service: ServiceRuntime): readonly 
  * Returns the alarms that the local instance of a promotable resource reports about itself, as a
  * primary or as a standby. An example is commits that are waiting for a synchronous standby.
  */
-export function roleAlarms(
-  {node}: Engine,
-  {probe, state, config}: ServiceRuntime,
-): readonly Alarm[] {
+export function roleAlarms(engine: Engine, runtime: ServiceRuntime): readonly Alarm[] {
+  const {node} = engine;
+  const {probe, state, config} = runtime;
   const {name: service} = config;
   const alarms: Alarm[] = [];
   const reported = (key: 'commitsWait' | 'warning'): string | undefined =>
     probe?.resources.find(({replica}) => replica?.[key] !== undefined)?.replica?.[key];
   const waits = reported('commitsWait');
   if (waits !== undefined && isUpState(state)) {
-    const text = `commits of ${service} are waiting on ${node}: ${waits}`;
-    const remedies = [`ha explain ${service}`];
+    const relying = canStoreRecord(engine) ? null : peerAwaitingStore(engine, runtime);
+    const why = relying === null ? waits : unstoredText(relying);
+    const text = `commits of ${service} are waiting on ${node}: ${why}`;
+    const isGone = relying !== null && !isAlive(relying);
+    const confirm = isGone ? [`ha confirm-dead ${relying.name} --i-have-checked`] : [];
+    const remedies = [`ha explain ${service}`, ...confirm];
     alarms.push({...alarmOf('COMMITS_WAITING', text, remedies), service});
   }
   const warning = reported('warning');

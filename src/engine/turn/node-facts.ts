@@ -61,6 +61,7 @@ function compareOwnFacts(facts: Comparison, engine: Engine): void {
   // This node's leases.
   facts.add(arbiter.lease.isHeld(engine.nowMs)).add(engine.lastLease === null);
   facts.add(engine.ownLease.unaware.size).add(arbiter.fault?.kind);
+  facts.add(arbiter.write.fault === null);
   for (const medium of engine.media) facts.add(medium.fault);
   for (const disk of engine.config.disks) facts.add(hasAnsweredLately(engine, disk));
   // What this node remembers about the others.

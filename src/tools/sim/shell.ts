@@ -108,6 +108,8 @@ export class SimShell {
       case 'drain':
         this.#process.later(drainMs, () => this.#process.give({type: 'drained'}));
         return;
+      case 'confirm-saved':
+        return this.#process.give({...effect, type: 'saved'});
       case 'reply':
         return onReply(effect.id, effect.answer);
       case 'exit':
@@ -198,6 +200,7 @@ export class SimShell {
       case 'use-config':
       case 'write-slot':
       case 'read-slots':
+      case 'confirm-saved':
         return;
       case 'abort-plan':
       case 'arm-watchdog':

@@ -303,7 +303,9 @@ describe('a silent node', () => {
     next.runUntil(next.nowMs + 300_000);
     expect(shots(next)).toBe(1);
     const saidOn: unknown = expect.any(String);
-    expect(next.engine.facts.fences).toEqual([{node: node2, lied: false, spent: false, saidOn}]);
+    expect(next.engine.facts.fences).toEqual([
+      {node: node2, lied: false, spent: false, saidOn, expected: 'on'},
+    ]);
   });
 });
 
