@@ -166,7 +166,6 @@ function dispatchInput(engine: Engine, input: Input): void {
     case 'pinged':
       return onPinged(engine, input);
     case 'interfaces':
-      return onInterfaces(engine, input);
     case 'load':
     case 'local-time':
     case 'patching':
@@ -207,12 +206,13 @@ function onTooOld({peers}: Engine, {node, life}: Input & {readonly type: 'too-ol
   if (peer !== undefined) peer.tooOldIncarnation = life;
 }
 
-/** Stores a report about the host: its load, whether it is being patched, or its local time. */
+/** Stores a report about the host: its interfaces, load or local time, or a patch in progress. */
 function onHostReport(
   engine: Engine,
-  input: Input & {readonly type: 'load' | 'local-time' | 'patching'},
+  input: Input & {readonly type: 'interfaces' | 'load' | 'local-time' | 'patching'},
 ): void {
-  if (input.type === 'load') engine.load = input.load;
+  if (input.type === 'interfaces') onInterfaces(engine, input);
+  else if (input.type === 'load') engine.load = input.load;
   else if (input.type === 'patching') engine.isPatching = input.isOpen;
   else engine.localOffsetMs = input.localMs - engine.nowMs;
 }
