@@ -190,8 +190,8 @@ export class WriteAheadExecutor {
   #mayPass(effect: Effect): boolean {
     if (keptInOrder.has(effect.type)) return false;
     // A probe's `record` is not a journal record, but says which replicas are up to date.
-    if (effect.type === 'probe' && effect.record !== undefined) {
-      // A replication record must be on disk BEFORE a probe passes it to the driver, which may then
+    if (effect.type === 'give-record' || (effect.type === 'probe' && effect.record !== undefined)) {
+      // A replication record must be on disk BEFORE it is passed to the driver, which may then
       // confirm commits without waiting for a replica.
       const saves = (one: Effect): boolean =>
         one.type === 'persist-service' && one.service === effect.service;

@@ -53,6 +53,7 @@ import {noteFirstVerdicts} from './turn/node-facts.ts';
 import {onPacket, onSlot, refreshDuplicate} from './turn/peer-heartbeats.ts';
 import {refreshPeer} from './turn/peer-state.ts';
 import {onPinged} from './proof/ping.ts';
+import {onRecordRequested} from './service/replication-switchover.ts';
 import {onPlanProgress, onPlanResult} from './turn/plan-results.ts';
 import {onSaved} from './proof/store-promises.ts';
 import {onPower} from './proof/power-check.ts';
@@ -134,10 +135,10 @@ function dispatchInput(engine: Engine, input: Input): void {
     case 'command':
       if (isRecoveringFromStall(engine)) return deferCommand(engine, input);
       return onCommand(engine, input.command, input);
+    case 'record-requested':
     case 'plan-progress':
-      return onPlanProgress(engine, input.progress);
     case 'plan-result':
-      return handleOrDeferResult(engine, input);
+      return onRunnerReport(engine, input);
     case 'probe-result':
       return onProbeResult(engine, input);
     case 'process-ended':
@@ -186,6 +187,16 @@ function dispatchInput(engine: Engine, input: Input): void {
     default:
       return unreachable(input);
   }
+}
+
+/** Handles a report about a running start or stop. */
+function onRunnerReport(
+  engine: Engine,
+  input: Extract<Input, {readonly type: 'record-requested' | 'plan-progress' | 'plan-result'}>,
+): void {
+  if (input.type === 'record-requested') onRecordRequested(engine, input);
+  else if (input.type === 'plan-progress') onPlanProgress(engine, input.progress);
+  else handleOrDeferResult(engine, input);
 }
 
 /**

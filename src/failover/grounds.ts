@@ -36,6 +36,8 @@ export interface Grounds {
   readonly regular?: boolean;
   /** For a start, and a probe of the writer: the record by which it may confirm writes. */
   readonly record?: CopyRecord;
+  /** For a start: true if `record` lists the former primary as a synchronous standby. */
+  readonly awaitsFormerPrimary?: boolean;
   /**
    * For a start: true if it only starts standby resources, on a node that does not run the service.
    */
@@ -76,6 +78,7 @@ export function groundsOf(grounds: Grounds): Grounds {
     ...(behind === true ? {behind} : {}),
     ...(alone === true ? {alone} : {}),
     ...(record === undefined ? {} : {record}),
+    ...(grounds.awaitsFormerPrimary === true ? {awaitsFormerPrimary: true} : {}),
     ...(standby === true ? {standby} : {}),
     ...(onlyNew === true ? {onlyNew} : {}),
     ...(resumes === true ? {resumes} : {}),

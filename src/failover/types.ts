@@ -4,7 +4,7 @@
  * a success.
  */
 
-import type {Quorum} from '../base/common/copy-record.ts';
+import type {CopyRecord, Quorum} from '../base/common/copy-record.ts';
 import type {ResourceConfig, ServiceConfig} from '../config/types.ts';
 import type {ProbeState, ResourceState} from '../base/common/words.ts';
 import type {Client} from '../base/common/clients.ts';
@@ -331,7 +331,16 @@ export interface DriverContext extends Grounds {
   readonly client?: Client;
   /** Writes a line to the service's log. The line length is limited. */
   readonly log: (line: string) => void;
+  /** Offered to the last step of a start whose commits would wait for the former primary. */
+  readonly requestRecord?: RequestRecord;
 }
+
+/**
+ * Requests a replication record without the former primary. A driver may call this once, AFTER its
+ * promotion has succeeded. `done` gets the record, by which the driver may confirm commits from
+ * then on, or null if the record does not count in time.
+ */
+export type RequestRecord = (done: (record: CopyRecord | null) => void) => void;
 
 /** The data that a driver gets when it is asked whether its resource could start. */
 export interface ReadyContext extends DriverContext {

@@ -180,6 +180,14 @@ export interface CopiesRuntime {
     successors: readonly NodeName[];
     /** True once the start has got far enough that the data may have changed. */
     mayHaveWritten: boolean;
+    /**
+     * Set if the first record lists the former primary (`from`) as a synchronous standby. `phase`
+     * follows the driver's request for a record without it (replication-switchover.ts).
+     */
+    readonly switchover: {
+      readonly from: NodeName;
+      phase: 'promoting' | 'requested' | 'answered';
+    } | null;
   } | null;
   /**
    * True from an interruption of the replication until a probe has shown in which state that has

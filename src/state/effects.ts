@@ -121,6 +121,13 @@ export type Effect =
   | {readonly type: 'run-plan'; readonly plan: ActionPlan}
   /** Cancels the running action of the service. A cancelled start of the service is undone. */
   | {readonly type: 'abort-plan'; readonly plan: PlanId; readonly service: ServiceName}
+  /** Gives the driver of a running start the replication record by which it may confirm commits. */
+  | {
+      readonly type: 'give-record';
+      readonly plan: PlanId;
+      readonly service: ServiceName;
+      readonly record: CopyRecord;
+    }
   /**
    * Asks the daemon to read all queued packets. The result is the input `drained`. This has nothing
    * to do with `ha drain`.

@@ -82,6 +82,8 @@ type News =
       readonly actor: string;
     }
   | {readonly type: 'plan-progress'; readonly progress: PlanProgress}
+  /** The driver of this start has promoted its replica, and waits for the effect `give-record`. */
+  | {readonly type: 'record-requested'; readonly plan: PlanId; readonly service: ServiceName}
   | {
       readonly type: 'plan-result';
       readonly plan: PlanId;

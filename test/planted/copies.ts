@@ -48,6 +48,13 @@ export const copies: readonly Defect[] = [
     by: {scenario: 'copy-of-agent-alone-unheard'},
   },
   {
+    name: 'a new primary commits alone before the former one can know the record',
+    file: 'engine/service/replication-switchover.ts',
+    find: 'if (copies.earlierQuorums.length > 0) return;',
+    replace: '',
+    by: {test: 'test/sim/switchover-record.test.ts', title: 'no write is lost'},
+  },
+  {
     name: 'a node that has lost its saved state counts as heard',
     file,
     find: 'return report.isUnsure || (report.record === null && replica.record !== null);',

@@ -5,7 +5,8 @@
  *
  * The engine and the driver of the writer keep it true in this way:
  *
- * 1. A start gets the first record of its epoch (`Grounds.record`), and confirms by that.
+ * 1. A start gets the first record of its epoch (`Grounds.record`), and confirms by that. After
+ *    a promotion, it may request a record without the former primary (`requestRecord`).
  * 2. Each probe reports a quorum (`ProbeOutcome.quorum`) that IS TRUE ALREADY, and by which the
  *    driver wants to go on. To add a copy or raise `acks`, it makes its commits wait for that, then
  *    sees the copies catch up, and only then reports it. To drop a copy or lower `acks`, it

@@ -125,6 +125,8 @@ function carryOut(effect: OutwardEffect, ports: EffectPorts): void {
       return runPlan(effect.plan, ports);
     case 'abort-plan':
       return void ports.runner.abort(effect.plan);
+    case 'give-record':
+      return ports.runner.giveRecord(effect.plan, effect.record);
     case 'arm-watchdog':
       return ports.watchdog.arm(effect.config);
     case 'feed-watchdog':
@@ -207,6 +209,7 @@ function drop(effect: OutwardEffect, error: HaError, ports: EffectPorts): void {
     case 'adopt':
     case 'learn-address':
     case 'abort-plan':
+    case 'give-record':
     case 'arm-watchdog':
     case 'feed-watchdog':
     case 'release-watchdog':
@@ -295,6 +298,7 @@ function failEffect(effect: OutwardEffect, why: string, ports: EffectPorts): voi
     case 'guard':
     case 'ask-arbiter':
     case 'abort-plan':
+    case 'give-record':
     case 'notice':
     case 'progress':
       // Nothing waits for the result of these actions. Their failure shows up in the status.

@@ -184,6 +184,7 @@ function runnerOf(
       give({type: 'plan-progress', progress});
     },
     onResult: ({id, service}, outcome) => give({type: 'plan-result', plan: id, service, outcome}),
+    onRecordRequest: ({id, service}) => give({type: 'record-requested', plan: id, service}),
     onLog: (line) => news.line(known.renamed(line)),
   });
   return createRunner(ports);

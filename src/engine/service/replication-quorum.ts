@@ -37,6 +37,9 @@ const emptyQuorum = allOf([]);
  * reports nothing, its previous report remains in effect.
  */
 export function noteReports(engine: Engine, service: ServiceRuntime, probe: ServiceProbe): void {
+  // A report that is made during a switchover's start may be false by its end, because the driver
+  // then stops waiting for the former primary (replication-switchover.ts).
+  if (service.copies.start?.switchover != null && service.plan?.repair === false) return;
   for (const {rid, kind} of copyingOf(service)?.feeds ?? []) {
     const {state, shared, behind, quorum} = probe.resources.find((one) => one.rid === rid) ?? {};
     // A resource reports an explicit `quorum`, or that no replica is up to date (`behind`), or that

@@ -8,7 +8,8 @@
  * 1. Before the start runs, `beginRecord` remembers the previous record and the peers that are up
  *    to date (`successors`). It publishes a record that names this node as the primary, unless the
  *    replicas are only updated by scheduled transfers.
- * 2. While the start runs, `noteStartMayHaveWritten` notes when data may have been written.
+ * 2. While the start runs, `noteStartMayHaveWritten` notes when data may have been written. After
+ *    the promotion, replication-switchover.ts may drop the former primary from the record.
  * 3. If the start fails, is completely undone and has written nothing, then
  *    `restoreRecordAfterFailedStart` publishes the previous record again, under a higher epoch.
  *
@@ -36,9 +37,21 @@ import {copyingOf, isReachable} from './replication-status.ts';
  * Returns the first record of a start, for a service with synchronous replication. Returns an empty
  * object for any other service.
  */
-export function firstRecord(engine: Engine, service: ServiceRuntime): Pick<Grounds, 'record'> {
+export function firstRecord(
+  engine: Engine,
+  service: ServiceRuntime,
+): Pick<Grounds, 'record' | 'awaitsFormerPrimary'> {
   if (copyingOf(service)?.isSynchronous !== true) return {};
-  return {record: buildFirstRecord(engine, service)};
+  const record = buildFirstRecord(engine, service);
+  const isAwaited = awaitedFormerPrimary(engine, service) !== null;
+  return {record, ...(isAwaited && {awaitsFormerPrimary: true})};
+}
+
+/** Returns the former primary if the first record makes commits wait for it, and otherwise null. */
+function awaitedFormerPrimary(engine: Engine, service: ServiceRuntime): NodeName | null {
+  if (copyingOf(service)!.kind !== 'awaited') return null;
+  const {record} = service.replica;
+  return upToDatePeers(engine, service).find((node) => node === record?.writer) ?? null;
 }
 
 /** Builds the record with which a start begins. It names the peers that are up to date. */
@@ -83,10 +96,12 @@ export function beginRecord(engine: Engine, service: ServiceRuntime): void {
   // confirm writes before the start has finished.
   const isAgent = copyingOf(service)!.kind === 'agent';
   const record = isAgent ? buildFirstRecord(engine, service) : firstRecord(engine, service).record;
+  const from = awaitedFormerPrimary(engine, service);
   copies.start = {
     before: replica.record,
     successors: upToDatePeers(engine, service),
     mayHaveWritten: false,
+    switchover: from === null ? null : {from, phase: 'promoting'},
   };
   copies.reports.clear();
   if (record !== undefined) publish(engine, service, record, []);
@@ -122,7 +137,7 @@ export function restoreRecordAfterFailedStart(
   // if all replication resources refused it.
   const isRefused = copying.feeds.every(({rid}) => outcome.refusedBy?.includes(rid));
   const mayHaveChangedData = start.mayHaveWritten && outcome.untouched !== true && !isRefused;
-  if (!outcome.clean || mayHaveChangedData) return;
+  if (!outcome.clean || mayHaveChangedData || start.switchover?.phase === 'answered') return;
   const before = start.before ?? {
     writer: engine.node,
     isBlank: true,

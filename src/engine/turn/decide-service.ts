@@ -67,6 +67,7 @@ import {noteWhyUnreachableStays} from '../placement/client-reach.ts';
 import {nextCheckMs} from '../service/check-times.ts';
 import {requestStoreRead} from '../proof/stored-records.ts';
 import {maintainReplicationRecord} from '../service/replication-record.ts';
+import {dropFormerPrimary} from '../service/replication-switchover.ts';
 
 /**
  * Applies what operators have changed: a rename, directives such as a service freeze, and the
@@ -77,6 +78,16 @@ function applyOperatorChanges(engine: Engine, service: ServiceRuntime): void {
   obeyOrders(engine, service);
   updateLeaseExemption(engine, service);
   keepFormerNodes(engine, service);
+}
+
+/**
+ * Updates a replicated service's record of which replicas are up to date. If the primary may now
+ * wait for fewer replicas, a probe or the running start passes that on to its driver.
+ */
+function tendReplicationRecord(engine: Engine, service: ServiceRuntime): void {
+  if (maintainReplicationRecord(engine, service) && service.plan === null)
+    probeAfterRunning(engine, service);
+  dropFormerPrimary(engine, service);
 }
 
 /** Evaluates the service once. `reading` caches this step's view of the leases and the peers. */
@@ -98,10 +109,7 @@ export function reviewService(
   handleMovedAway(engine, service);
   tendChecks(engine, service);
   tendRole(engine, service);
-  // For a replicated service, update the record of which replicas are up to date. If the primary
-  // may now wait for fewer replicas, a probe passes that on to its driver.
-  if (maintainReplicationRecord(engine, service) && service.plan === null)
-    probeAfterRunning(engine, service);
+  tendReplicationRecord(engine, service);
   // Update this node's candidacy in the election of a primary, before any start is proposed.
   updateOwnBid(engine, service);
   // A service that the guard has suspended is either resumed or ended before anything else happens.

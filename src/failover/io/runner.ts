@@ -31,7 +31,7 @@ export interface RunnerLeftovers extends Lingering {
 /** See `PlanRunner`. No promise of it rejects. */
 export interface Runner extends Pick<
   PlanRunner,
-  'run' | 'lookAhead' | 'abort' | 'hold' | 'isQuiet' | 'counts'
+  'run' | 'lookAhead' | 'abort' | 'giveRecord' | 'hold' | 'isQuiet' | 'counts'
 > {
   probe(service: ServiceConfig, told?: ProbeOrder): Promise<ServiceProbe>;
   ready(question: ReadyQuestion): Promise<readonly Check[]>;
@@ -58,6 +58,7 @@ export function createRunner(options: RunnerOptions): Runner {
     run: (plan, service) => runner.run(plan, service),
     lookAhead: (plan, service) => runner.lookAhead(plan, service),
     abort: (plan) => runner.abort(plan),
+    giveRecord: (plan, record) => runner.giveRecord(plan, record),
     hold: () => runner.hold(),
     isQuiet: (service) => runner.isQuiet(service),
     counts: () => runner.counts(),

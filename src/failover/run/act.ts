@@ -84,14 +84,17 @@ const driverLateMs = 1_000;
 export function* startOnce(
   actor: Actor,
   limits: PlanStep,
-  run: {readonly signal: AbortSignal; readonly myTurn: () => Work<void>},
+  run: Omit<Budget, 'deadlineMs'> & {readonly myTurn: () => Work<void>},
 ): Work<StepOutcome> {
-  const {signal} = run;
+  const {myTurn, ...given} = run;
+  const {signal} = given;
   const begunMs = actor.runtime.nowMs();
-  const acted = yield* callDriver(actor, 'start', {deadlineMs: limits.deadlineMs, signal});
+  const acted = yield* callDriver(actor, 'start', {...given, deadlineMs: limits.deadlineMs});
   if (acted.untouched === true || acted.lingering === true) return acted;
-  yield* run.myTurn();
-  const seen = yield* lookUntil(actor, {
+  yield* myTurn();
+  // A probe gets only the newest replication record, and the driver may have requested another one.
+  const {record: _, ...withoutRecord} = actor;
+  const seen = yield* lookUntil(run.requestRecord === undefined ? actor : withoutRecord, {
     wanted: acted.kind === 'done' ? 'up' : null,
     dueMs: begunMs + limits.deadlineMs,
     probeMs: limits.probeMs,
@@ -307,7 +310,7 @@ function* lookUntil(actor: Actor, options: LookOptions): Work<ProbeOutcome> {
   }
 }
 
-interface Budget {
+interface Budget extends Pick<DriverContext, 'requestRecord'> {
   readonly deadlineMs: number;
   readonly signal: AbortSignal;
 }
@@ -325,8 +328,9 @@ function callDriver(actor: Actor, action: 'start' | 'stop', budget: Budget): Wor
 
 function contextOf(actor: Actor, budget: Budget): DriverContext {
   const {service, epoch, log} = actor;
-  const {deadlineMs, signal} = budget;
-  return {service, epoch, log, deadlineMs, signal, ...groundsOf(actor)};
+  const {deadlineMs, signal, requestRecord} = budget;
+  const offer = requestRecord && {requestRecord};
+  return {service, epoch, log, deadlineMs, signal, ...groundsOf(actor), ...offer};
 }
 
 /**

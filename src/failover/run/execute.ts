@@ -10,7 +10,7 @@ import {all, caught, type Work} from '../../base/common/work.ts';
 import {unmetText} from '../conditions.ts';
 import {withRefusal, type StepEnd} from '../refused-start.ts';
 import {byStage, type Placed} from '../stages.ts';
-import type {PlanOutcome, PlanStep, ProbeOutcome, StepOutcome} from '../types.ts';
+import type {DriverContext, PlanOutcome, PlanStep, ProbeOutcome, StepOutcome} from '../types.ts';
 import {look, startOnce, stopTwice, type StopLimits, type Actor} from './act.ts';
 import {Standing} from './still-running.ts';
 import {StepReports} from './step-reports.ts';
@@ -272,7 +272,11 @@ class PlanRun {
     const hasFailed = before.broken === true || isSilent || (owesStop && isDown(before));
     const outcome =
       (hasFailed ? yield* this.#clearBroken(actor, isSilent ? asHung(step) : step) : null) ??
-      (yield* startOnce(actor, step, {signal, myTurn: () => this.#turnToLook(index)}));
+      (yield* startOnce(actor, step, {
+        signal,
+        myTurn: () => this.#turnToLook(index),
+        ...this.#recordOffer(index),
+      }));
     if (outcome.seen?.state === 'up') this.#execution.onSeenUp(step.rid, outcome.seen);
     if (outcome.untouched === true) this.#touched.delete(step.rid);
     else {
@@ -300,9 +304,25 @@ class PlanRun {
    * probe, so the queued starts of other services go first.
    */
   *#turnToLook(index: number): Work<void> {
-    const {plan, lastLook} = this.#execution;
-    const isAlone = plan.steps.at(-2)?.stage !== plan.steps.at(-1)?.stage;
-    if (isAlone && index === plan.steps.length - 1) yield* lastLook();
+    if (this.#isSoleLastStep(index)) yield* this.#execution.lastLook();
+  }
+
+  #isSoleLastStep(index: number): boolean {
+    const {steps} = this.#execution.plan;
+    return index === steps.length - 1 && steps.at(-2)?.stage !== steps.at(-1)?.stage;
+  }
+
+  /**
+   * Lets the driver of this step request a record without the former primary, unless a later part
+   * of the start could still fail. The former primary must then remain able to take over again.
+   */
+  #recordOffer(index: number): Pick<DriverContext, 'requestRecord'> {
+    const {plan, service, requestRecord} = this.#execution;
+    if (plan.awaitsFormerPrimary !== true || !this.#isSoleLastStep(index)) return {};
+    const mayStillFail = service.triggers?.some(
+      ({action, moment}) => action === 'start' && moment === 'blocking_post',
+    );
+    return mayStillFail === true ? {} : {requestRecord};
   }
 
   /**

@@ -11,6 +11,7 @@ import type {
   PlanProgress,
   PlanStep,
   ProbeOutcome,
+  RequestRecord,
   StepOutcome,
   TriggerCall,
 } from '../types.ts';
@@ -23,6 +24,7 @@ export interface Execution {
   readonly service: ServiceConfig;
   readonly driverFor: (resource: ResourceConfig) => WorkDriver;
   readonly onProgress: (progress: PlanProgress) => void;
+  readonly requestRecord: RequestRecord;
   /** `rid` is null for a line about the service as a whole. Default level: info. */
   readonly log: (line: {
     readonly rid: ResourceId | null;

@@ -8,6 +8,7 @@
  */
 
 import type {ResourceConfig, ServiceConfig} from '../../config/types.ts';
+import type {CopyRecord} from '../../base/common/copy-record.ts';
 import type {ResourceId, ServiceName} from '../../base/common/ids.ts';
 import {plansParallelMax, servicesMax} from '../../base/common/limits.ts';
 import {Places} from '../../base/common/places.ts';
@@ -28,6 +29,7 @@ import {EarlyProbes} from './early-probes.ts';
 import {executePlan} from './execute.ts';
 import {Prober} from './prober.ts';
 import {checkResources, type ReadyQuestion} from './readiness.ts';
+import {RecordRequests} from './record-requests.ts';
 import {StartGate} from '../start-gate.ts';
 import {actorOf, type Execution} from './execution.ts';
 import type {Checking} from './check.ts';
@@ -41,6 +43,8 @@ export interface RunnerPorts extends Pick<Checking, 'isBusy'> {
    * Never called before `run` has returned.
    */
   readonly onResult: (plan: ActionPlan, outcome: PlanOutcome) => void;
+  /** Called when a driver requests a replication record. `giveRecord` answers the request. */
+  readonly onRecordRequest?: (plan: ActionPlan) => void;
   readonly onLog: (line: ServiceLine) => void;
   /**
    * Runs the configured commands of a service, such as `pre_start` or `post_stop`. If a command
@@ -109,6 +113,7 @@ export class PlanRunner {
   readonly #ports: RunnerPorts;
   readonly #prober: Prober;
   readonly #early: EarlyProbes;
+  readonly #requests: RecordRequests;
   readonly #parallelMax: number;
   readonly #queueMax: number;
   readonly #lookWaitsMsMax: number;
@@ -140,6 +145,7 @@ export class PlanRunner {
       add: (key, group) => this.#stuck.set(key, [...(this.#stuck.get(key) ?? []), group]),
     };
     this.#early = new EarlyProbes(options.runtime);
+    this.#requests = new RecordRequests(options.runtime, options.onRecordRequest);
     this.#prober = new Prober({
       runtime: options.runtime,
       driverFor: options.driverFor,
@@ -201,8 +207,14 @@ export class PlanRunner {
     }
     const running = this.#running.get(id);
     running?.controller.abort();
+    this.#requests.answer(id, null);
     this.#goOn(id);
     return running !== undefined;
+  }
+
+  /** Passes the replication record to the driver of this start, if it still waits for one. */
+  giveRecord(id: PlanId, record: CopyRecord): void {
+    this.#requests.answer(id, record);
   }
 
   /** Probes every enabled resource, or those of a round, with a timeout. */
@@ -447,6 +459,7 @@ export class PlanRunner {
       driverFor: this.#ports.driverFor,
       onProgress: (progress) =>
         this.#apart('reporting a step', () => this.#ports.onProgress(progress)),
+      requestRecord: this.#requests.of(plan),
       ...this.#triggers(service.name),
       log: (line) => this.#log({service: service.name, level: 'info', ...line}),
       gate: this.#gate,

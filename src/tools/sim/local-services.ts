@@ -1,5 +1,6 @@
 /** The real runner in a simulated daemon. The engine gets its progress and its results. */
 
+import type {CopyRecord} from '../../base/common/copy-record.ts';
 import type {ServiceConfig} from '../../config/types.ts';
 import type {Input} from '../../state/inputs.ts';
 import type {ReadyQuestion} from '../../failover/run/readiness.ts';
@@ -64,6 +65,8 @@ export class LocalServices {
         this.#open.delete(id);
         process.give({type: 'plan-result', plan: id, service, outcome});
       },
+      onRecordRequest: ({id, service}) =>
+        process.give({type: 'record-requested', plan: id, service}),
       onLog: () => undefined,
     });
   }
@@ -85,6 +88,10 @@ export class LocalServices {
 
   abort(plan: PlanId): void {
     this.#runner.abort(plan);
+  }
+
+  giveRecord(plan: PlanId, record: CopyRecord): void {
+    this.#runner.giveRecord(plan, record);
   }
 
   hold(): () => void {

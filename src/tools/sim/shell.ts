@@ -92,6 +92,8 @@ export class SimShell {
       case 'abort-plan':
         this.runner.abort(effect.plan);
         return;
+      case 'give-record':
+        return this.runner.giveRecord(effect.plan, effect.record);
       case 'arm-watchdog':
       case 'feed-watchdog':
       case 'release-watchdog':
@@ -203,6 +205,7 @@ export class SimShell {
       case 'confirm-saved':
         return;
       case 'abort-plan':
+      case 'give-record':
       case 'arm-watchdog':
       case 'feed-watchdog':
       case 'guard':

@@ -49,6 +49,7 @@ beforeEach(() => {
       abort: (id) => done.push(`abort ${id}`) > 0,
       probe: () => Promise.reject(new Error('not asked here')),
       ready: () => Promise.reject(new Error('not asked here')),
+      giveRecord: () => undefined,
       isQuiet: () => true,
       counts: () => ({running: 0, waiting: 0}),
       lookAhead: () => undefined,

@@ -3,7 +3,7 @@
  * these steps, so they avoid any unnecessary work.
  */
 
-import {allOf} from '../../../base/common/copy-record.ts';
+import {allOf, type Quorum} from '../../../base/common/copy-record.ts';
 import {mustNotStopForeignServer} from './adopt.ts';
 import {candidateOf} from './candidate.ts';
 import {staysShutDown} from './disk.ts';
@@ -19,6 +19,8 @@ import {launch, restoreWatch, withoutArchive} from './launch.ts';
 import {findPostmaster, halt, recoveryOf, reload, running, type Postmaster} from './postmaster.ts';
 import {renewSlots} from './replication.ts';
 import {isQueriedStatus, type PgReplicaStatus} from './rules/following.ts';
+import type {PrimaryMarker} from './rules/primary-marker.ts';
+import {streamsTo} from './rules/status.ts';
 import {promotionObstacle, mayKeepTimeline} from './rules/promotion.ts';
 import {asPgFailure, PgFailure, type Server} from './server.ts';
 import {foreignText} from './start.ts';
@@ -73,12 +75,13 @@ export async function promote(server: Server): Promise<string> {
   // The primary marker (`mark`) is a file which records that this data has run as the primary (see
   // rules/primary-marker.ts). It must be on disk BEFORE the server accepts writes. It keeps the
   // timeline and flags of an earlier promotion, if this data has not followed anyone since.
-  await writeMark(server, {
+  const mark = {
     epoch: Math.max(1, context.epoch),
     timeline: own.mark?.timeline || (staysOnTimeline ? 0 : own.timeline + 1),
     isAlone: awaited.acks === 0 || own.mark?.isAlone === true,
     isForced: isForced || own.mark?.isForced === true,
-  });
+  };
+  await writeMark(server, mark);
   writeSettings(server, {awaited, ...(!staysOnTimeline && {isPromoting: true})});
   if (staysOnTimeline) await restartAsPrimary(server);
   else await endRecovery(server, here ?? (await launch(server)), own);
@@ -88,7 +91,28 @@ export async function promote(server: Server): Promise<string> {
     await halt(server);
     await launch(server);
   }
+  // A standby that has followed this server even before its promotion will acknowledge at once.
+  const isFollowed = isQueriedStatus(own) && awaited.copies.some((node) => streamsTo(own, node));
+  if (!isFollowed) await stopAwaitingFormerPrimary(server, mark).catch(asPgFailure);
   return `PostgreSQL writes${obstacle === null ? '' : `, although ${obstacle.detail}`}`;
+}
+
+/**
+ * Releases the commits that wait for the former primary of a switchover, which has yet to restart
+ * as a standby. If this fails, or the engine's record comes too late, a probe releases them.
+ */
+async function stopAwaitingFormerPrimary(server: Server, mark: PrimaryMarker): Promise<void> {
+  const {requestRecord, record} = server.context;
+  if (requestRecord === undefined) return;
+  // The marker must be on disk BEFORE the primary acknowledges a commit that no standby has.
+  const [awaited, here] = await Promise.all([
+    new Promise<Quorum | null>(requestRecord),
+    findPostmaster(server),
+    record?.acks === 1 && writeMark(server, {...mark, isAlone: true}),
+  ]);
+  if (awaited === null || here === null) return;
+  writeSettings(server, {awaited});
+  reload(here);
 }
 
 /** Starts a cleanly shut down primary as the primary again, without recovery or a new timeline. */

@@ -6,7 +6,7 @@
 import {allOf, implies, type Quorum} from '../../../base/common/copy-record.ts';
 import type {NodeName} from '../../../base/common/ids.ts';
 import type {Readiness} from '../../../base/common/readiness.ts';
-import type {Work} from '../../../base/common/work.ts';
+import {wait, type Work} from '../../../base/common/work.ts';
 import type {ResourceConfig} from '../../../config/types.ts';
 import type {WorkDriver} from '../../../failover/run/act.ts';
 import type {
@@ -56,7 +56,12 @@ export class CopyDriver implements WorkDriver {
       copy.isForced = forced;
       copy.await(copy.kind === 'postgresql' ? record : allOf(present));
     }
-    return yield* this.#scripts.start(config, context);
+    const outcome = yield* this.#scripts.start(config, context);
+    if (copy.kind === 'postgresql' && outcome.kind === 'done' && context.requestRecord) {
+      const next = yield* wait(context.requestRecord);
+      if (next !== null) copy.await(next);
+    }
+    return outcome;
   }
 
   stop(config: ResourceConfig, context: DriverContext): Work<StepOutcome> {
