@@ -193,9 +193,10 @@ export type Effect =
       /**
        * If this is set, each try first queries the power state, and sends `off` only after the
        * effect `fence-word` says `go`. At the `trusted` levels, a reported state of "off" is enough
-       * for success.
+       * for success. The first try omits the query if the device at the level `justOn` has just
+       * reported "on", but it still waits for `go`.
        */
-      readonly rechecks?: {readonly trusted: readonly number[]};
+      readonly rechecks?: {readonly trusted: readonly number[]; readonly justOn?: number};
     }
   /**
    * Controls a running fencing. `go` answers `fence-ready`, and `stop` aborts the fencing at any

@@ -175,6 +175,7 @@ export interface FenceTest {
 /** One `status` call to a fence device. `tookMs` is Infinity if the call failed. */
 export interface FenceStatusCall {
   readonly askedMs: number;
+  readonly endedMs: number;
   readonly tookMs: number;
 }
 

@@ -155,6 +155,35 @@ describe('an agent', () => {
   });
 });
 
+describe('an agent that sleeps after its off command', () => {
+  const sleeps = (status: number, seconds: number): string =>
+    `[ "$action" = status ] && exit ${status}; sleep ${seconds}; echo woke=1 >>$0.said`;
+
+  test('is not waited for if it is an IPMI agent and the device reports "off"', async () => {
+    const {report} = await fence(level(await agent('fence_ipmilan', sleeps(2, 60))));
+    expect(report).toMatchObject({off: true, level: 1});
+    expect(report.detail).toEqual(naming('status', 'exit code 2'));
+  });
+
+  test.each([
+    ['fence_idrac', 0],
+    ['fence_imm', 1],
+  ])('proves nothing while the status of %s exits with %i', async (name, status) => {
+    const {report} = await fence(level(await agent(name, sleeps(status, 1)), {timeoutMs: 3_000}));
+    expect(report.off).toBe(false);
+  });
+
+  test.each([
+    ['fence_emerson', []],
+    ['fence_ilo4', [['power_wait', '1']]],
+  ] as const)('is left alone if it is %s with the parameters %j', async (name, written) => {
+    const method = {...(await agent(name, sleeps(2, 1))), parameters: new Map(written)};
+    expect((await fence(level(method))).report.off).toBe(true);
+    const said = await folder.read(`${name}.said`);
+    expect(said.match(/action=\w+|woke/g)).toEqual(['action=off', 'woke', 'action=status']);
+  });
+});
+
 describe('a device that has not said "on" of the node', () => {
   const power = (name: string): string => `${folder.path}/${name}.power`;
   /** A switch whose state is a file; without one it says "off" of everything. */

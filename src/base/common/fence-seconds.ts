@@ -85,6 +85,25 @@ export function powerWaitMs(agent: string, parameters: ReadonlyMap<string, strin
   return (written ?? ownSeconds[agentName(agent)]?.power_wait ?? 0) * 1_000;
 }
 
+/** The names under which fence-agents installs its IPMI agent. */
+const ipmiAgents: ReadonlySet<string> = new Set(
+  ['idrac', 'ilo3', 'ilo4', 'ilo5', 'imm', 'ipmilan', 'ipmilanplus'].map((name) => `fence_${name}`),
+);
+
+/**
+ * Returns true if the power state may be queried while the agent is still running its `off` action.
+ * An IPMI controller accepts several sessions, and reports the state of the machine itself. A power
+ * strip may accept only one session, and reports its outlet as off while the machine is still
+ * running on stored charge, so its agent's `power_wait` is needed. A `power_wait` that the operator
+ * has set is always respected.
+ */
+export function isWatchedDuringOff(
+  agent: string,
+  parameters: ReadonlyMap<string, string>,
+): boolean {
+  return ipmiAgents.has(agentName(agent)) && writtenAs(parameters, 'power_wait') === undefined;
+}
+
 /** Agents accept parameter names with `_` and with `-`. */
 function writtenAs(parameters: ReadonlyMap<string, string>, name: string): string | undefined {
   return parameters.get(name) ?? parameters.get(name.replaceAll('_', '-'));

@@ -65,6 +65,11 @@ export const lateBeats = 1.2;
 export const promptMs = 1_000;
 /** From the `off` at the device until the machine does nothing more, ms. */
 const supplyMs = 1_500;
+/**
+ * One slow call says little about the next, so a slow device is assumed to hold a request for at
+ * least this many ms. That is the sum of an agent's usual `login_timeout` and `shell_timeout`.
+ */
+const heldUpMs = 8_000;
 
 /** How long a silent node gets to be heard again, if its device did not answer promptly. */
 export function secondLookMs({beatMs, delayMs}: Timing): number {
@@ -74,6 +79,25 @@ export function secondLookMs({beatMs, delayMs}: Timing): number {
 /** From the start of a fencing until its `off`, if a `status` takes `callMs`. */
 export function beforeOffMs(timing: Timing, callMs: number): number {
   return callMs + (callMs > 0.7 * promptMs ? secondLookMs(timing) : 0);
+}
+
+/** The measurements of a fence device that was slow once, and is prompt again. */
+export interface Recovery {
+  /** When the first prompt call after the slow one began. */
+  readonly sinceMs: number;
+  /** How long the slow call took. */
+  readonly slowMs: number;
+  /** How long the other calls took at most. */
+  readonly callMs: number;
+}
+
+/**
+ * Returns the time by which a fencing that was held up by the slow device has cut the power. Its
+ * call may have begun just before the device recovered. The second look, a repeated `status` and
+ * the `off` follow.
+ */
+export function heldUpUntilMs(timing: Timing, {sinceMs, slowMs, callMs}: Recovery): number {
+  return sinceMs + Math.max(slowMs, heldUpMs) + secondLookMs(timing) + 2 * callMs + supplyMs;
 }
 
 /**

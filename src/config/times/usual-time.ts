@@ -3,10 +3,10 @@
  * and disks, etcd and fence devices answer as they did before.
  */
 
-import {powerWaitMs} from '../../base/common/fence-seconds.ts';
+import {isWatchedDuringOff, powerWaitMs} from '../../base/common/fence-seconds.ts';
 import type {NodeName} from '../../base/common/ids.ts';
 import type {ProofClass} from '../../base/common/proof.ts';
-import type {ClusterConfig} from '../types.ts';
+import type {ClusterConfig, FenceConfig} from '../types.ts';
 import {probeCount, searchTimes} from './address-search.ts';
 import {biasMs, lateBeats, powerDeviceOf, promptMs, secondLookMs} from './fence-time.ts';
 import {leasesOf, markEveryMs, watchedWaitMs} from './inequalities.ts';
@@ -59,6 +59,16 @@ export function usualLeaseMs(config: ClusterConfig, proof: ProofClass): number {
   );
 }
 
+/** A machine usually loses its power this many ms after its controller has received `off`. */
+const usualSupplyMs = 1_000;
+
+/** Returns the time from the `off` command until the query that confirms it. */
+function usualOffWaitMs({method}: FenceConfig): number {
+  if (method.kind !== 'agent') return 0;
+  const {agent, parameters} = method;
+  return isWatchedDuringOff(agent, parameters) ? usualSupplyMs : powerWaitMs(agent, parameters);
+}
+
 /** From a panic until the device has confirmed the `off`. */
 export function usualFencingMs(config: ClusterConfig, fencing: UsualFencing): number {
   const {node, by, callMs, isTimed, turns} = fencing;
@@ -74,11 +84,11 @@ export function usualFencingMs(config: ClusterConfig, fencing: UsualFencing): nu
   );
   const hasLease = leasesOf(config).length > 0 && fencing.isOld !== true;
   const isByLease = hasLease && (turns === 0 || device.delayMs === null);
-  const {method} = device;
-  const waitMs = method.kind === 'agent' ? powerWaitMs(method.agent, method.parameters) : 0;
   const lookMs = callMs > promptMs ? secondLookMs(config.timing) : 0;
-  // A status, the off with the agent's own two, and a status.
-  const agentMs = 3.5 * callMs + lookMs + waitMs;
+  // A fencing takes a status, the off with the agent's own two, and a status. With a lease, a
+  // prompt reading usually replaces the first status.
+  const calls = leasesOf(config).length > 0 && callMs <= promptMs ? 2.5 : 3.5;
+  const agentMs = calls * callMs + lookMs + usualOffWaitMs(device);
   return (isByLease ? Math.max(silentMs, leaseMs) : silentMs + delayMs) + agentMs;
 }
 

@@ -7,7 +7,8 @@
  * the node as "on" is not trusted, because it may be wired to a different machine.
  *
  * An agent that can not reach its device keeps trying for a long time, and the network may be back
- * before it gives up. So a silent node is first asked for its `status`, which harms nobody.
+ * before it gives up. So a silent node is first asked for its `status`, which harms nobody,
+ * unless the engine has just had an answer from the device.
  */
 
 import {setTimeout as sleep} from 'node:timers/promises';
@@ -15,7 +16,7 @@ import type {SeenOn} from '../../config/times/fence-seen.ts';
 import type {FenceConfig, FenceMethod} from '../../config/types.ts';
 import type {FenceReport, PowerReport, PowerState} from '../../failover/types.ts';
 import {whyNoPower} from '../../base/common/fence-agent.ts';
-import {powerPollMs} from '../../base/common/fence-seconds.ts';
+import {isWatchedDuringOff, powerPollMs, powerWaitMs} from '../../base/common/fence-seconds.ts';
 import {hideSecretWords, isSecretName} from '../../base/common/secret-names.ts';
 import {settled} from '../../base/host/faults.ts';
 import {fenceMetadata} from '../../base/host/fence-metadata.ts';
@@ -40,6 +41,8 @@ export interface FencePorts {
 export interface SecondLook {
   /** The levels at which the state "off" needs no order. */
   readonly trusted: readonly number[];
+  /** The level whose device has just reported "on", so that the first try need not ask again. */
+  readonly justOn?: number;
   /** Resolves when the engine has looked again, and `off` may be sent. */
   readonly permit: (level: number) => Promise<void>;
   /** Fires when the node is heard again. */
@@ -47,6 +50,8 @@ export interface SecondLook {
 }
 
 const sentencesMax = 4;
+/** The pause in ms between two queries of the power state while the agent sleeps after `off`. */
+const watchMs = 100;
 
 /**
  * Tries the fencing levels in `fences` until one has switched the node off. All levels must be for
@@ -70,9 +75,10 @@ export async function fenceNode(
   const trying: TryPorts = {...ports, signal, sent: null, lastCall};
   for (const fence of fences) {
     for (let count = 0; count <= fence.retries && !trying.signal.aborted; count += 1) {
+      const isJustOn = said.length === 0 && ports.secondLook?.justOn === fence.level;
       const outcome = await settled<Try>(
         `the fence device of ${fence.node}`,
-        () => tryOnce(fence, trying),
+        () => tryOnce(fence, trying, isJustOn),
         (detail) => ({off: false, detail}),
       );
       const text = `level ${fence.level}: ${outcome.detail}`;
@@ -108,17 +114,26 @@ interface TryPorts extends FencePorts {
   before?: 'on' | 'off';
 }
 
-async function tryOnce(fence: FenceConfig, ports: TryPorts): Promise<Try> {
+async function tryOnce(fence: FenceConfig, ports: TryPorts, isJustOn: boolean): Promise<Try> {
   const untilMs = performance.now() + fence.timeoutMs;
   const device = await reach(fence, ports);
   if (typeof device === 'string') return {off: false, detail: device};
-  const early = await lookFirst(fence, device, ports);
-  if (early !== null) return early;
+  if (isJustOn && ports.seenOn.knows(fence)) ports.before = 'on';
+  else {
+    const early = await lookFirst(fence, device, ports);
+    if (early !== null) return early;
+  }
   if (!(await isPermitted(fence, untilMs, ports))) {
     return {off: false, detail: 'no off was sent, because the node was not found silent again'};
   }
   ports.sent = fence;
-  const ordered = await device.call('off');
+  const needless = new AbortController();
+  const ordering = device.call('off', needless.signal);
+  const [ordered, seen] = await Promise.all([
+    ordering,
+    watchDuringOff(fence, device, ordering).finally(() => needless.abort()),
+  ]);
+  if (seen !== null) return seen;
   if (ordered.result.code !== 0) return {off: false, detail: ordered.text};
   if (!hasStatus(fence)) {
     return {off: true, detail: `${ordered.text}, accepted without a status check`};
@@ -144,6 +159,39 @@ async function tryOnce(fence: FenceConfig, ports: TryPorts): Promise<Try> {
     }
     await sleep(powerPollMs);
   }
+}
+
+/**
+ * Queries the power state while the agent runs its `off` action, because an IPMI agent sleeps for
+ * seconds before it checks the result itself. Returns the proof as soon as the device reports
+ * "off". Otherwise it returns null, but not before the agent has ended.
+ */
+async function watchDuringOff(
+  {method}: FenceConfig,
+  device: Device,
+  ordering: Promise<Called>,
+): Promise<Try | null> {
+  if (method.kind === 'agent' && isWatchedDuringOff(method.agent, method.parameters)) {
+    const sleepEndsMs =
+      performance.now() + powerPollMs + powerWaitMs(method.agent, method.parameters);
+    const endsWithin = (ms: number): Promise<boolean> =>
+      Deadline.in(ms).race(
+        ordering.then(() => true),
+        false,
+      );
+    // The first pause lets the agent send its command undisturbed.
+    let pauseMs = powerPollMs;
+    while (!(await endsWithin(pauseMs))) {
+      const {result, text} = await device.call('status');
+      const state = powerStateOf(result);
+      if (state === 'off') return {off: true, detail: `${text}: off`};
+      // The device may have no session to spare, so it is left to the agent.
+      if (state === 'unknown') break;
+      pauseMs = performance.now() < sleepEndsMs ? watchMs : powerPollMs;
+    }
+  }
+  await ordering;
+  return null;
 }
 
 /**
@@ -242,7 +290,8 @@ export async function powerOf(fence: FenceConfig, ports: FencePorts): Promise<Po
 }
 
 interface Device {
-  readonly call: (action: FenceAction) => Promise<Called>;
+  /** The signal `ending` terminates this call only. */
+  readonly call: (action: FenceAction, ending?: AbortSignal) => Promise<Called>;
 }
 
 /**
@@ -256,8 +305,14 @@ async function reach(fence: FenceConfig, ports: FencePorts): Promise<Device | st
   const access = await accessOf(fence.method, fence.timeoutMs);
   if (typeof access === 'string') return access;
   return {
-    call: async (action) =>
-      callOnce({fence, access, action, ports, restMs: Math.max(0, untilMs - performance.now())}),
+    call: async (action, ending = ports.signal) =>
+      callOnce({
+        fence,
+        access,
+        action,
+        ports: {...ports, signal: AbortSignal.any([ports.signal, ending])},
+        restMs: Math.max(0, untilMs - performance.now()),
+      }),
   };
 }
 

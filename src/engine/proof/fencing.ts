@@ -7,7 +7,8 @@
  * cut. For example, node2 fences node1:
  * 1. `beginFence` records the attempt in the journal and starts the fence agent. The state of
  *    node1's `fence` is now `pending`.
- * 2. The agent queries the device, reports `fence-ready`, and waits (`onFenceReady`).
+ * 2. The agent queries the device, unless that has just answered (`levelJustOn`). It then reports
+ *    `fence-ready`, and waits (`onFenceReady`).
  * 3. `recheckPeer` sends the agent the instruction (`fence-word`) `go` if node1 is still
  *    unreachable. Any sign of life cancels the attempt with `stop` instead, which the code calls a
  *    recall.
@@ -31,6 +32,7 @@ import type {Cause} from '../../base/common/words.ts';
 import {ordersMax} from '../../base/common/limits.ts';
 import {answer, cause, notice, record, reply} from '../../state/emit.ts';
 import type {PeerRuntime} from '../../state/peer.ts';
+import {levelJustOn} from './call-times.ts';
 import {wasSeenOn, trustedDevices} from './power-check.ts';
 import type {Engine} from '../../state/state.ts';
 import type {CommandSender} from '../../state/commands.ts';
@@ -110,7 +112,8 @@ export function beginFence(engine: Engine, peer: PeerRuntime, why: Cause): void 
   // Tell the agent which devices have reported "on" before, so that their answer "off" is credible.
   const known = wasSeenOn(engine, peer) ? {known: true as const} : {};
   const trusted = trustedDevices(engine, peer).map(({device}) => device.level);
-  const twoPhases = rechecks ? {rechecks: {trusted}} : {};
+  const justOn = levelJustOn(engine, peer);
+  const twoPhases = rechecks ? {rechecks: {trusted, ...(justOn !== null && {justOn})}} : {};
   engine.out.push({type: 'fence', node: peer.name, attempt, ...known, ...twoPhases});
 }
 

@@ -17,7 +17,13 @@
  */
 
 import {activeStates, type ServiceState} from '../../base/common/words.ts';
-import {beforeOffMs, biasMs, skewMs, turnSpan} from '../../config/times/fence-time.ts';
+import {
+  beforeOffMs,
+  biasMs,
+  heldUpUntilMs,
+  skewMs,
+  turnSpan,
+} from '../../config/times/fence-time.ts';
 import {leasesOf} from '../../config/times/inequalities.ts';
 import type {ServiceClass} from '../../config/types.ts';
 import {mayFenceWithoutDelay} from '../../judge/leases.ts';
@@ -29,7 +35,7 @@ import {isAlive, type PeerRuntime} from '../../state/peer.ts';
 import type {Turns} from '../../state/peer-fencing.ts';
 import type {ServiceRuntime} from '../../state/service.ts';
 import {claimOf, type Engine} from '../../state/state.ts';
-import {longestCallsSinceHeartbeat} from '../proof/call-times.ts';
+import {longestCallsSinceHeartbeat, recoveryOf} from '../proof/call-times.ts';
 
 /**
  * How much a running service counts when the nodes compare what they run. A service's class says
@@ -66,7 +72,10 @@ export function fencingDelayMs(engine: Engine, peer: PeerRuntime, turns: Turns):
   if (isAlive(peer) || !peer.storesClaims) return delayMs();
   // Without leases, the measured times can shorten the delay. With leases, the delay ends as soon
   // as the peer's lease has expired, unless the operator has set a `delay` on the peer's device.
-  if (leasesOf(config).length === 0) return delayMs(ownMs, Math.max(ownMs, peerMs));
+  if (leasesOf(config).length === 0) {
+    const measuredMs = delayMs(ownMs, Math.max(ownMs, peerMs));
+    return turns === 1 ? Math.min(measuredMs, delayAfterSlowCallMs(engine, peer)) : measuredMs;
+  }
   if (turns > 0 && fencesOf(engine, peer.name)[0]?.delayMs != null) return delayMs();
   // At most one of the two nodes has `turns === 0`, so that node can fence without waiting for the
   // peer's disk lease to expire.
@@ -75,6 +84,40 @@ export function fencingDelayMs(engine: Engine, peer: PeerRuntime, turns: Turns):
     return 0;
   requestTakeoverClaim(engine, peer);
   return Math.max(delayMs(), biasMs(config, peer.name));
+}
+
+/**
+ * Returns the delay for a wait of one turn if this node's device was slow once and is prompt again,
+ * and otherwise Infinity. If the peer may have begun to fence while the device was slow, the delay
+ * lasts until that fencing would have powered this node off.
+ */
+function delayAfterSlowCallMs(engine: Engine, peer: PeerRuntime): number {
+  const {config, node, peerView} = engine;
+  const recovery = recoveryOf(engine, peer, 'own');
+  if (recovery === null) return Infinity;
+  const turnMs = biasMs(config, peer.name, recovery.callMs);
+  // The peer's dead time began no earlier than the last of our heartbeats that it acknowledged.
+  const deadMs = Math.min(...config.links.map((link) => link.deadMs));
+  if (recovery.sinceMs <= (peerView.echoSentMs(peer.name) ?? -Infinity) + deadMs) return turnMs;
+  const heldUpMs = heldUpUntilMs(config.timing, recovery) - peer.fence.aimed.atMs;
+  // A peer that comes later in `nodes` may be waiting for two turns (`turnsOf`). This node is now
+  // too late to precede it, so it lets that peer's own turn pass as well.
+  const peerMs = Math.max(recovery.callMs, promptPeerCallMs(engine, peer));
+  const bothMs = isEarlierThan(engine, peer) ? 2 * turnMs + biasMs(config, node, peerMs) : 0;
+  const delayMs = Math.max(turnMs, heldUpMs, bothMs);
+  // The fencing must be over well before the delay of a peer that waits for a whole timeout.
+  return delayMs + 2 * turnMs <= biasMs(config, node) ? delayMs : Infinity;
+}
+
+/** Returns the response time of the peer's device, without a slow call from which it recovered. */
+function promptPeerCallMs(engine: Engine, peer: PeerRuntime): number {
+  return (
+    recoveryOf(engine, peer, 'peer')?.callMs ?? longestCallsSinceHeartbeat(engine, peer).peerMs
+  );
+}
+
+function isEarlierThan({config: {nodes}, node}: Engine, peer: PeerRuntime): boolean {
+  return nodes.indexOf(node) < nodes.indexOf(peer.name);
 }
 
 /**
@@ -100,7 +143,7 @@ export function turnEndsMs(engine: Engine, peer: PeerRuntime): number {
  * because a device that is slow for this node is slow for the peer too.
  */
 export function lastOffMs(engine: Engine, peer: PeerRuntime): number {
-  const {peerMs} = longestCallsSinceHeartbeat(engine, peer);
+  const peerMs = promptPeerCallMs(engine, peer);
   const hasStalled = (engine.stall.history.lastMs ?? -Infinity) >= peer.fence.sinceMs;
   // `peerMs` is Infinity if the calls were too few, too slow or failed. If this daemon has stalled,
   // that may not be the device's fault, so it does not extend the limit.
@@ -123,7 +166,6 @@ export function lastOffMs(engine: Engine, peer: PeerRuntime): number {
  * with it.
  */
 export function turnsOf(engine: Engine, peer: PeerRuntime): 0 | 1 | 2 {
-  const {config, node} = engine;
   const shared = sharedWith(engine, peer);
   const ranThere = (service: ServiceRuntime): boolean => isActive(claimOf(service, peer)?.state);
   const ownWeight = totalWeight(
@@ -131,7 +173,7 @@ export function turnsOf(engine: Engine, peer: PeerRuntime): 0 | 1 | 2 {
     (service) => isStartedOrStarting(service) && hasAcknowledged(service, peer),
   );
   const peerWeight = totalWeight(shared, ranThere);
-  const isEarlier = config.nodes.indexOf(node) < config.nodes.indexOf(peer.name);
+  const isEarlier = isEarlierThan(engine, peer);
   if (ownWeight > peerWeight || (ownWeight === peerWeight && isEarlier)) return 0;
   // `isIdle` is true if the peer knows of no service on this node. Each service is either inactive
   // here, as the peer has acknowledged, or ran on the peer and has changed its state here only

@@ -2,7 +2,8 @@
  * The simulated fence agent, which follows the same rules as src/drivers/fence. It tries the
  * fencing levels in order. An attempt succeeds only if the fence device has reported the node as
  * "on" at some earlier time, accepts the power-off request, and then reports "off". The agent is a
- * separate process, so it keeps running while the daemon is paused.
+ * separate process, so it keeps running while the daemon is paused. It does not sleep after `off`,
+ * so there is no need to query the device during that action, as the driver does for IPMI agents.
  */
 
 import {SeenOn} from '../../config/times/fence-seen.ts';
@@ -127,9 +128,11 @@ export class SimFencer {
 
   *#run(shot: Shot): Work<Omit<FenceReport, 'durationMs'>> {
     let said = 'no fence device is configured';
+    let justOn = shot.rechecks?.justOn;
     for (const fence of this.#ports.fences(shot.node)) {
       for (let count = 0; count <= fence.retries && !shot.isRecalled; count += 1) {
-        const outcome = yield* this.#try(fence, shot);
+        const outcome = yield* this.#try(fence, shot, justOn === fence.level);
+        justOn = undefined;
         said = `level ${fence.level}: ${outcome.detail}`;
         if (outcome.off) return {off: true, level: fence.level, detail: said};
       }
@@ -142,10 +145,11 @@ export class SimFencer {
     return {off, level: off ? level : null, detail: `level ${level}: ${detail}`};
   }
 
-  *#try(fence: FenceConfig, shot: Shot): Work<Try> {
+  *#try(fence: FenceConfig, shot: Shot, isJustOn: boolean): Work<Try> {
     const untilMs = this.#ports.life.nowMs() + fence.timeoutMs;
     const span = {untilMs, isEnded: () => shot.isRecalled, shot};
-    if (shot.rechecks !== undefined || !this.#seenOn.knows(fence)) {
+    if (isJustOn && this.#seenOn.knows(fence)) shot.before = 'on';
+    else if (shot.rechecks !== undefined || !this.#seenOn.knows(fence)) {
       const before = powerOf(yield* this.#ask(fence, 'status', span));
       this.#seenOn.note(fence, before);
       if (shot.sent === null && before !== 'unknown') shot.before = before;

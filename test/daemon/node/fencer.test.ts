@@ -160,7 +160,7 @@ test('a level that throws leaves the node to the next one', async () => {
 
 describe('a fencing that looks again', () => {
   /** An agent whose `off` does what `off` says. The node is off while the file `dark` exists. */
-  async function begun(name: string, off: string) {
+  async function begun(name: string, off: string, more: {readonly justOn?: number} = {}) {
     const made = await fencer('');
     const actions = ['on', 'off', 'reboot', 'status']
       .map((one) => `<action name="${one}"/>`)
@@ -175,7 +175,7 @@ case $HA_ACTION in status) [ ! -e $dark ] || exit 2;; off) ${off};; esac`,
     );
     const method = {kind: 'agent', agent, parameters: new Map(), passwordFile: null} as const;
     made.fences[0] = {...made.fences[0]!, method, retries: 2};
-    made.fencer.begin({node, attempt: 1, rechecks: {trusted: []}});
+    made.fencer.begin({node, attempt: 1, known: true, rechecks: {trusted: [], ...more}});
     await eventually(() => expect(made.given).toMatchObject([{type: 'fence-ready', level: 1}]));
     const say = (word: 'go' | 'stop'): void => made.fencer.hear({node, attempt: 1, word});
     const calls = async () => (await folder.read(`${name}.calls`)).trim().split('\n');
@@ -190,6 +190,24 @@ case $HA_ACTION in status) [ ! -e $dark ] || exit 2;; off) ${off};; esac`,
     say('go');
     await ends(true);
     expect(await calls()).toEqual(['status', 'off', 'status']);
+  });
+
+  test('does not ask a device that has just answered, but still waits for the engine', async () => {
+    const {say, calls, ends} = await begun('fresh', ': >$dark', {justOn: 1});
+    expect(await calls()).not.toContain('off');
+    say('go');
+    await ends(true);
+    expect(await calls()).toEqual(['off', 'status']);
+  });
+
+  test('asks that device before a second try', async () => {
+    const {say, calls, made} = await begun('retried', 'exit 1', {justOn: 1});
+    say('go');
+    const readies = () => made.given.filter(({type}) => type === 'fence-ready');
+    await eventually(() => expect(readies()).toHaveLength(2));
+    expect(await calls()).toEqual(['off', 'status']);
+    say('stop');
+    made.fencer.close();
   });
 
   test('sends none once it is called off, and does not try again', async () => {

@@ -17,15 +17,18 @@ type Speeds = Readonly<Record<'own' | 'peer', number>>;
 const prompt: Speeds = {own: 200, peer: 200};
 
 /** Answers the questions to the devices until a fencing begins. Returns how long that took. */
-function untilFencing(desk: Desk, speeds: Speeds): number {
+function untilFencing(desk: Desk, speeds: Speeds, firstOwnMs: readonly number[] = []): number {
+  const ownMs = [...firstOwnMs];
   const beganMs = desk.nowMs;
   const dueMs = new Map<object, number>();
   while (desk.nowMs - beganMs < 100_000) {
     for (const effect of desk.effects.slice()) {
       if (effect.type === 'fence') return desk.nowMs - beganMs;
       if (effect.type !== 'look-power') continue;
-      const takesMs = effect.node === node1 ? speeds.own : speeds.peer;
-      if (!dueMs.has(effect)) dueMs.set(effect, desk.nowMs + takesMs);
+      if (!dueMs.has(effect)) {
+        const takesMs = effect.node === node1 ? (ownMs.shift() ?? speeds.own) : speeds.peer;
+        dueMs.set(effect, desk.nowMs + takesMs);
+      }
       if (desk.nowMs < dueMs.get(effect)!) continue;
       desk.effects.splice(desk.effects.indexOf(effect), 1);
       desk.give({type: 'power', node: effect.node, attempt: effect.attempt, state: 'on'});
@@ -66,6 +69,21 @@ describe('without a lease, the node with fewer services waits', () => {
     const waitedMs = untilFencing(tested().one, {...prompt, own});
     expect(waitedMs).toBeGreaterThan(deadMs.least + skewMs + 30_000);
     expect(waitedMs).toBeLessThan(deadMs.most + skewMs + 30_000);
+  });
+
+  test('no longer for one slow call that ended before the other node could begin to fence', () => {
+    expect(untilFencing(tested().one, prompt, [1_500])).toBe(untilFencing(tested().one, prompt));
+  });
+
+  test('until a held-up off would have hit it, after one slow call at a later time', () => {
+    const waitedMs = untilFencing(tested().one, prompt, [200, 200, 1_500]);
+    expect(waitedMs).toBeGreaterThan(deadMs.least + 8_000 + 1_500);
+    expect(waitedMs).toBeLessThan(20_000);
+  });
+
+  test('for the whole timeout after two slow calls', () => {
+    const waitedMs = untilFencing(tested().one, prompt, [1_500, 200, 1_500]);
+    expect(waitedMs).toBeGreaterThan(deadMs.least + skewMs + 30_000);
   });
 
   test('for the whole timeout beside a node of 0.4', () => {
