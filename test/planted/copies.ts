@@ -55,6 +55,13 @@ export const copies: readonly Defect[] = [
     by: {test: 'test/sim/switchover-record.test.ts', title: 'no write is lost'},
   },
   {
+    name: 'a primary that wakes up commits alone although its standby is taking over',
+    file: 'engine/service/replication-earlier-quorums.ts',
+    find: ' && !isTakingOver(service, peer);',
+    replace: ';',
+    by: {scenario: 'copy-primary-wakes-in-takeover'},
+  },
+  {
     name: 'a node that has lost its saved state counts as heard',
     file,
     find: 'return report.isUnsure || (report.record === null && replica.record !== null);',

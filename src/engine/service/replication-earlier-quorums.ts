@@ -32,7 +32,7 @@ import {hasReceivedStates} from '../../state/claims.ts';
 import {persistChanged} from '../../state/emit.ts';
 import {isAlive, type PeerRuntime} from '../../state/peer.ts';
 import type {ServiceRuntime} from '../../state/service.ts';
-import type {Engine} from '../../state/state.ts';
+import {claimOf, type Engine} from '../../state/state.ts';
 import {isNodeDown} from './replication-status.ts';
 
 /**
@@ -53,7 +53,7 @@ export function dropHarmlessEarlierQuorums(engine: Engine, service: ServiceRunti
   // leases, it counts as written once a majority, including this node, announces it.
   const isWritten = isLeasedByMajority(engine.config)
     ? 2 * (peers.filter(announcesRecord).length + 1) > peers.length + 1
-    : copies.sent?.stored === 'yes';
+    : copies.sent?.stored === 'yes' && hasReadDisksSince(engine, copies.sent.sequence);
   // It counts as stored only while this node holds its lease, because a delayed write may have
   // reached the disk or witness after a takeover.
   const isStored = isWritten && !new NodeLease(engine).mustBeginStop(service);
@@ -63,8 +63,9 @@ export function dropHarmlessEarlierQuorums(engine: Engine, service: ServiceRunti
     if (isNodeDown(engine, peer.name)) return true;
     // A peer knows the record if it announces it. It is also enough that the record is stored, if
     // the peer has announced that it reads the stored record before any takeover.
-    if (copies.heard.has(peer.name))
-      return (isStored && hasPromisedToRead(engine, service, peer)) || announcesRecord(peer);
+    const willRead =
+      isStored && hasPromisedToRead(engine, service, peer) && !isTakingOver(service, peer);
+    if (copies.heard.has(peer.name)) return willRead || announcesRecord(peer);
     // peer 0.4: A peer that announces nothing about its replica may run release 0.3, which ignores
     // records. It is harmless if its replica has every confirmed write, or if it has received the
     // heartbeat flag (`warnsOldPeer`) that tells it that its replica is behind.
@@ -88,4 +89,27 @@ export function dropHarmlessEarlierQuorums(engine: Engine, service: ServiceRunti
     (one) => !implies(record, one) && mayAllowPromotion(one),
   );
   if (copies.earlierQuorums.length === 0) persistChanged(engine, service);
+}
+
+/**
+ * Returns true if the peer has announced a start, and so may have read the stored record before the
+ * new one was written. This node's lease does not rule that out, because a machine that was paused
+ * may not know yet that its lease has expired, and never finds out if its clock stood still.
+ *
+ * The peer writes its announcement to the disks before it reads the record, and this node reads the
+ * disks after it has written the record, so at least one of them sees the other. On the witness, a
+ * takeover claim makes the write of the record fail.
+ */
+function isTakingOver(service: ServiceRuntime, peer: PeerRuntime): boolean {
+  const state = claimOf(service, peer)?.state;
+  return state === 'START_READY' || state === 'STARTING';
+}
+
+/**
+ * Returns true if a majority of the disks has been read after our heartbeat `sequence` was written
+ * to them, so that any earlier takeover claim is known. Always true if there are no disks.
+ */
+function hasReadDisksSince({config, media}: Engine, sequence: number): boolean {
+  const read = media.filter(({readSequence = 0}) => readSequence >= sequence);
+  return config.disks.length === 0 || 2 * read.length > config.disks.length;
 }

@@ -194,6 +194,7 @@ function awaitsHeartbeat({waiting, lease}: ServiceRuntime): boolean {
 
 /** True if the service waits for a replication record to be stored or read. */
 function awaitsRecord({copies, waiting}: ServiceRuntime): boolean {
+  if (copies.earlierQuorums.length > 0) return true;
   return copies.sent?.stored === 'no' || waiting?.reason === 'copy-unheard';
 }
 

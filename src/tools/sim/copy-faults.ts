@@ -16,6 +16,9 @@ import {moments} from './copies/copy.ts';
 /** These runs have seeds of their own: the first of them, and the first one after them. */
 const [firstSeed, endSeed] = [5_000_000, 6_000_000];
 
+/** From this seed on, whole machines of a PostgreSQL pair with a lease alone are paused. */
+const firstPauseSeed = 5_900_000;
+
 export const isCopySeed = (seed: number): boolean => seed >= firstSeed && seed < endSeed;
 
 /** By this time the service runs, and its copies are complete. */
@@ -166,12 +169,47 @@ const plots: readonly Plot[] = [
   }),
 ];
 
+/** The clock of a paused virtual machine may stand still, so that it never notices the pause. */
+const stoppedPpm = -999_000;
+
+/**
+ * Pauses a whole machine. Just before that, the primary may lose its standby, so that the pause
+ * falls between the steps by which it goes on alone. The guard may be late after the pause.
+ */
+const pausedMachine: Plot = (desk, node) => {
+  const {chance} = desk;
+  const other = desk.nodes.find((one) => one !== node)!;
+  const none: Story = {now: []};
+  const cut: Story = {now: links('cut', node), repair: links('heal', node)};
+  const before = chance.pick([none, none, cut, cut, supply(desk, node), crash(desk, other)]);
+  const leadMs = chance.pick([chance.between(0, 2_500), pause(desk)]);
+  const during = chance.pick([none, none, cut, supply(desk, node), slowStorage(other)]);
+  const lengthMs = chance.pick([chance.between(2_000, 20_000), takeoverMs + pause(desk)]);
+  const clock = (ppm: number): Action[] => [{verb: 'clock', node, ppm}];
+  const [stop, go] = chance.percent(50) ? [clock(stoppedPpm), clock(0)] : [[], []];
+  const guard = (fault: 'pause' | 'resume'): Action => ({verb: 'guard', node, fault});
+  const wake: Action = {verb: 'wake', node};
+  const waking = chance.percent(50) ? [guard('pause'), wake, 1_500, guard('resume')] : [wake];
+  const paused = [{verb: 'suspend', node} as const, ...stop, ...during.now, lengthMs, ...go];
+  return {
+    now: [...before.now, leadMs, ...paused, ...waking],
+    repair: [...(before.repair ?? []), ...(during.repair ?? [])],
+  };
+};
+
+const slowStorage = (node: string): Story => ({
+  now: [{verb: 'storage', node, mode: 'slow'}],
+  repair: [{verb: 'storage', node, mode: 'ok'}],
+});
+
 export function drawCopies(seed: number, options: {readonly nodes: number | null}): Schedule {
   const chance = new Chance(seed ^ 0xc091_0000);
-  const shape = drawShape(chance.fork(), options.nodes);
+  const hasPauses = seed >= firstPauseSeed && isCopySeed(seed);
+  const shape = hasPauses ? drawLeasedPair(chance.fork()) : drawShape(chance.fork(), options.nodes);
   const nodes = nodesOf(shape);
   const desk: Desk = {chance, nodes, service: shape.services[0]!.name};
   const kinds = Array.from({length: chance.between(2, 5)}, () => chance.pick(plots));
+  if (hasPauses) kinds.push(...kinds.map(() => pausedMachine), pausedMachine);
   const actions: TimedAction[] = nodes.map((node) => ({atMs: 0, action: {verb: 'boot', node}}));
   const repairs: Story['now'][] = [];
   let atMs = morningMs;
@@ -221,4 +259,22 @@ function drawShape(chance: Chance, count: number | null): ClusterShape {
   } as const;
   const dampingMs = chance.pick([0, 0, 30_000]);
   return {...defaultShape, nodes, links: 1, disks: 0, dampingMs, ...proof, services: [service]};
+}
+
+/** With a third node, a paused primary can lose commits (docs/safety.md), so these are pairs. */
+function drawLeasedPair(chance: Chance): ClusterShape {
+  const medium = chance.pick<Partial<ClusterShape>>([
+    {disks: 1},
+    {disks: 1, bucket: 'conditional'},
+    {etcd: true},
+  ]);
+  const service = {
+    ...defaultService,
+    name: 'db',
+    copies: 'postgresql',
+    serviceClass: 'exclusive',
+    monitorMs: chance.pick([1_000, 2_000]),
+  } as const;
+  const pair = {nodes: 2, links: 1, disks: 0, dampingMs: 0};
+  return {...defaultShape, ...pair, ...medium, services: [service]};
 }

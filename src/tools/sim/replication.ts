@@ -39,6 +39,7 @@ const waitingMax = 3;
 /** How many writes a copy receives in a step. A slow one falls behind unless it is awaited. */
 const writesPerStep = {ok: 25, slow: 1, cut: 0} as const;
 const slowSteps = 4;
+const wakingSteps = 3;
 /** A mirror repeats its question each second. */
 const askSteps = 5;
 /** After this time without power, the writes of an agent count without the node. */
@@ -53,6 +54,8 @@ export class Replication implements Observer {
   readonly #mirror: Mirror;
   /** When each node has lost its power, while it has none. */
   readonly #offMs = new Map<NodeName, number>();
+  /** The nodes whose whole machine is paused. */
+  readonly #paused = new Set<NodeName>();
   #traps: (CopyAction & {readonly verb: 'crash-after'})[] = [];
   #repairs = 0;
   #lines = 0;
@@ -78,7 +81,7 @@ export class Replication implements Observer {
         node,
         writer: resources.at(-1)!,
         instance: resources.find(({isInstance}) => isInstance) ?? null,
-        isPowered: () => machine.powered,
+        isRunning: () => machine.powered && !this.#paused.has(node),
         reached: () => this.copies.filter((other) => this.connects(copy, other)),
         onAwait: (before) => this.#onAwait(copy, before),
       });
@@ -95,7 +98,10 @@ export class Replication implements Observer {
   onAction(_atMs: number, action: Action): void {
     if (action.verb === 'crash-after') this.#traps.push(action);
     if (action.verb === 'copy') this.#copyOn(nodeName(action.node)).supply = action.mode;
+    if (action.verb === 'suspend') this.#paused.add(nodeName(action.node));
+    if (action.verb === 'wake') this.#wake(nodeName(action.node));
     if (action.verb !== 'repair-all') return;
+    for (const node of this.#paused) this.#wake(node);
     this.#traps = [];
     this.#repairs += 1;
     for (const copy of this.copies) copy.supply = 'ok';
@@ -104,6 +110,7 @@ export class Replication implements Observer {
   onDaemon(node: NodeName, event: DaemonEvent, atMs: number): void {
     if (event === 'power-off') this.#offMs.set(node, atMs);
     if (event === 'power-on') this.#offMs.delete(node);
+    if (event === 'power-on') this.#paused.delete(node);
   }
 
   onReply(_node: NodeName, id: number, exit: number): void {
@@ -129,6 +136,15 @@ export class Replication implements Observer {
     return this.copies.find((one) => one.node === node)!;
   }
 
+  /**
+   * Lets the database of a machine that wakes up run before its guard and its daemon do, for long
+   * enough to connect to a standby, send it a write and receive the acknowledgement.
+   */
+  #wake(node: NodeName): void {
+    if (!this.#paused.delete(node)) return;
+    for (let step = 0; step < wakingSteps; step += 1) this.#exchange();
+  }
+
   #onAwait(copy: Copy, before: Quorum): void {
     if (!this.#writers.has(copy)) return;
     this.#write(copy);
@@ -149,6 +165,11 @@ export class Replication implements Observer {
 
   #step(): void {
     const {clock} = this.#world;
+    this.#exchange();
+    clock.at(clock.nowMs() + stepMs, () => this.#step());
+  }
+
+  #exchange(): void {
     this.#steps += 1;
     for (const writer of this.#writers) {
       for (const copy of this.copies) this.#replicate(writer, copy);
@@ -156,7 +177,6 @@ export class Replication implements Observer {
       if (writer.kind === 'mirror' && this.#steps % askSteps === 0) this.#mirror.tend(writer);
       this.#write(writer);
     }
-    clock.at(clock.nowMs() + stepMs, () => this.#step());
   }
 
   /** An agent waits for nobody. Its writes count as confirmed only once these nodes have them. */

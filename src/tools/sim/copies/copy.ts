@@ -34,7 +34,8 @@ interface CopyPorts {
   readonly writer: Resource;
   /** Up where a copy receives. Null if it does so whenever the machine has power. */
   readonly instance: Resource | null;
-  readonly isPowered: () => boolean;
+  /** False while the machine has no power, or is paused as a whole. */
+  readonly isRunning: () => boolean;
   /** The copies of the other nodes that answer this one now. */
   readonly reached: () => readonly Copy[];
   readonly onAwait: (before: Quorum) => void;
@@ -81,10 +82,10 @@ export class Copy {
     return this.#ports.writer.up;
   }
 
-  /** False without power, and while its processes are gone or suspended. */
+  /** False while its machine is off or paused, and while its processes are gone or suspended. */
   get answers(): boolean {
-    const {writer, instance, isPowered} = this.#ports;
-    if (writer.isFrozen || !isPowered()) return false;
+    const {writer, instance, isRunning} = this.#ports;
+    if (writer.isFrozen || !isRunning()) return false;
     return instance === null || (instance.up && !instance.isFrozen);
   }
 
