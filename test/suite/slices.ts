@@ -74,6 +74,7 @@ const gateSeeds = [
   [6_000_000, 40],
   [7_000_000, 45],
   [13_000_000, 20],
+  [15_900_000, 10],
   [16_000_000, 20],
 ].map(([first, count]) => `sim --keep-going --seeds ${count} --from ${first}`);
 
@@ -93,6 +94,7 @@ export const slices: readonly Slice[] = [
   simulated('hiccups', 3_300_000, 400),
   simulated('edits', 4_300_000, 400),
   simulated('copies', 5_300_000, 400),
+  simulated('pauses', 5_930_000, 200),
   simulated('meddling', 6_300_000, 400),
   simulated('media', 7_300_000, 2_000),
   simulated('short-storms', 10_300_000, 200),
@@ -100,6 +102,7 @@ export const slices: readonly Slice[] = [
   simulated('short-hiccups', 13_300_000, 400),
   simulated('short-edits', 14_300_000, 300),
   simulated('short-copies', 15_300_000, 500),
+  simulated('short-pauses', 15_930_000, 200),
   simulated('short-meddling', 16_300_000, 500),
   simulated('short-media', 17_300_000, 1_000),
   ...byFiles('search', {
@@ -159,6 +162,7 @@ export const slices: readonly Slice[] = [
     chaos(`chaos/mixed-${number}`, `--old ${neighbourCommit} --parallel 2`, 4, number * 1_000_000),
   ),
   ...['postgresql', 'postgresql-witness', 'postgresql-three'].flatMap(postgresqlChaos),
+  ...['postgresql-lease', 'postgresql-fence-witness'].flatMap(postgresqlChaos),
   ...['postgresql-bucket', 'postgresql-etcd'].map((stage) =>
     chaos(`chaos/${stage}`, `--stage ${stage} --parallel 2`, 40),
   ),

@@ -10,7 +10,15 @@ import {must} from '../../cluster/harness/command.ts';
 import type {ClusterNode} from '../../cluster/harness/node.ts';
 import {startOnStation} from '../../cluster/harness/station-process.ts';
 import {waitFor} from '../../cluster/harness/wait-for.ts';
-import {gapOf, lostOf, nowMs, overlapsOf, type Sighting} from './sightings.ts';
+import {
+  gapOf,
+  lostOf,
+  nowMs,
+  overlapsOf,
+  withoutWaking,
+  type Pause,
+  type Sighting,
+} from './sightings.ts';
 
 type Job = 'write' | 'watch';
 
@@ -25,6 +33,7 @@ export class Clients {
   readonly #namespace: string;
   readonly #files: {readonly job: Job; readonly descriptor: number; rest: string}[] = [];
   readonly #seen: Record<Job, Sighting[]> = {write: [], watch: []};
+  readonly #pauses: Pause[] = [];
 
   private constructor(namespace: string) {
     this.#namespace = namespace;
@@ -82,7 +91,24 @@ export class Clients {
   }
 
   overlaps(): readonly string[] {
-    return overlapsOf(this.#read().watch);
+    return overlapsOf(withoutWaking(this.#read().watch, this.#pauses));
+  }
+
+  /** Allows the node to answer as a primary just after `noteAwake`. Its commits still count. */
+  notePause(node: ClusterNode): void {
+    this.#pauses.push({host: addressOf(node), fromMs: nowMs(), toMs: Infinity});
+  }
+
+  noteAwake(node: ClusterNode): void {
+    for (const pause of this.#pauses) {
+      if (pause.host === addressOf(node)) pause.toMs = Math.min(pause.toMs, nowMs());
+    }
+  }
+
+  /** Returns true if a node other than this one has confirmed a commit that began after then. */
+  hasOtherServed(node: ClusterNode, sinceMs: number): boolean {
+    const {write} = this.#read();
+    return write.some(({host, askedMs}) => host !== addressOf(node) && askedMs > sinceMs);
   }
 
   /** Each read of a descriptor goes on where the last one ended. */

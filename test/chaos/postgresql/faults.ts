@@ -5,10 +5,17 @@ import type {Chance} from '../../../src/base/common/chance.ts';
 import type {Cluster} from '../../cluster/harness/cluster.ts';
 import type {Machine} from '../../recipes/kit/machine.ts';
 import type {FaultyMedium} from '../medium/faulty-medium.ts';
+import type {Totals} from '../totals.ts';
+import type {Clients} from './clients.ts';
 import {block, cutPower, dataFolder} from './database.ts';
+import {nowMs} from './sightings.ts';
+import type {PostgresqlStage} from './stages.ts';
 
 export interface Aim {
   readonly cluster: Cluster;
+  readonly stage: PostgresqlStage;
+  readonly clients: Clients;
+  readonly totals: Totals;
   readonly one: Machine;
   readonly others: readonly Machine[];
   readonly chance: Chance;
@@ -34,6 +41,52 @@ async function partition({cluster: {network}, one, others}: Aim): Promise<void> 
     await network.impair({from: one.name, to: other.name});
     await network.impair({from: other.name, to: one.name});
   }
+}
+
+async function pause({stage, clients, one}: Aim): Promise<void> {
+  if (stage.hasLeaseAlone === true) clients.notePause(one.node);
+  await one.node.freeze();
+}
+
+export function wake(clients: Clients, {node}: Machine): void {
+  node.thaw();
+  clients.noteAwake(node);
+}
+
+const signalGuard = ({node}: Machine, signal: 'STOP' | 'CONT'): Promise<unknown> =>
+  node.exec(['sh', '-c', `kill -${signal} $(pgrep -x ha-guard)`]);
+
+/**
+ * Pauses a whole machine for longer than its lease. It wakes up after the other node has confirmed
+ * commits, or at some moment around the takeover.
+ */
+async function pauseBeyondLease(aim: Aim): Promise<void> {
+  const {cluster, stage, clients, totals, one, chance, say} = aim;
+  if (chance.percent(40)) {
+    // A primary is then about to store a record without its standby, or commits alone already.
+    say('its replication is refused first');
+    await block(one, 'reject with tcp reset');
+    await delay(chance.between(0, 2_500));
+  }
+  // The kernel of the test machine keeps the connections of a paused node open, unless it is
+  // isolated. Both happen in reality, depending on the length of the pause.
+  const isIsolated = chance.percent(50);
+  // A late guard gives the server and the daemon time to do harm after they have woken up.
+  const guardLagMs = chance.pick([0, 1_500]);
+  if (guardLagMs > 0) await signalGuard(one, 'STOP');
+  await pause(aim);
+  const sinceMs = nowMs();
+  if (isIsolated) await cluster.network.isolate(one.name);
+  const endMs = sinceMs + (chance.percent(70) ? stage.takeoverMs : chance.between(2_500, 5_000));
+  await delay(2_500);
+  while (nowMs() < endMs && !clients.hasOtherServed(one.node, sinceMs)) await delay(50);
+  const isReplaced = clients.hasOtherServed(one.node, sinceMs);
+  totals.add('pauses during which the other node confirmed commits', Number(isReplaced));
+  if (isIsolated && chance.percent(50)) await cluster.network.unimpair();
+  say(`${one.name} wakes up after ${(nowMs() - sinceMs).toFixed(0)} ms`);
+  wake(clients, one);
+  await delay(guardLagMs);
+  if (guardLagMs > 0) await signalGuard(one, 'CONT');
 }
 
 const faults: readonly Fault[] = [
@@ -89,7 +142,7 @@ const faults: readonly Fault[] = [
   },
   {name: 'daemon killed', weight: 2, begin: ({one}) => killByFile(one, '/run/ha/daemon.pid')},
   {name: 'daemon stopped', weight: 1, begin: ({one}) => order(one, 'daemon', 'stop', '--yes')},
-  {name: 'node paused', weight: 1, begin: ({one}) => one.node.freeze()},
+  {name: 'node paused', weight: 1, begin: pause},
   {name: 'ha switch', weight: 3, begin: ({one}) => order(one, 'switch', 'db')},
   {name: 'ha restart', weight: 1, begin: ({one}) => order(one, 'restart', 'db')},
 ];
@@ -148,12 +201,15 @@ function drawMediumFault(chance: Chance, medium: FaultyMedium): Omit<Fault, 'wei
 }
 
 const mediumPercent = 60;
+const pausePercent = 45;
 
 export function drawFault(
   chance: Chance,
-  {hasWitness}: {readonly hasWitness: boolean},
+  {hasWitness, hasLeaseAlone}: PostgresqlStage,
   medium: FaultyMedium | undefined,
 ): Omit<Fault, 'weight'> {
   if (medium !== undefined && chance.percent(mediumPercent)) return drawMediumFault(chance, medium);
+  if (hasLeaseAlone === true && chance.percent(pausePercent))
+    return {name: 'machine paused beyond its lease', begin: pauseBeyondLease};
   return chance.pick(weighted.filter(({needsWitness}) => hasWitness || needsWitness !== true));
 }

@@ -16,8 +16,8 @@ import {askStatus} from '../../cluster/kit/status.ts';
 import type {Machine} from '../../recipes/kit/machine.ts';
 import {activeIfReady} from '../../recipes/kit/ready.ts';
 import type {Totals} from '../totals.ts';
-import {faultsOf, unblock, type Database} from './database.ts';
-import {drawFault} from './faults.ts';
+import {cutPower, faultsOf, unblock, type Database} from './database.ts';
+import {drawFault, wake} from './faults.ts';
 import {nowMs} from './sightings.ts';
 import type {PostgresqlStage} from './stages.ts';
 
@@ -25,6 +25,7 @@ import type {PostgresqlStage} from './stages.ts';
 const settleMs = failureMarkLifetimeMs + 120_000;
 /** Written without a sync, to show that a power cut loses such data. */
 const unsynced = '/root/unsynced';
+const blackoutPercent = 25;
 
 interface Run {
   readonly stage: PostgresqlStage;
@@ -77,7 +78,8 @@ async function playSeed(run: Run, former: Machine, chance: Chance): Promise<Mach
   totals.rounds += 1;
   const write = `rm -f ${unsynced}; echo data >${unsynced}`;
   await Promise.all(machines.map(({node}) => node.must(['sh', '-c', write])));
-  await playRound(run, former, chance);
+  const isBlackout = run.stage.hasBlackouts === true && chance.percent(blackoutPercent);
+  await (isBlackout ? playBlackout : playRound)(run, former, chance);
   const primary = await settle(run);
   const found = await faultsOf(database);
   if (found.length > 0) throw new Error(found.join('\n'));
@@ -111,6 +113,37 @@ async function playRound(run: Run, primary: Machine, chance: Chance): Promise<vo
   await endure(run, chance);
 }
 
+/**
+ * Cuts the power of both nodes, and boots either of them first. The other one follows at once, or
+ * only after the first has had the time for several takeovers.
+ */
+async function playBlackout(run: Run, primary: Machine, chance: Chance): Promise<void> {
+  const {stage, database, totals, say} = run;
+  const {cluster, machines, clients} = database;
+  const standby = machines.find((one) => one !== primary)!;
+  const inAnyOrder = (): readonly [Machine, Machine] =>
+    chance.percent(50) ? [primary, standby] : [standby, primary];
+  const roleOf = (one: Machine): string => (one === primary ? 'primary' : 'standby');
+  const [[firstOff, lastOff], [early, late]] = [inAnyOrder(), inAnyOrder()];
+  // The node that lasts longer may have committed alone by then.
+  const gapMs = chance.pick([0, 0, chance.between(0, 7_000)]);
+  const isMuchLater = chance.percent(60);
+  say(`blackout: the ${roleOf(firstOff)} loses power ${gapMs} ms before the other node`);
+  await cutPower(cluster, firstOff);
+  await delay(gapMs);
+  // The node may have reset itself in the meantime.
+  if (lastOff.node.isUp) await cutPower(cluster, lastOff);
+  say(`${early.name}, the ${roleOf(early)}, comes back first`);
+  totals.add(`blackout, and the ${roleOf(early)} comes back first`, 1);
+  await mend(database, [early]);
+  const sinceMs = nowMs();
+  const endMs = sinceMs + (isMuchLater ? 2 * stage.takeoverMs : chance.between(0, 3_000));
+  while (nowMs() < endMs && !clients.hasOtherServed(late.node, sinceMs)) await delay(100);
+  const hasServed = clients.hasOtherServed(late.node, sinceMs);
+  say(`${late.name} comes back; ${early.name} has ${hasServed ? '' : 'not '}served without it`);
+  totals.add('blackouts after which one node served alone', Number(hasServed));
+}
+
 /** Most faults last until commits go on in spite of them. The others end in the middle. */
 async function endure({stage, database}: Run, chance: Chance): Promise<void> {
   const {machines, clients} = database;
@@ -125,15 +158,15 @@ async function endure({stage, database}: Run, chance: Chance): Promise<void> {
 
 async function strike(run: Run, aim: Machine, chance: Chance): Promise<void> {
   const {stage, database, totals, say} = run;
-  const {cluster, machines} = database;
+  const {cluster, machines, clients} = database;
   const one = aim.node.isUp ? aim : machines.find(({node}) => node.isUp);
   if (one === undefined) return;
   const {name, begin} = drawFault(chance, stage, database.medium);
   say(`${one.name}: ${name}`);
-  one.node.thaw();
+  wake(clients, one);
   const others = machines.filter((other) => other !== one && other.node.isUp);
   try {
-    await begin({cluster, one, others, chance, say});
+    await begin({cluster, stage, clients, totals, one, others, chance, say});
     totals.add(name, 1);
   } catch (error) {
     // A node that is off, or is fenced meanwhile, can not be hit.
@@ -141,8 +174,9 @@ async function strike(run: Run, aim: Machine, chance: Chance): Promise<void> {
   }
 }
 
-async function mend({cluster, machines, medium}: Database, which = machines): Promise<void> {
-  for (const {node} of machines) node.thaw();
+async function mend(database: Database, which = database.machines): Promise<void> {
+  const {cluster, machines, medium, clients} = database;
+  for (const machine of machines) wake(clients, machine);
   medium?.heal();
   await cluster.network.heal();
   const mended = which.map((machine) =>

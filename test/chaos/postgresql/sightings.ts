@@ -41,6 +41,28 @@ export function overlapsOf(primaries: readonly Sighting[]): readonly string[] {
   );
 }
 
+/** The time for which a whole machine was paused. `toMs` is Infinity while it still is. */
+export interface Pause {
+  readonly host: string;
+  readonly fromMs: number;
+  toMs: number;
+}
+
+/** After this time, a machine that has woken up must have noticed a takeover. */
+const wakingMs = 5_000;
+
+/** Leaves out the answers of a server that has just woken up, because they may be stale. */
+export function withoutWaking(
+  primaries: readonly Sighting[],
+  pauses: readonly Pause[],
+): readonly Sighting[] {
+  const isWaking = ({host, answeredMs}: Sighting): boolean =>
+    pauses.some(
+      (one) => one.host === host && one.fromMs <= answeredMs && answeredMs <= one.toMs + wakingMs,
+    );
+  return primaries.filter((one) => !isWaking(one));
+}
+
 /** The longest time without a confirmed commit that has ended after that moment. */
 export function gapOf(commits: readonly Sighting[], sinceMs: number): number {
   const times = commits.map(({answeredMs}) => answeredMs).sort((left, right) => left - right);

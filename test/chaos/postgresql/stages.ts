@@ -17,10 +17,16 @@ export interface PostgresqlStage {
   /** Longer than its slowest takeover. */
   readonly takeoverMs: number;
   readonly hasWitness: boolean;
+  /** Set if neither fencing nor a watchdog ends a paused primary, so it wakes up as a primary. */
+  readonly hasLeaseAlone?: true;
+  /** Set if some rounds are blackouts, from which the nodes return one after the other. */
+  readonly hasBlackouts?: true;
   readonly setUp: (cluster: Cluster) => Promise<Database>;
 }
 
 const dead = '1500ms';
+/** The dead time that `ha init` chooses for the short lease on physical machines. */
+const shortLeaseDead = '2750ms';
 const watchdogMs = 3_000;
 
 const fenced = (blocks: () => Blocks) => ({
@@ -39,7 +45,32 @@ export const postgresqlStages: readonly PostgresqlStage[] = [
     options: {disk: 'none'},
     takeoverMs: 18_000,
     hasWitness: true,
-    setUp: setUpWithWitness,
+    setUp: async (cluster) => setUpWithWatchdogs(cluster, await plugWitness(cluster)),
+  },
+  {
+    name: 'postgresql-lease',
+    options: {disk: 'none'},
+    takeoverMs: 14_000,
+    hasWitness: true,
+    hasLeaseAlone: true,
+    hasBlackouts: true,
+    async setUp(cluster) {
+      const timed = unfenced(hurried(recipeSection('Set up'), shortLeaseDead));
+      const exclusive = replaced(timed, '[DEFAULT]\n', '$&class = exclusive\n');
+      return setUp(cluster, afterInit(exclusive, await plugWitness(cluster)));
+    },
+  },
+  {
+    name: 'postgresql-fence-witness',
+    options: equipment,
+    takeoverMs: 14_000,
+    hasWitness: true,
+    hasBlackouts: true,
+    async setUp(cluster) {
+      loseCachesWhenFenced(cluster.shared);
+      const timed = hurried(recipeSection('Set up'), shortLeaseDead);
+      return setUp(cluster, afterInit(timed, await plugWitness(cluster)));
+    },
   },
   ...(['bucket', 'etcd'] as const).map((kind) => ({
     name: `postgresql-${kind}`,
@@ -55,13 +86,16 @@ export const postgresqlStages: readonly PostgresqlStage[] = [
   },
 ];
 
-async function setUpWithWitness(cluster: Cluster): Promise<Database> {
+const afterInit = (blocks: Blocks, commands: string): Blocks =>
+  replaced(blocks, /^ha init$/gm, `$&\n${commands.replaceAll('$', '$$$$')}\n`);
+
+/** Sets up a witness, and returns the commands that make the cluster use it. */
+async function plugWitness(cluster: Cluster): Promise<string> {
   const witness = await Witness.plug(cluster);
   await witness.setUp('create', witnessAddress);
   const code = (await witness.must('witness', 'add', 'blue')).trim();
-  const commands = `ha witness use ${code}
+  return `ha witness use ${code}
 sed -i '/^.arbitrator#1.$/a ttl = 5s' /etc/ha/cluster.conf`;
-  return setUpWithLease(cluster, commands);
 }
 
 async function setUpWithFaultyMedium(cluster: Cluster, kind: MediumKind): Promise<Database> {
@@ -70,11 +104,11 @@ async function setUpWithFaultyMedium(cluster: Cluster, kind: MediumKind): Promis
 cat >>/etc/ha/cluster.conf <<'END'
 ${mediumSections[kind].join('\n')}
 END`;
-  return {...(await setUpWithLease(cluster, commands)), medium};
+  return {...(await setUpWithWatchdogs(cluster, commands)), medium};
 }
 
 /** No fence device: each machine has a watchdog, and a lease that these commands configure. */
-async function setUpWithLease(cluster: Cluster, commands: string): Promise<Database> {
+async function setUpWithWatchdogs(cluster: Cluster, commands: string): Promise<Database> {
   const more = `cat >>/etc/ha/cluster.conf <<'END'
 [watchdog]
 device = ${watchdogPath}
@@ -82,10 +116,9 @@ mode = required
 timeout = ${watchdogMs}ms
 assume = external-watchdog
 END
-${commands}
-`;
+${commands}`;
   const timed = hurried(recipeSection('Set up'), dead);
-  const blocks = replaced(unfenced(timed), /^ha init$/gm, `$&\n${more.replaceAll('$', '$$$$')}`);
+  const blocks = afterInit(unfenced(timed), more);
   const equip = async (machine: Machine): Promise<() => void> => {
     const {node} = machine;
     const reset = async (): Promise<void> => {
