@@ -74,6 +74,11 @@ interface CopyTraits<Config> {
   readonly handsOver?: true;
   /** True if the user's commands keep a copy of the data on each node. */
   keepsCopy?(resource: Config): boolean;
+  /**
+   * Set if a former primary can confirm no write once its only standby has been promoted, even if
+   * it is still running.
+   */
+  readonly isFencedByPromotion?: true;
   /** True if its writes never wait for a copy at the other site. */
   staysOnSite?(resource: Config): boolean;
   /** Set if the daemon itself leads each action, so that none goes on for long without it. */
@@ -248,6 +253,7 @@ const traits: {readonly [Type in ResourceConfig['type']]?: Traits<ResourceOf<Typ
     findsHangMs: 2 * postgresqlHangMs,
     endsWithDaemon: true,
     keepsCopy: ({part}) => part === 'primary',
+    isFencedByPromotion: true,
     staysOnSite: ({staysOnSite}) => staysOnSite === true,
   },
   'task': {guardReach: 'always', tracked: 'run'},

@@ -1,6 +1,6 @@
 /** Texts that produce the findings about resources that this version, or this host, can not run. */
 
-import {twoLinks, webService, type Texts} from './support.ts';
+import {twoLinks, webService, withDisk, type Texts} from './support.ts';
 
 const withResource = (lines: string): Texts => ({
   'cluster.conf': twoLinks,
@@ -26,6 +26,22 @@ mnt = /srv
 `,
     },
     at: 'web.conf:3',
+  },
+  {
+    code: 'HA_CONF_CLASS_LEASE_ALONE',
+    texts: {
+      'cluster.conf': withDisk,
+      'db.conf': `[DEFAULT]
+nodes = node1 node2
+class = exclusive
+[app#1]
+type = postgresql
+data = /srv/db
+programs = /opt
+password_file = /etc/db
+`,
+    },
+    at: 'db.conf:3',
   },
   {
     code: 'HA_CONF_ONLY_TASKS',

@@ -16,6 +16,7 @@ import type {ClusterDraft} from '../draft.ts';
 import {deadAdvice} from './dead-advice.ts';
 import type {Report} from '../findings/findings.ts';
 import {inequalityFaults} from './rule-faults.ts';
+import {isLeaseEnough} from '../service/weak-class.ts';
 import {leavesByStore, type Inequality} from '../times/inequalities.ts';
 import {inequalities} from '../times/rules.ts';
 import {mainNodes} from '../times/sites.ts';
@@ -120,9 +121,16 @@ function checkProofs({config}: ClusterDraft, report: Report): void {
     const message =
       `${named(lacking)} will not fail over: ` +
       `class ${serviceClass} (${classMeanings[serviceClass]}) needs ${classNeeds[serviceClass]}`;
-    report('HA_CONF_PROOF_MISSING', first.place, message);
+    const pairs = lacking.filter((one) => isLeaseEnough(one, config.nodes));
+    const hint = serviceClass === 'data' && pairs.length > 0 ? leaseHint(named(pairs)) : undefined;
+    report('HA_CONF_PROOF_MISSING', first.place, message, hint);
   }
 }
+
+const leaseHint = (services: string): string =>
+  `Add fencing, or a lease and watchdogs. Or write class = exclusive for ${services}: a ` +
+  'PostgreSQL pair loses no confirmed commit with only a lease on a witness, bucket or disk. See ' +
+  '"PostgreSQL with a lease alone" in docs/safety.md.';
 
 /**
  * True if the service has just one regular node, plus nodes at a disaster site. Such a service

@@ -1,6 +1,6 @@
 /** The error and warning codes for settings that make a takeover unsafe or impossible. */
 
-import {error, warning, type CodeEntry} from './code-entry.ts';
+import {error, note, warning, type CodeEntry} from './code-entry.ts';
 
 export const safetyCodes = {
   HA_CONF_CLAIMED_TWICE: error(
@@ -152,6 +152,12 @@ export const safetyCodes = {
   HA_CONF_CLASS_NONE: warning(
     'A service of class none runs on two nodes at once if the heartbeat links are cut.',
     'If you do not want this, remove "class = none". Then the resources determine the class.',
+  ),
+  HA_CONF_CLASS_LEASE_ALONE: note(
+    'A PostgreSQL pair of class exclusive loses no confirmed commit, but a primary that wakes up ' +
+      'from a long pause can serve stale data for a moment.',
+    'No action is needed. To rule this out too, add fencing and remove the key "class". See ' +
+      '"PostgreSQL with a lease alone" in docs/safety.md.',
   ),
   HA_CONF_CLASS_WEAK: warning(
     'A service has disks, but its class allows a takeover with weaker proof than class "data" ' +

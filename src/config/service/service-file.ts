@@ -36,7 +36,7 @@ import {sortSections, type KnownSection, type SortedSections} from './service-se
 import {readTrackChecks} from '../options/track-checks.ts';
 import {readTrack, type TrackDefaults} from '../options/track.ts';
 import type {ResourceConfig, ServiceConfig} from '../types.ts';
-import {reportWeakClass} from './weak-class.ts';
+import {isLeaseEnough, reportWeakClass, type WrittenClass} from './weak-class.ts';
 import {readyIntervalOf} from '../declare/ready-keys.ts';
 import {withSourcesFirst} from '../resources/bind-order.ts';
 import {isUncapped, readFlex} from '../options/flex.ts';
@@ -117,12 +117,16 @@ export function readServiceFile(
   }
   const {report} = options;
   const context = {report, nodes: options.clusterNodes, language: text.language};
+  const data = {
+    hasData: sections.hasData,
+    isLeaseEnough: isLeaseEnough({resources: own, drpnodes}, options.clusterNodes),
+  };
   const service = {
     ...identity(source, nodes, {defaults, report, isByOrder: startsByOrder(sections)}),
     placement: plainPlacement,
     drpnodes,
     filesCopy: readFilesCopy(sections.filesCopy, options.ownNode, context),
-    ...topologyOf(defaults, {nodes, hasData: sections.hasData}, report),
+    ...topologyOf(defaults, nodes, data, report),
     resources: withSourcesFirst(own, (one) => one),
     ...priorityOf(defaults),
     ...parentsDownOf(defaults),
@@ -177,7 +181,8 @@ function nothingToStart(source: ServiceSource, resources: readonly ResourceConfi
 /** The class of a clone protects no data, only `flex_max`. */
 function topologyOf(
   defaults: Defaults,
-  {nodes, hasData}: {readonly nodes: readonly NodeName[]; readonly hasData: boolean},
+  nodes: readonly NodeName[],
+  data: Pick<WrittenClass, 'hasData' | 'isLeaseEnough'>,
   report: Report,
 ): Pick<ServiceConfig, 'serviceClass' | 'flex'> {
   const {flex} = readFlex(defaults, nodes.length, report);
@@ -185,9 +190,9 @@ function topologyOf(
     const usual = isUncapped({flex, nodes}) ? 'none' : 'exclusive';
     return {serviceClass: classOf(defaults, usual, report), flex};
   }
-  const serviceClass = classOf(defaults, hasData ? 'data' : 'exclusive', report);
+  const serviceClass = classOf(defaults, data.hasData ? 'data' : 'exclusive', report);
   const asWritten = {serviceClass: defaults.get('class'), place: defaults.placeOf('class')};
-  reportWeakClass({...asWritten, hasData, nodeCount: nodes.length}, report);
+  reportWeakClass({...asWritten, ...data, nodeCount: nodes.length}, report);
   return {serviceClass};
 }
 
