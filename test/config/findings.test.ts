@@ -472,8 +472,8 @@ describe('each finding', () => {
 
   it('of the table has a row here, or belongs to the reader, the editor or the limit', () => {
     const names = ['FILE_UNREADABLE', 'NOT_UTF8', 'NO_SUCH_LINE', 'NO_SUCH_KEY', 'MORE_FINDINGS'];
-    // These are tried in the tests guard-check, claims, repair-policy and of-release-03.
-    const elsewhere = /_GUARD_|_CLAIMED_TWICE|_HANG_UNSEEN|_PARENTS_DOWN/;
+    // These are tried in the tests guard-check, claims, repair-policy, of-release-03 and no-medium.
+    const elsewhere = /_GUARD_|_CLAIMED_TWICE|_HANG_UNSEEN|_PARENTS_DOWN|_NO_MEDIUM/;
     const codes = Object.keys(configCodes).filter((code) => !elsewhere.test(code));
     const covered = [...rows.map(({code}) => code), ...names.map((name) => `HA_CONF_${name}`)];
     expect(codes.filter((code) => !covered.includes(code))).toEqual([]);

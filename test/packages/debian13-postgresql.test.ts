@@ -1,7 +1,7 @@
-/** docs/recipes/postgresql-replication.md on Debian 13, typed as printed, while a client writes. */
+/** The PostgreSQL recipe on Debian 13, with its former set-up, while a client writes. */
 
 import {expect} from 'vitest';
-import {recipeBlocks} from '../recipes/kit/blocks.ts';
+import {formerBlocks, recipeBlocks} from '../recipes/kit/blocks.ts';
 import {Client} from '../recipes/kit/client.ts';
 import {postgresqlTraffic} from '../recipes/kit/postgresql.ts';
 import {untilReady} from '../recipes/kit/ready.ts';
@@ -21,7 +21,7 @@ debian13Test(
   {bmcs: true, disk: 'none'},
   async (machines, cluster) => {
     for (const machine of machines) await machine.type(chooseCipher);
-    const setUp = section('Set up');
+    const setUp = formerBlocks('postgresql-fencing');
     await typeBlocks(machines, setUp.slice(0, 1));
     // A person takes more than a minute for the rest, and by then autovacuum has done this.
     for (const machine of machines)

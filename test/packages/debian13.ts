@@ -10,7 +10,7 @@ import type {Cluster, ClusterOptions} from '../cluster/harness/cluster.ts';
 import {diskPath, type ClusterNode} from '../cluster/harness/node.ts';
 import {block} from '../cluster/kit/tutorial.ts';
 import {page} from '../docs/pages.ts';
-import {recipeBlocks} from '../recipes/kit/blocks.ts';
+import {formerBlocks, recipeBlocks} from '../recipes/kit/blocks.ts';
 import {debian13Base} from './base.ts';
 import {buildKind} from './build.ts';
 
@@ -20,6 +20,7 @@ const typedMs = 900_000;
 export const installEtcd = 'apt install etcd-server';
 const installs = [
   block('apt install nginx'),
+  ...formerBlocks('postgresql-fencing').map(({text}) => text),
   ...recipeBlocks('postgresql-replication').map(({text}) => text),
   installEtcd,
 ].flatMap((text) => text.match(/^apt install .+$/gm) ?? []);

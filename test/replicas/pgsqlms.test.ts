@@ -4,7 +4,7 @@ import {expect, vi} from 'vitest';
 import {clusterTest} from '../cluster/harness/cluster-test.ts';
 import {waitFor} from '../cluster/harness/wait-for.ts';
 import {askStatus} from '../cluster/kit/status.ts';
-import {pageBlocks} from '../recipes/kit/blocks.ts';
+import {formerBlocks} from '../recipes/kit/blocks.ts';
 import {Client} from '../recipes/kit/client.ts';
 import {Machine} from '../recipes/kit/machine.ts';
 import {postgresqlTraffic} from '../recipes/kit/postgresql.ts';
@@ -14,7 +14,7 @@ import {typeBlocks} from '../recipes/kit/type-blocks.ts';
 vi.setConfig({testTimeout: 1_500_000});
 
 /** The blocks of a recipe that make the cluster. Several takeovers follow each other. */
-const clusterBlocks = pageBlocks('docs/recipes/postgresql-replication.md')
+const clusterBlocks = formerBlocks('postgresql-fencing')
   .filter(({section, text}) => section === 'Set up' && /ha init|ha join|enable --now ha/.test(text))
   .map((block) => ({...block, text: block.text.replace('[cluster]\n', '$&damping = 0\n')}));
 

@@ -4,6 +4,7 @@
  */
 
 import {hungFindings} from '../../operator/forecast/hung.ts';
+import {noMediumNotes} from '../../config/check/no-medium.ts';
 import type {Inequality} from '../../config/times/inequalities.ts';
 import type {Finding} from '../../config/findings/place.ts';
 import {timeline, type Timeline} from '../../config/times/timeline.ts';
@@ -54,7 +55,7 @@ export async function check(invocation: Invocation): Promise<number> {
       ? {line: null, findings: []}
       : await assess(invocation, {config, node, weak: weakNodes}, view);
   const ofParents = config === null ? [] : await parentsNotes(config, paths.state);
-  const advice = config === null ? [] : hungFindings(config);
+  const advice = config === null ? [] : [...hungFindings(config), ...noMediumNotes(config)];
   const findings = [...loaded.findings.map(withImport), ...ofGuard, ...ofParents, ...advice];
   const all = flags['all'] === true;
   const differences = view?.differences ?? {};

@@ -165,4 +165,10 @@ export const safetyCodes = {
     'Remove the key "class", so that the service gets class "data". That class needs fencing, ' +
       'or a lease plus a watchdog on each node.',
   ),
+  HA_CONF_NO_MEDIUM: note(
+    'A pair with synchronous replication has no heartbeat disk, bucket or witness. After a ' +
+      'blackout it waits for both nodes, and commits wait while a failed standby cannot be fenced.',
+    'Add a witness, a bucket or a heartbeat disk, as described in docs/choose-a-proof.md. ' +
+      'Without one, action = reboot in [fence#NODE] lets a node power on its missing peer.',
+  ),
 } as const satisfies Record<string, CodeEntry>;

@@ -1,12 +1,15 @@
 /** The set-up of the recipe for PostgreSQL with a copy, and what long runs change in it. */
 
 import {bmcPassword, bmcUser} from '../../cluster/harness/bmc.ts';
-import {pageBlocks, type PageBlock} from '../../recipes/kit/blocks.ts';
+import {formerBlocks, pageBlocks, type PageBlock} from '../../recipes/kit/blocks.ts';
 
 export type Blocks = readonly PageBlock[];
 
+/** "Set up" is the former one, with fencing alone and class data, which users still run. */
 export const recipeSection = (beginning: string): Blocks =>
-  pageSection('docs/recipes/postgresql-replication.md', beginning);
+  beginning === 'Set up'
+    ? formerBlocks('postgresql-fencing')
+    : pageSection('docs/recipes/postgresql-replication.md', beginning);
 
 export function pageSection(page: string, beginning: string): Blocks {
   const found = pageBlocks(page).filter(({section}) => section.startsWith(beginning));

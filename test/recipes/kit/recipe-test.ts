@@ -38,6 +38,8 @@ export interface Recipe extends Traffic {
   readonly whileAllOff?: () => void;
   /** What is around the machines: routers, other servers, hypervisors. */
   readonly around?: (cluster: Cluster, machines: readonly Machine[]) => Promise<void>;
+  /** Types the blocks that are not for a shell of the machines. False for any other block. */
+  readonly typeOwn?: (block: PageBlock, cluster: Cluster) => Promise<boolean>;
   /** The server that the page's check watches. In the long form it hangs, and must be replaced. */
   readonly watched?: string;
   /** The service that runs it, if that is another one. */
@@ -59,12 +61,10 @@ const crashMsMax = 300_000;
 function blocksOf(name: string): readonly PageBlock[] {
   const blocks = recipeBlocks(name).filter(({section}) => /^(?:Set up|Rehearse)/.test(section));
   if (crashes === 1 && !isLong) return blocks;
-  const head = '[cluster]\n';
-  expect(blocks.some(({text}) => text.includes(head))).toBe(true);
-  return blocks.map((block) => ({
-    ...block,
-    text: block.text.replace(head, `${head}damping = 0\n`),
-  }));
+  const init = /^ha init.*\n/m;
+  const undamp = String.raw`sed -i '/^\[cluster\]/a damping = 0' /etc/ha/cluster.conf`;
+  expect(blocks.some(({text}) => init.test(text))).toBe(true);
+  return blocks.map((block) => ({...block, text: block.text.replace(init, `$&${undamp}\n`)}));
 }
 
 /** `name` is one of test/docs/recipes.ts. */
@@ -244,7 +244,10 @@ class Play {
     return untilReady(this.#machines, this.#recipe.service);
   }
 
-  #type(blocks: readonly PageBlock[]): Promise<void> {
-    return typeBlocks(this.#machines, blocks);
+  async #type(blocks: readonly PageBlock[]): Promise<void> {
+    for (const block of blocks) {
+      const isTyped = await this.#recipe.typeOwn?.(block, this.#cluster);
+      if (isTyped !== true) await typeBlocks(this.#machines, [block]);
+    }
   }
 }

@@ -23,7 +23,7 @@ describe.each(['postgresql-0.2', 'postgresql-script'])('%s', (name) => {
   });
 
   story('is changed to the type as the recipe says', async (scene) => {
-    await typeBlocks(scene.machines, recipeSection('Change from'));
+    await typeBlocks(scene.machines, recipeSection('Migrate from'));
     const {primary, standby} = await untilWell(scene);
     expect((await instanceOn(standby, standby)).role?.word).toBe('standby');
     await primary.type('ha switch db');
