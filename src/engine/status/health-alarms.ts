@@ -4,7 +4,6 @@ import {alarmOf, type Alarm, type RecordedCode} from '../../base/common/problem-
 import {atRest} from '../resources/health.ts';
 import type {FaultKind, ResourceFault} from '../../state/resource-health.ts';
 import {canStoreRecord, peerAwaitingStore, unstoredText} from '../../ownership/store-promise.ts';
-import {isAlive} from '../../state/peer.ts';
 import type {ServiceRuntime} from '../../state/service.ts';
 import type {Engine} from '../../state/state.ts';
 import {commandsToRenew} from '../inventory/differences.ts';
@@ -95,8 +94,8 @@ export function roleAlarms(engine: Engine, runtime: ServiceRuntime): readonly Al
     const relying = canStoreRecord(engine) ? null : peerAwaitingStore(engine, runtime);
     const why = relying === null ? waits : unstoredText(relying);
     const text = `commits of ${service} are waiting on ${node}: ${why}`;
-    const isGone = relying !== null && !isAlive(relying);
-    const confirm = isGone ? [`ha confirm-dead ${relying.name} --i-have-checked`] : [];
+    // The status offers the same command for any node that is merely unreachable.
+    const confirm = relying?.state === 'dead' ? [`ha confirm-dead ${relying.name} --i-have-checked`] : [];
     const remedies = [`ha explain ${service}`, ...confirm];
     alarms.push({...alarmOf('COMMITS_WAITING', text, remedies), service});
   }
