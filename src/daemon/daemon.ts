@@ -277,6 +277,7 @@ export class Daemon {
       guard: {
         setup: {run: options.run, state: options.state, version: life.version},
         lease: () => ({engine: this.#engine!, slots: this.#media.lastRead, keys: this.#keys}),
+        addressesOf: (node) => this.#peers.addressesOf(node),
         report: (report) => {
           if (this.#engine === null) this.#guardReports.push(report);
           else this.#loop.give({type: 'guard', report});

@@ -8,8 +8,8 @@
  * 1. At the deadline `endMs`, the guard pauses its processes with the cgroup freezer and removes
  *    its IP addresses (phase `suspended`).
  * 2. If the daemon permits it, the guard resumes the processes (back to `held`).
- * 3. If instead the service must stop, the suspension lasts too long, or a process is not paused,
- *    the guard kills the service as in steps 2 and 3 below.
+ * 3. If instead the service must stop or was taken over, the suspension lasts too long, or a
+ *    process is not paused, the guard kills the service as in steps 2 and 3 below.
  *
  * Any other service is stopped:
  * 1. At `stopMs` the guard runs the normal stop, unless the daemon is already doing that
@@ -164,8 +164,14 @@ export class DeadlineEnforcer {
    * still enforced if both the guard and the daemon die.
    */
   get isPendingLease(): boolean {
-    const isSuspended = this.#phase === 'suspended' && this.#suspension!.hasTakenEffect;
-    return this.#deadline.scope === 'service' && !this.isOver && !isSuspended;
+    return this.#deadline.scope === 'service' && !this.isOver && this.suspension === null;
+  }
+
+  /** The suspension, from when all processes have paused until they are resumed or killed. */
+  get suspension(): Suspension | null {
+    return this.#phase === 'suspended' && this.#suspension!.hasTakenEffect
+      ? this.#suspension
+      : null;
   }
 
   /** True if the guard's own normal stop is running or has failed, and the kill has not begun. */
@@ -326,6 +332,11 @@ export class DeadlineEnforcer {
     if (this.#guard.killTargets.has(this.#service)) return;
     if (this.#phase === 'suspended') this.#clearSuspension();
     this.#targetsDueMs = nowMs + killTargetsWaitMs;
+  }
+
+  /** Gives up a suspension, so that `monitorSuspension` kills the service. */
+  endSuspension(): void {
+    if (this.#phase === 'suspended') this.#giveUpMs = -Infinity;
   }
 
   /** Records the result of the guard's normal stop. `isClean` is true if it succeeded. */

@@ -25,6 +25,7 @@ import type {ServiceName} from '../base/common/ids.ts';
 import {DeadlineEnforcer, watcherGraceMs, stalledMs} from './deadline-enforcer.ts';
 import type {EnforcerPorts, SharedGuardState} from './shared-state.ts';
 import type {Renewal} from './renewals.ts';
+import type {Suspension} from './suspension.ts';
 import type {
   LeaseRequestTimes,
   PendingDeadline,
@@ -104,6 +105,26 @@ export class Guard {
    */
   get resettableMs(): number {
     return this.#resettableMs;
+  }
+
+  /** The earliest deadline of a leased service that is not completely suspended or stopped. */
+  get nextActionMs(): number {
+    return [...this.#enforcers.values()].reduce(
+      (ms, one) => Math.min(ms, one.resettableMs),
+      Infinity,
+    );
+  }
+
+  /** The services that are completely suspended. */
+  get suspensions(): ReadonlyMap<ServiceName, Suspension> {
+    const all = new Map<ServiceName, Suspension>();
+    for (const [name, {suspension}] of this.#enforcers) if (suspension) all.set(name, suspension);
+    return all;
+  }
+
+  /** Has a suspended service killed at the next tick, because another node has taken it over. */
+  endSuspension(service: ServiceName): void {
+    this.#enforcers.get(service)?.endSuspension();
   }
 
   /** The time before which the lease watcher has ruled out a takeover. */

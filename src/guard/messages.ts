@@ -33,6 +33,8 @@ export type ToGuard =
    * has changed.
    */
   | {readonly request: PackedInstructions}
+  /** A packed `LookoutInstructions` for detecting a takeover. Sent when it has changed. */
+  | {readonly lookout: PackedInstructions}
   /**
    * `grips` tells the guard how to kill each resource of the service. `stop` is a packed
    * `StopInstructions`, which is sent when the configuration has changed.
@@ -88,6 +90,19 @@ export type FromLeaseWatcher =
    * The request for the long lease is stored on a majority of the disks, or in etcd (`arbiter`).
    */
   | {readonly stored: 'disks' | 'arbiter'};
+
+/**
+ * The suspension watcher first gets the suspended services and their paused cgroups. If the daemon
+ * is absent, it also gets a packed `LookoutInstructions`.
+ */
+export type ToSuspensionWatcher =
+  | {readonly services: readonly ServiceName[]; readonly groups: readonly string[]}
+  | {readonly lookout: PackedInstructions};
+
+/** The suspension watcher reports that another node has taken a service over. */
+export interface FromSuspensionWatcher {
+  readonly taken: ServiceName;
+}
 
 /** Tells the stop helper to begin a stop (a packed `StopInstructions`), or to cancel one. */
 export type ToStopHelper = {readonly stop: PackedInstructions} | {readonly cancel: ServiceName};

@@ -3,8 +3,9 @@
  * restarts one of its helper processes. The guard suspends or stops services when the node's lease
  * expires, even if the daemon hangs.
  *
- * The guard has two helper processes. The *stop helper* runs the normal stop of a service. The
- * *lease watcher* postpones the guard's deadlines while all other nodes are off.
+ * The guard has three helper processes. The *stop helper* runs the normal stop of a service. The
+ * *lease watcher* postpones the guard's deadlines while all other nodes are off. The *suspension
+ * watcher* keeps clients from waiting for a suspended service.
  */
 
 import type {GuardHost} from './host.ts';
@@ -14,9 +15,11 @@ import type {
   FromGuard,
   FromLeaseWatcher,
   FromStopHelper,
+  FromSuspensionWatcher,
   PackedInstructions,
   SharedPlace,
   ToStopHelper,
+  ToSuspensionWatcher,
 } from './messages.ts';
 import type {SharedMemory} from './renewals.ts';
 import type {LeaseExtension} from './types.ts';
@@ -36,6 +39,10 @@ export interface ProcessPorts {
    * lease, which the guard makes if the daemon fails while the node has a short lease.
    */
   startLeaseWatcher(listener: ChildListener<FromLeaseWatcher>): Child<PackedInstructions>;
+  /** Absent in the simulator, which has no TCP connections. */
+  startSuspensionWatcher?(
+    listener: ChildListener<FromSuspensionWatcher>,
+  ): Child<ToSuspensionWatcher>;
   /** Announces a lease extension to the HTTP server, which keeps running without the daemon. */
   publish?(grant: LeaseExtension): void;
   exit(): void;

@@ -30,6 +30,7 @@ import {RenewalReader} from './renewals.ts';
 import type {GuardNews, GuardOrder} from './types.ts';
 import {type ProcessPorts, type Connection, pauseMs} from './process-ports.ts';
 import {NormalStops} from './normal-stops.ts';
+import {SuspensionWatch} from './suspension-watch.ts';
 
 /** How long the guard delays its exit for its first daemon, for a file write or for a reset, ms. */
 const stayMsMax = 10_000;
@@ -42,6 +43,7 @@ export class GuardProcess {
   readonly #guard: Guard;
   readonly #stops: NormalStops;
   readonly #requests: LongLeaseRequester;
+  readonly #suspensions: SuspensionWatch;
   readonly #renewals: RenewalReader | null;
   readonly #reasonsToStay = new Set<() => void>();
   readonly #endInitialWait: () => void;
@@ -85,6 +87,12 @@ export class GuardProcess {
         this.wake();
       },
     });
+    this.#suspensions = new SuspensionWatch({
+      guard: this.#guard,
+      start: (listener) => this.#withResetTimer(() => ports.startSuspensionWatcher?.(listener)),
+      nowMs: () => host.nowMs(),
+      wake: this.wake,
+    });
     this.#endInitialWait = this.#delayExit();
   }
 
@@ -107,8 +115,8 @@ export class GuardProcess {
 
   /**
    * Handles a message from the daemon, which is one of these: new deadlines (`order`), instructions
-   * for requesting the long lease (`request`), instructions for the lease watcher (`watch`), or how
-   * to kill the resources of one service (`grips`).
+   * for requesting the long lease (`request`), instructions for the lease watcher (`watch`) or for
+   * detecting a takeover (`lookout`), or how to kill the resources of one service (`grips`).
    */
   hear(message: ToGuard): void {
     const guard = this.#guard;
@@ -122,6 +130,8 @@ export class GuardProcess {
       this.#daemon?.say({alive: true, ...(ticket !== undefined && {ticket})});
     } else if ('request' in message) {
       this.#requests.order = message.request;
+    } else if ('lookout' in message) {
+      this.#suspensions.instructions = message.lookout;
     } else if ('watch' in message) {
       this.#replaceLeaseWatcher(message.watch);
     } else {
@@ -178,6 +188,7 @@ export class GuardProcess {
     this.#stops.endIdleHelper();
     this.#saveDeadlines();
     const askMs = this.#requests.requestIfDue(this.#guard.ask, this.#daemon === null);
+    this.#suspensions.update();
     const isBusy = this.#stops.isBusy || this.#requests.isBusy(nowMs);
     const isNeeded = this.#daemon !== null || this.#reasonsToStay.size > 0 || isBusy;
     if (!isNeeded && this.#guard.isIdle) this.#ports.exit();

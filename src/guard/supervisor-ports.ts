@@ -54,6 +54,11 @@ export interface SupervisorPorts extends Pick<KillTargetsPorts, 'ask'> {
    */
   request(): LeaseRequestInstructions;
   packRequest(order: LeaseRequestInstructions): PackedInstructions;
+  /**
+   * Returns what the guard needs in order to detect a takeover without the daemon. The result is
+   * the same value for as long as nothing has changed. Absent in the simulator.
+   */
+  lookout?(): PackedInstructions;
   /** Preloads what the backup guard needs, because the disk may hang by the time of a deadline. */
   prepare(): void;
   /** Starts a guard process. It never throws. */

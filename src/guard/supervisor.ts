@@ -77,6 +77,8 @@ export class Supervisor {
   #sentWatcherInstructions: PackedInstructions | null | undefined;
   /** The instructions that the guard has for requesting the long lease. */
   #sentRequestInstructions: LeaseRequestInstructions | undefined;
+  /** The instructions that the guard has for detecting a takeover. */
+  #sentLookoutInstructions: PackedInstructions | undefined;
   #isGuardNeeded = false;
   /**
    * False until the first order. Until then the backup guard knows less than the saved deadlines,
@@ -155,6 +157,7 @@ export class Supervisor {
     const watch = order.isAlone === true ? this.#ports.watch() : null;
     if (watch !== this.#sentWatcherInstructions) this.#connection?.send({watch});
     this.#sentWatcherInstructions = watch;
+    if (order.terms.some(({suspendMs}) => suspendMs !== undefined)) this.#sendLookoutInstructions();
     const wasIdle = this.#backupGuard.isIdle;
     this.#backupGuard.order(order);
     this.#hasOrder = true;
@@ -260,6 +263,14 @@ export class Supervisor {
     this.#connection?.send({request: this.#ports.packRequest(order)});
   }
 
+  /** Sends the guard the instructions for detecting a takeover, if they have changed. */
+  #sendLookoutInstructions(): void {
+    const lookout = this.#ports.lookout?.();
+    if (lookout === undefined || lookout === this.#sentLookoutInstructions) return;
+    this.#sentLookoutInstructions = lookout;
+    this.#connection?.send({lookout});
+  }
+
   /** Sends an order as a renewal in shared memory if possible, and otherwise as a message. */
   #sendOrder(order: GuardOrder): void {
     const nowMs = this.#ports.host.nowMs() + this.#ports.offsetMs;
@@ -349,6 +360,7 @@ export class Supervisor {
     this.#lastStartError = '';
     this.#sentConfigs.clear();
     this.#sentWatcherInstructions = this.#sentRequestInstructions = undefined;
+    this.#sentLookoutInstructions = undefined;
     this.#killTargetBook.resendAll();
     ports.report({kind: 'holding', pid: connection.pid, resetFault: ports.resetFault(), found});
   }

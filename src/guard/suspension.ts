@@ -50,6 +50,13 @@ export class Suspension {
     }
   }
 
+  /** The cgroups whose processes were told to pause. */
+  get frozenGroups(): readonly string[] {
+    return [...this.killTargets.values()]
+      .flatMap(({suspend, processes = []}) => (suspend === 'freeze' ? processes : []))
+      .flatMap((set) => ('group' in set ? set.group : []));
+  }
+
   /** Returns true if no part of the service runs at this moment. */
   isNothingRunning(): boolean {
     return this.#checks.map((check) => check()).every((left) => left === null);

@@ -106,6 +106,7 @@ async function withGuard(work: (line: GuardLine) => Promise<number>): Promise<nu
     version: 'bench',
     bootId: '',
     lookout: '',
+    suspensionWatcher: '',
     stopper: {url: '', argument: ''},
   };
   const ignore = (): void => undefined;

@@ -4,7 +4,6 @@
  */
 
 import {createInterface} from 'node:readline';
-import type {ArbiterAnswer} from '../../arbitration/arbiter.ts';
 import {requestBlocks, requestRecord} from '../../base/common/lease-request.ts';
 import {awaited} from '../../base/common/work.ts';
 import {saveAddressesIn} from '../../base/host/remote-host.ts';
@@ -15,36 +14,9 @@ import {storeRequest, type LeaseRequestInstructions} from '../../guard/lease-req
 import {watchLeases, type WatchOrder, type WatcherPorts} from '../../guard/lease-watcher.ts';
 import {DiskClient} from '../../heartbeat/io/disk-client.ts';
 import {unpack, type WithKeys} from './parcel.ts';
+import {witnessClient} from './witness-client.ts';
 
 type Order = WithKeys<WatchOrder> | WithKeys<LeaseRequestInstructions>;
-
-/** The code for etcd loads only if it is needed, because a request has little time. */
-async function askOf(order: Order): Promise<WatcherPorts['ask']> {
-  const {node, config, keys} = order;
-  const {arbiter, name: cluster, nodes} = config;
-  const files = arbiter?.files.get(node);
-  if (arbiter === null || files === undefined) return null;
-  const [{EtcdArbiter}, {createSeal}] = await Promise.all([
-    import('../../arbitration/io/etcd.ts'),
-    import('../../arbitration/io/seal.ts'),
-  ]);
-  const seal = createSeal(() => keys);
-  // A request has no time to find out which member is off, so it goes to all at once.
-  const groups = 'slots' in order ? [arbiter.endpoints] : arbiter.endpoints.map((one) => [one]);
-  const common = {cluster, self: node, nodes, files, seal, nowMs};
-  const clients = groups.map(
-    (endpoints) => new EtcdArbiter({...common, config: {...arbiter, endpoints}}),
-  );
-  return (question) => awaited(firstGood(clients.map((etcd) => etcd.ask(0, question))));
-}
-
-function firstGood(asked: readonly Promise<ArbiterAnswer>[]): Promise<ArbiterAnswer> {
-  const all = Promise.all(asked);
-  const each = asked.map(async (one) =>
-    (await one).outcome.ok ? one : ((await all).find(({outcome}) => outcome.ok) ?? one),
-  );
-  return Promise.race(each);
-}
 
 function writeRequest({node}: Order, disk: DiskConfig, done: () => void): void {
   const block = disk.slotBlock.get(node)! + disk.slotBlocks - requestBlocks;
@@ -65,6 +37,8 @@ function writeRequest({node}: Order, disk: DiskConfig, done: () => void): void {
 
 async function serve(order: Order): Promise<void> {
   saveAddressesIn(order.state);
+  // A request has no time to find out which member is off, so it goes to all at once.
+  const ask = await witnessClient(order, 'slots' in order ? 'in-turn' : 'at-once');
   const ports: WatcherPorts = {
     timers: {...hostRuntime, nowMs},
     readDisk: (disk, listener) =>
@@ -76,7 +50,7 @@ async function serve(order: Order): Promise<void> {
         nowMs,
         onNote: () => undefined,
       }),
-    ask: await askOf(order),
+    ask: ask && ((question) => awaited(ask(question))),
     say: (message) => void process.stdout.write(lineOf(message)),
   };
   if ('slots' in order) watchLeases(order, ports);

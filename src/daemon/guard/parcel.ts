@@ -1,15 +1,17 @@
 /** What the daemon gives the guard for its helper processes. */
 
 import {deserialize, serialize} from 'node:v8';
-import type {SealKey} from '../../arbitration/io/seal.ts';
 import type {DriverHost} from '../../drivers/kit/call.ts';
-import type {LeaseRequestInstructions} from '../../guard/lease-request.ts';
 import type {WatchOrder} from '../../guard/lease-watcher.ts';
+import type {ClusterKey} from '../../heartbeat/io/key-file.ts';
 
 export type StopHelperSetup = Pick<DriverHost, 'node' | 'environment'>;
 
-export type WithKeys<Order extends WatchOrder | LeaseRequestInstructions> = Order & {
-  readonly keys: readonly SealKey[];
+/** What the instructions of every helper that reads the disks or the witness have in common. */
+export type HelperOrder = Pick<WatchOrder, 'node' | 'config'>;
+
+export type WithKeys<Order extends HelperOrder> = Order & {
+  readonly keys: readonly ClusterKey[];
   /** The state directory, which has the last known addresses of the bucket and the witness. */
   readonly state?: string;
 };

@@ -1,6 +1,7 @@
 /** The guard's supervisor (src/guard/supervisor.ts) with real processes, clocks and drivers. */
 
 import {performance} from 'node:perf_hooks';
+import type {NodeName} from '../../base/common/ids.ts';
 import {err} from '../../base/common/result.ts';
 import {apart, settled} from '../../base/host/faults.ts';
 import {prepareRemoval} from '../../base/host/remove-address.ts';
@@ -12,28 +13,32 @@ import {guardHost} from '../../guard/io/last-steps.ts';
 import {dropNotes, readNotes} from '../../guard/io/notes.ts';
 import {DeadlinesFile} from '../../guard/io/saved-deadlines.ts';
 import {machineMs, type GuardSetup} from '../../guard/io/wire.ts';
-import {requestOf, type LeaseRequestInstructions} from '../../guard/lease-request.ts';
+import {requestOf} from '../../guard/lease-request.ts';
 import {watchOf, type WatchOrder} from '../../guard/lease-watcher.ts';
-import type {SealKey} from '../../arbitration/io/seal.ts';
+import type {LookoutInstructions} from '../../guard/takeover-lookout.ts';
+import type {ClusterKey} from '../../heartbeat/io/key-file.ts';
+import type {PeerAddress} from '../../operator/control/io/peer-path.ts';
 import type {Engine} from '../../state/state.ts';
 import {Supervisor} from '../../guard/supervisor.ts';
 import type {SupervisorPorts} from '../../guard/supervisor-ports.ts';
 import type {GuardOrder, SavedDeadlines} from '../../guard/types.ts';
 import {askKillTarget} from './ask-kill-target.ts';
 import {GuardLine} from './line.ts';
-import {pack, type StopHelperSetup} from './parcel.ts';
+import {pack, type HelperOrder, type StopHelperSetup} from './parcel.ts';
 
 export interface SupervisorOptions extends Pick<SupervisorPorts, 'service' | 'report'> {
   readonly driverFor: (resource: ResourceConfig) => Driver;
-  readonly setup: Omit<GuardSetup, 'stopper' | 'lookout' | 'bootId'>;
+  readonly setup: Omit<GuardSetup, 'stopper' | 'lookout' | 'suspensionWatcher' | 'bootId'>;
   readonly bootId: string;
   readonly stopHelper: StopHelperSetup;
   /** What the orders for the guard's helper are made of. */
   lease(): {
     readonly engine: Engine;
     readonly slots: WatchOrder['slots'];
-    readonly keys: readonly SealKey[];
+    readonly keys: readonly ClusterKey[];
   };
+  /** Where the daemon of another node accepts requests. */
+  addressesOf(node: NodeName): readonly PeerAddress[];
 }
 
 export class GuardSupervisor {
@@ -41,12 +46,14 @@ export class GuardSupervisor {
   readonly #supervisor: Supervisor;
   readonly #deadlines: DeadlinesFile;
   #saved: SavedDeadlines | null = null;
+  /** The lookout's last instructions, and what they were made of. */
+  #lookout: {readonly sources: readonly unknown[]; readonly packed: string} | null = null;
   #resetFault: string | null = 'the daemon has not tried yet';
 
   constructor(options: SupervisorOptions) {
     const {run, state, version} = options.setup;
     const start = () => GuardLine.start(setupOf(options), this.#supervisor);
-    const packed = (order: WatchOrder | LeaseRequestInstructions): string => {
+    const packed = (order: HelperOrder): string => {
       const {name, nodes, timing, disks, arbiter} = order.config;
       const {keys} = options.lease();
       return pack({...order, keys, state, config: {name, nodes, timing, disks, arbiter}});
@@ -70,6 +77,7 @@ export class GuardSupervisor {
       },
       request: () => requestOf(options.lease().engine),
       packRequest: packed,
+      lookout: () => this.#lookoutInstructions(packed),
       prepare: () => apart('preparing the removal of addresses', prepareRemoval),
       start: (done) => void settled('starting the guard', start, err).then(done),
       resetFault: () => this.#resetFault,
@@ -77,6 +85,24 @@ export class GuardSupervisor {
       saved: () => this.#saved,
       report: (report) => options.report(report),
     });
+  }
+
+  /** This is called for each order, so the instructions are packed only after a change. */
+  #lookoutInstructions(packed: (order: LookoutInstructions) => string): string {
+    const {engine, keys} = this.#options.lease();
+    const {node, config} = engine;
+    const peers = [...engine.peers.keys()].map(
+      (one) => [one, this.#options.addressesOf(one)] as const,
+    );
+    const sources = [config, keys, JSON.stringify(peers)];
+    if (this.#lookout?.sources.every((one, at) => one === sources[at]) !== true) {
+      const clones = config.services.flatMap(({name, flex}) =>
+        flex === undefined ? [] : [[name, flex.max] as const],
+      );
+      const order = {node, config, clones: new Map(clones), peers: new Map(peers)};
+      this.#lookout = {sources, packed: packed(order)};
+    }
+    return this.#lookout.packed;
   }
 
   /** Reports what the guard has noted while no daemon listened, and finds or starts the guard. */
@@ -111,5 +137,7 @@ export class GuardSupervisor {
 function setupOf({setup, bootId, stopHelper}: SupervisorOptions): GuardSetup {
   const url = programUrl(new URL('./stop-helper-main.js', import.meta.url)).href;
   const lookout = programUrl(new URL('./lease-watcher-main.js', import.meta.url)).href;
-  return {...setup, bootId, lookout, stopper: {url, argument: JSON.stringify(stopHelper)}};
+  const watcher = programUrl(new URL('./suspension-watcher-main.js', import.meta.url)).href;
+  const stopper = {url, argument: JSON.stringify(stopHelper)};
+  return {...setup, bootId, lookout, suspensionWatcher: watcher, stopper};
 }

@@ -44,7 +44,7 @@ export interface LocalServicesPorts {
   readonly peer: (node: NodeName) => PeerClient | null;
   readonly give: (input: Input) => boolean;
   readonly record: WakeSetup['record'];
-  readonly guard: Pick<SupervisorOptions, 'setup' | 'lease' | 'report'>;
+  readonly guard: Pick<SupervisorOptions, 'setup' | 'lease' | 'report' | 'addressesOf'>;
 }
 
 export interface LocalServices {

@@ -116,7 +116,7 @@ export class Peers {
     return new PeerClient({
       node,
       identity,
-      addresses: () => this.#addresses(node),
+      addresses: () => this.addressesOf(node),
       presence: () => this.#presence(node),
       onConnected: () => reached(node),
       onTurnedAway: () => turnedAway(node),
@@ -129,7 +129,7 @@ export class Peers {
     if (isAlive(peer)) {
       return performance.now() - peer.stateSinceMs < openingMs ? 'starting' : 'heard';
     }
-    if (this.#addresses(node).length === 0) return 'starting';
+    if (this.addressesOf(node).length === 0) return 'starting';
     return peer.greeting === null && performance.now() < soughtMs ? 'sought' : 'absent';
   }
 
@@ -141,7 +141,7 @@ export class Peers {
    * Returns the addresses to try for a peer: first the source addresses of its heartbeats, then the
    * configured ones.
    */
-  #addresses(node: NodeName): readonly PeerAddress[] {
+  addressesOf(node: NodeName): readonly PeerAddress[] {
     const port = this.#portOf(node);
     if (port === 0) return [];
     const hosts = new Set(this.#options.heard(node)?.addresses.values());

@@ -88,6 +88,10 @@ const guard = new GuardProcess({
     const helper = start({url: setup.lookout, argument: ''}, watcherFlags, listener);
     return {...helper, tell: (order) => helper.tell(`${order as string}\n`)};
   },
+  startSuspensionWatcher(listener) {
+    const helper = start({url: setup.suspensionWatcher, argument: ''}, watcherFlags, listener);
+    return {...helper, tell: (message) => helper.tell(lineOf(message))};
+  },
   publish: ({askedMs, atMs, untilMs}) => publish({askedMs, atMs, untilMs: untilMs.service}),
   exit() {
     try {

@@ -7,8 +7,10 @@ import type {
   FromGuard,
   FromLeaseWatcher,
   FromStopHelper,
+  FromSuspensionWatcher,
   ToGuard,
   ToStopHelper,
+  ToSuspensionWatcher,
 } from '../messages.ts';
 
 /** The settings that the guard receives as its command-line argument. */
@@ -23,6 +25,8 @@ export interface GuardSetup {
   readonly stopper: {readonly url: string; readonly argument: string};
   /** The URL of the lease watcher, the helper program that accesses the shared disks and etcd. */
   readonly lookout: string;
+  /** The URL of the helper program that runs while a service is suspended. */
+  readonly suspensionWatcher: string;
 }
 
 /**
@@ -44,7 +48,14 @@ export function machineMs(): number {
 
 /** Serializes a message as one line of JSON. */
 export function lineOf(
-  message: ToGuard | FromGuard | ToStopHelper | FromStopHelper | FromLeaseWatcher,
+  message:
+    | ToGuard
+    | FromGuard
+    | ToStopHelper
+    | FromStopHelper
+    | FromLeaseWatcher
+    | ToSuspensionWatcher
+    | FromSuspensionWatcher,
 ): string {
   return `${JSON.stringify(message)}\n`;
 }

@@ -49,6 +49,7 @@ function site() {
         killTarget: async () => killTarget,
       }),
       lease: () => expect.unreachable('no order of these tests needs a helper'),
+      addressesOf: () => [],
       report: (report) => reports.push(report),
     });
     onTestFinished(() => supervisor.close());

@@ -34,6 +34,7 @@ export const connections: Connections = {
   listeners: (take) => dump(states.listening, [], (socket) => take(connectionOf(socket))),
   stamp,
   end,
+  refuse: async (...order) => (await import('./refusal.ts')).refuse(...order),
   send,
 };
 

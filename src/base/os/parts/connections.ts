@@ -18,7 +18,7 @@ export interface Sent {
   readonly filtered?: readonly number[];
 }
 
-/** No function makes the event loop wait. */
+/** No function but `refuse` makes the event loop wait. */
 export interface Connections {
   /**
    * Passes each connection on these addresses to `take`, until that returns false. It includes
@@ -34,6 +34,12 @@ export interface Connections {
   listeners(take: (listener: Connection) => boolean): Promise<string | null>;
   /** Ends the connections on addresses that this host no longer has. Returns as `list` does. */
   end(addresses: readonly IpAddress[]): Promise<string | null>;
+  /**
+   * Refuses new connections to the sockets on which these processes listen, until this process
+   * exits. Does nothing if the system lacks the means. `path` is the PATH for programs. This reads
+   * the descriptors of the processes synchronously, so it is for a helper process.
+   */
+  refuse?(pids: readonly number[], path: string): Promise<void>;
   /** Sends at most 128 segments. `address` must be one of this host. */
   send(
     from: {readonly address: IpAddress; readonly device: string},
