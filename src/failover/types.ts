@@ -178,8 +178,11 @@ export interface PlanProgress {
   /** The number of the step, from 1. */
   readonly step: number;
   readonly steps: number;
-  /** `settling`: the action has reported success, but the probe does not confirm it yet. */
-  readonly phase: 'begin' | 'settling' | StepKind;
+  /**
+   * `working`: the driver describes in `detail` how far a long action has come. `settling`: the
+   * action has reported success, but the probe does not confirm it yet.
+   */
+  readonly phase: 'begin' | 'working' | 'settling' | StepKind;
   readonly detail: string;
   readonly durationMs: number;
   /** The result of the probe at the end of the step. */
@@ -333,6 +336,8 @@ export interface DriverContext extends Grounds {
   readonly log: (line: string) => void;
   /** Offered to the last step of a start whose commits would wait for the former primary. */
   readonly requestRecord?: RequestRecord;
+  /** Tells the status how far a long start or stop has come. An empty text withdraws the report. */
+  readonly report?: (detail: string) => void;
 }
 
 /**

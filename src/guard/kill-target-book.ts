@@ -126,7 +126,7 @@ export class KillTargetBook {
   /** Updates the kill targets when a resource is being started or has been stopped. */
   step({service, rid, action, phase}: PlanProgress): void {
     const entry = this.#entries.get(service);
-    if (entry === undefined || phase === 'settling') return;
+    if (entry === undefined || phase === 'settling' || phase === 'working') return;
     if (action === 'start' && phase === 'begin') {
       // A resource that was stopped needs its kill target again.
       if (entry.down.delete(rid)) this.#publish(entry, false);

@@ -84,8 +84,6 @@ export interface GuardRuntime {
     readonly sequence: number;
     readonly atMs: number;
   } | null;
-  /** When the daemon wanted to exit, and began to wait for the guard's deadlines to be released. */
-  exitWaitSinceMs: number | null;
   /** The guard's most recent action. */
   last: {readonly news: GuardNews; readonly atMs: number} | null;
 }
@@ -113,7 +111,6 @@ export function createGuard(): GuardRuntime {
     beatMs: -Infinity,
     followsLeases: false,
     announcedFreezeOrKeep: null,
-    exitWaitSinceMs: null,
     last: null,
   };
 }

@@ -118,6 +118,9 @@ interface PendingShutdown {
   readonly idleMsMax: number;
   /** When the last action ended. Null while actions run. */
   idleSinceMs: number | null;
+  readonly sinceMs: number;
+  /** Identifies the wait that was last explained to the operator. */
+  explained: string;
 }
 
 /** What engine/turn/affected.ts remembers in order to choose the services that it marks. */

@@ -207,7 +207,7 @@ describe('a turn of the engine', () => {
     expect(desk.take().at(-1)).toBe('exit 1');
   });
 
-  it('waits for an arbiter only as long as one stop takes, counted from the last action', () => {
+  it('waits for a witness only as long as two requests take, counted from the last action', () => {
     const names = Array.from({length: 3 * plansParallelMax}, (_, at) => serviceName(`web${at}`));
     const services = [serviceConfig(), ...names.map((name) => serviceConfig({name}))];
     const desk = new Desk(clusterConfig({change: {services, arbiter}}), {
@@ -222,10 +222,9 @@ describe('a turn of the engine', () => {
     desk.command({verb: 'shutdown', keep: true, keepMs: 600_000});
     desk.runUntil(45_000);
     desk.finish('done');
-    // One stop may take 22 s, and 10 s are added.
-    desk.runUntil(45_000 + 31_000);
+    desk.runUntil(45_000 + 2 * arbiter.timeoutMs);
     expect(ends()).toEqual([]);
-    desk.runUntil(45_000 + 36_000);
+    desk.runUntil(45_000 + 2 * arbiter.timeoutMs + 7_000);
     expect(ends()).toMatchSnapshot();
   });
 

@@ -98,6 +98,7 @@ export function psProcesses({facts, environments, commandLines}: PsWords): Proce
     wordsOf: () => Promise.resolve(null),
     childrenOf: () => Promise.resolve([]),
     memoryOf: () => Promise.resolve(null),
+    activityOf: () => Promise.resolve(null),
     exeOf: () => '',
     replacedIn: () => Promise.resolve([]),
     commandLines: async () =>

@@ -345,6 +345,7 @@ export async function whereIsIt(
   }
   if (local === null || local.progress === null) return states.join(', ');
   const {action, rid, step: at, steps, phase, detail} = local.progress;
-  if (phase === 'settling') return `${states.join(', ')}: ${rid}: ${detail}`;
+  if (phase === 'settling' || (phase === 'working' && detail !== ''))
+    return `${states.join(', ')}: ${rid}: ${detail}`;
   return `${states.join(', ')}: ${stepWords(action, rid)} (${at}/${steps})${limitText(local)}`;
 }

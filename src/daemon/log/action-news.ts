@@ -83,7 +83,7 @@ export class ActionNews {
   step(progress: PlanProgress): void {
     // `settling` means that the action has succeeded, but no probe has confirmed this yet. The step
     // is not finished, so keep the timer for its "still running" messages.
-    if (progress.phase === 'settling') return;
+    if (progress.phase === 'settling' || progress.phase === 'working') return;
     const key = `${progress.plan} ${progress.rid}`;
     clearTimeout(this.#reminders.get(key));
     this.#reminders.delete(key);

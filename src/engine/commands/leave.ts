@@ -15,7 +15,8 @@
 import {longestChildrenWaitMs} from '../../config/service/order.ts';
 import {longestStopMs, stopAllMs} from '../../failover/stop-time.ts';
 import {exitCodes} from '../../base/common/exit-codes.ts';
-import {releaseWitnessLease, isMemberWritten} from '../proof/arbiter.ts';
+import {formatAge} from '../../base/common/duration.ts';
+import {arePeersInformed, courtesyMs, hasEnded, unmetConditions} from './leave-waits.ts';
 import {answer, cause, notice, record, reply} from '../../state/emit.ts';
 import {sendEvent} from '../service/machine.ts';
 import {abortPlan} from '../service/plans.ts';
@@ -24,8 +25,8 @@ import {stopStandby} from '../resources/standby.ts';
 import {giveOrder} from '../orders/write.ts';
 import {rememberSlots} from '../proof/last-node.ts';
 import {dateOf, type Engine, type MediumRuntime} from '../../state/state.ts';
-import {guardDelaysExit, guardExitWarning} from '../proof/guard-at-exit.ts';
-import {watchdogDelaysExit, watchdogExitWarning} from '../proof/watchdog-at-exit.ts';
+import {guardExitWarning} from '../proof/guard-at-exit.ts';
+import {watchdogExitWarning} from '../proof/watchdog-at-exit.ts';
 import type {ServiceRuntime} from '../../state/service.ts';
 import type {Command, CommandSender} from '../../state/commands.ts';
 
@@ -36,6 +37,8 @@ import type {Command, CommandSender} from '../../state/commands.ts';
 const goodbyeCount = 3;
 /** The margin that is added to each time limit of the shutdown. */
 const slackMs = 10_000;
+/** A wait is explained to the operator once the shutdown has taken this long. */
+const explainAfterMs = 1_000;
 
 /**
  * Begins the shutdown: announces it, stops the services unless `keep` is set, and sets the time
@@ -68,6 +71,8 @@ export function beginLeave(
     deadlineMs: engine.nowMs + stopAllMs(configs) + longestChildrenWaitMs(configs) + slackMs,
     idleMsMax: longestStopMs(configs) + slackMs,
     idleSinceMs: null,
+    sinceMs: engine.nowMs,
+    explained: '',
   };
 }
 
@@ -98,7 +103,7 @@ function stopForLeave(engine: Engine, service: ServiceRuntime): void {
 
 /**
  * Checks whether the shutdown may finish. If so, it replies to the command and schedules the final
- * heartbeats. Each of the waits below ends when the shutdown is overdue.
+ * heartbeats. Every wait ends at its own limit (leave-waits.ts), or when the shutdown is overdue.
  */
 export function continueLeave(engine: Engine): void {
   const shutdown = engine.pendingShutdown;
@@ -110,32 +115,29 @@ export function continueLeave(engine: Engine): void {
       service.plan !== null || service.sidePlan !== null || runsRoleCommand(engine, service),
   );
   shutdown.idleSinceMs = busy.length > 0 ? null : (shutdown.idleSinceMs ?? engine.nowMs);
-  const idleMs = shutdown.idleSinceMs === null ? 0 : engine.nowMs - shutdown.idleSinceMs;
-  const isOverdue = engine.nowMs >= shutdown.deadlineMs || idleMs >= shutdown.idleMsMax;
+  const {idleSinceMs, deadlineMs, idleMsMax} = shutdown;
+  const overdueMs = Math.min(deadlineMs, (idleSinceMs ?? Infinity) + idleMsMax);
+  const isOverdue = engine.nowMs >= overdueMs;
   // Delay the exit until the starts and stops in progress have ended. This applies even with
   // `keep`, which leaves the services running: if the exit interrupted a start, the next daemon
   // would roll that start back, and so stop the service.
-  if (busy.length > 0 && !isOverdue) return;
+  if (busy.length > 0 && !isOverdue) {
+    const services = busy.map(({config}) => config.name).join(', ');
+    const subject = `the running action of ${services} to end`;
+    return explainWait(engine, {subject, otherwise: 'that action is interrupted'}, overdueMs);
+  }
   const failed = engine.services.filter(isStillActive);
   const kept = engine.leaving === 'keeping';
-  // Delay the exit until the watchdog can be disarmed. A watchdog that is left armed would reset
-  // this node after the exit. Disarming has to wait as long as a peer could take over a service
-  // that keeps running here.
-  if ((watchdogDelaysExit(engine) || guardDelaysExit(engine)) && !isOverdue) return;
-  // If the services are to keep running (`keep`), delay the exit until our entry in the witness
-  // says so. Our last heartbeat says the same, but a peer that is restarting right now would miss
-  // the heartbeat. That peer can still read the entry.
-  if (kept && !isMemberWritten(engine) && !isOverdue) return;
-  // After a clean stop, delay the exit until our lease on the witness has been released.
-  if (!kept && failed.length === 0 && !releaseWitnessLease(engine) && !isOverdue) return;
-  // A peer trusts the goodbye only if it acknowledges a heartbeat of that peer's current daemon.
-  // We do not acknowledge a daemon that has just been restarted (`isYoung`), so wait until we do.
-  if ([...engine.peers.values()].some(({isYoung}) => isYoung) && !kept && !isOverdue) return;
+  const unmet = unmetConditions(engine, failed.length === 0);
+  const wait = isOverdue ? undefined : unmet.find((one) => !hasEnded(engine, one));
+  if (wait !== undefined)
+    return explainWait(engine, wait, Math.min(overdueMs, idleSinceMs! + wait.limitMs));
   if (!kept) engine.leaving = 'gone';
   engine.announce = true;
   const exit = !kept && failed.length > 0 ? exitCodes.failed : exitCodes.done;
   const names = failed.map((service) => `${service.config.name} is ${service.state}`).join(', ');
-  const informed = isOverdue
+  const isInDoubt = isOverdue || (unmet.length > 0 && !arePeersInformed(engine));
+  const informed = isInDoubt
     ? 'the daemon exits, but the other nodes might not have been informed'
     : 'the other nodes were informed, and the daemon exits';
   const outcome = exit === exitCodes.done ? informed : `the daemon exits, but ${names}`;
@@ -149,6 +151,21 @@ export function continueLeave(engine: Engine): void {
     sinceMs: engine.nowMs,
     left: goodbyeCount,
   };
+}
+
+/** Tells the operator once what the shutdown is waiting for, until when, and what follows then. */
+function explainWait(
+  engine: Engine,
+  {subject, otherwise}: {readonly subject: string; readonly otherwise: string},
+  untilMs: number,
+): void {
+  const {pendingShutdown: shutdown, nowMs} = engine;
+  if (shutdown === null || nowMs < shutdown.sinceMs + explainAfterMs) return;
+  if (shutdown.explained === subject + otherwise) return;
+  shutdown.explained = subject + otherwise;
+  const limit = formatAge(untilMs - nowMs);
+  const text = `waiting at most ${limit} for ${subject}; otherwise ${otherwise}`;
+  engine.out.push({type: 'progress', id: shutdown.id, text});
 }
 
 /**
@@ -172,10 +189,14 @@ export function endLeave(engine: Engine): void {
   const {finalHeartbeats, config, media, nowMs} = engine;
   if (finalHeartbeats === null || finalHeartbeats.left > 0) return;
   // A disk is waited for if it works, lacks the final heartbeat, and its write has not timed out.
+  // The wait is short if every peer gets that heartbeat over the network.
+  const waitMsMax = arePeersInformed(engine) ? courtesyMs : Infinity;
   const isAwaited = ({id, faults, writeSequence = 0}: MediumRuntime): boolean =>
     faults.write === null &&
     writeSequence < finalHeartbeats.sequence &&
-    config.disks.some((disk) => disk.id === id && nowMs < finalHeartbeats.sinceMs + disk.ioMs);
+    config.disks.some(
+      (disk) => disk.id === id && nowMs < finalHeartbeats.sinceMs + Math.min(disk.ioMs, waitMsMax),
+    );
   if (media.some(isAwaited)) return;
   engine.finalHeartbeats = null;
   const failed = engine.leaving === 'gone' && engine.services.some(isStillActive);

@@ -53,7 +53,7 @@ import {
 import {adoptWitnessRecords, doubtRecordsIfLeaseLost} from './adopt-records.ts';
 
 /** How many ms after its timeout a response is still accepted. */
-const lateMs = 2_000;
+export const lateMs = 2_000;
 /** A lease id is this daemon's random nonce times this factor, plus a counter. */
 const idsPerNonce = 2n ** 31n;
 

@@ -8,28 +8,25 @@
  * 1. `guardKeepRisk` reports a risk if node1 has no contact with node2, and there is no heartbeat
  *    disk or witness (no `medium`) through which node2 could learn of the shutdown.
  * 2. node1 announces the shutdown. Once node2 knows of it, the deadlines are removed
- *    (guard-deadline.ts). `guardDelaysExit` makes the daemon wait for that, for a limited time.
+ *    (guard-deadline.ts). The daemon waits for that, for at most `guardExitWaitMs`.
  * 3. If deadlines are left, `guardExitWarning` names the services that the guard will end.
  *
- * A peer has `left` if it has shut down cleanly, and is `proven` if it acknowledges our heartbeats.
+ * A peer is `proven` if it acknowledges our heartbeats.
  */
 
 import {hasMedium} from '../../ownership/alone.ts';
-import {isExcludedAsDead} from '../../ownership/quorum.ts';
 import {isAlive} from '../../state/peer.ts';
 import type {Engine} from '../../state/state.ts';
+import {mustLearnOfKeep} from './takeover-risk.ts';
 
 /**
- * Returns true if the daemon should delay its exit, because the guard would otherwise end a service
- * that is meant to keep running. The delay is limited, because the other nodes either learn of the
- * shutdown within two lease renewals or not at all.
+ * Returns how long the daemon delays its exit while the guard would end a service that is meant to
+ * keep running. The other nodes either learn of the shutdown within two lease renewals or not at
+ * all.
  */
-export function guardDelaysExit(engine: Engine): boolean {
-  const {guard, config, nowMs} = engine;
-  if (guard.deadlines.size === 0) return false;
-  guard.exitWaitSinceMs ??= nowMs;
+export function guardExitWaitMs({config}: Engine): number {
   const renewalsMs = config.disks.map(({renewMs, ioMs}) => 2 * renewMs + ioMs);
-  return nowMs < guard.exitWaitSinceMs + Math.max(config.timing.deadMs, ...renewalsMs);
+  return Math.max(config.timing.deadMs, ...renewalsMs);
 }
 
 /** Returns a suffix for the shutdown message, which names the services that the guard will end. */
@@ -45,7 +42,7 @@ export function guardExitWarning({guard}: Engine): string {
 export function guardKeepRisk(engine: Engine): string | null {
   const {guard} = engine;
   const outOfContact = [...engine.peers.values()].filter(
-    (peer) => !peer.left && !isExcludedAsDead(engine, peer) && !(isAlive(peer) && peer.proven),
+    (peer) => mustLearnOfKeep(engine, peer) && !(isAlive(peer) && peer.proven),
   );
   if (guard.deadlines.size === 0 || outOfContact.length === 0 || hasMedium(engine)) return null;
   return `this node has no contact with ${outOfContact.map(({name}) => name).join(', ')}`;

@@ -33,7 +33,7 @@ import type {ServiceRuntime} from '../../state/service.ts';
 import {markDirty, type Engine} from '../../state/state.ts';
 import {recoveredEndMs} from './recovered.ts';
 import {allPeersRespectFreeze, isAnnouncementKnown, isAnnouncementStored} from './spared.ts';
-import {isKeepKnown, mayRunAndBeTakenOver} from './takeover-risk.ts';
+import {mayRunAndBeTakenOver, peersUnawareOfKeep} from './takeover-risk.ts';
 import {suspendMsOf, willSuspend, noteWhetherUnguarded} from './guard-abilities.ts';
 
 /**
@@ -206,7 +206,8 @@ function needsDeadline(engine: Engine, service: ServiceRuntime): boolean {
   // heartbeat disks or the witness.
   const isShutdownKnown =
     announcedFreezeOrKeep?.isKeep === true &&
-    (isKeepKnown(engine) || isAnnouncementStored(engine, announcedFreezeOrKeep.atMs));
+    (peersUnawareOfKeep(engine).length === 0 ||
+      isAnnouncementStored(engine, announcedFreezeOrKeep.atMs));
   if (isShutdownKnown) return false;
   // A service in an unknown state keeps its deadline. If it has none, it gets one if it may be
   // running and a takeover is allowed.

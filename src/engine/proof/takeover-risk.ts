@@ -102,3 +102,20 @@ export function isKeepKnown(engine: Engine): boolean {
 export function needsNoKeepNotice(engine: Engine, peer: PeerRuntime): boolean {
   return peer.left || isExcludedAsDead(engine, peer);
 }
+
+/**
+ * Returns true if the peer could take over on the strength of an expired lease unless it learns
+ * that our services keep running. That includes a peer that has shut down, if there is a disk or a
+ * witness, because the peer may return while this daemon is stopped.
+ */
+export function mustLearnOfKeep(engine: Engine, peer: PeerRuntime): boolean {
+  const {disks, arbiter} = engine.config;
+  return !isExcludedAsDead(engine, peer) && (!peer.left || disks.length > 0 || arbiter !== null);
+}
+
+/** Returns the peers that must learn of `ha daemon stop --keep`, and have not acknowledged it. */
+export function peersUnawareOfKeep(engine: Engine): readonly PeerRuntime[] {
+  return [...engine.peers.values()].filter(
+    (peer) => mustLearnOfKeep(engine, peer) && peer.ackSequence < engine.keepSequence,
+  );
+}

@@ -38,6 +38,8 @@ export function onPlanProgress(engine: Engine, {seen, ...progress}: PlanProgress
   if (service === undefined) return;
   if (service.plan?.id !== progress.plan && service.sidePlan?.id !== progress.plan) return;
   service.progress = progress;
+  // A driver's report on a long action is repeated every few seconds, and is only for the status.
+  if (progress.phase === 'working') return;
   noteStartMayHaveWritten(service, progress);
   // `seen` is the state in which the step has found its resource. `ailing` means that the program
   // runs but fails its check.

@@ -46,6 +46,8 @@ export interface Actor extends Grounds {
    * Optional. Called while waiting for the probe to confirm an action that has reported success.
    */
   readonly onSettling?: (detail: string) => void;
+  /** Optional. Receives the driver's reports on a long action. */
+  readonly report?: (detail: string) => void;
 }
 
 export interface StopLimits extends Pick<PlanStep, 'deadlineMs' | 'probeMs' | 'hangs'> {
@@ -327,10 +329,10 @@ function callDriver(actor: Actor, action: 'start' | 'stop', budget: Budget): Wor
 }
 
 function contextOf(actor: Actor, budget: Budget): DriverContext {
-  const {service, epoch, log} = actor;
+  const {service, epoch, log, report} = actor;
   const {deadlineMs, signal, requestRecord} = budget;
-  const offer = requestRecord && {requestRecord};
-  return {service, epoch, log, deadlineMs, signal, ...groundsOf(actor), ...offer};
+  const offers = {...(report && {report}), ...(requestRecord && {requestRecord})};
+  return {service, epoch, log, deadlineMs, signal, ...groundsOf(actor), ...offers};
 }
 
 /**

@@ -20,7 +20,9 @@ export class StepReports {
     if (actor === null) return null;
     const onSettling = (detail: string): void =>
       this.#report(step, index, {action, phase: 'settling', detail, durationMs: 0});
-    return {...actor, onSettling};
+    const report = (detail: string): void =>
+      this.#report(step, index, {action, phase: 'working', detail, durationMs: 0});
+    return {...actor, onSettling, report};
   }
 
   begin(step: PlanStep, index: number, action: Action): void {

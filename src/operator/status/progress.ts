@@ -20,7 +20,9 @@ export function progressText(instance: InstanceView): string | null {
   const step = `Step ${progress.step} of ${progress.steps}: ${what}`;
   if (planAgeMs === null) return `${step}.`;
   const settling = progress.phase === 'settling' ? `: ${progress.detail}` : '';
-  return `${step}, ${formatAge(planAgeMs)} so far${settling || limitText(instance.local)}.`;
+  const working = progress.phase === 'working' && progress.detail ? `: ${progress.detail}` : '';
+  const rest = settling || limitText(instance.local) + working;
+  return `${step}, ${formatAge(planAgeMs)} so far${rest}.`;
 }
 
 /**

@@ -6,6 +6,7 @@ import {
   isZombie,
   meansGone,
   type Environments,
+  type ProcessActivity,
   type ProcessFacts,
   type Processes,
 } from '../parts/processes.ts';
@@ -150,6 +151,21 @@ async function wantedOf(one: ProcessFacts, wanted: Environments): Promise<readon
   return (await readProc(`${one.pid}/environ`))?.split('\0') ?? [];
 }
 
+async function activityOf(pid: number): Promise<ProcessActivity | null> {
+  const [io, status] = await Promise.all([readProc(`${pid}/io`), readProc(`${pid}/status`)]);
+  if (io === null || status === null) return null;
+  const field = (name: string): number =>
+    Number(new RegExp(`^${name}:\\s*(\\d+)`, 'm').exec(io + status)?.[1] ?? 0);
+  const ids = await readdir(`/proc/${pid}/task`).catch(() => []);
+  const threads = await readEach(ids.map(Number), (id) => readProc(`${pid}/task/${id}/stat`));
+  return {
+    readBytes: field('rchar'),
+    writtenBytes: field('wchar'),
+    wakeUps: field('voluntary_ctxt_switches'),
+    waitsForDisk: threads.some((text) => parseStat(text).state === 'D'),
+  };
+}
+
 export const processes: Processes = {
   async list(wanted) {
     return readEach(pidsAmong(await readdir('/proc')), async (pid) => {
@@ -168,6 +184,7 @@ export const processes: Processes = {
     const size = /^VmRSS:\s*(\d+) kB/m.exec((await readProc(`${pid}/status`)) ?? '')?.[1];
     return size === undefined ? null : Number(size) * 1_024;
   },
+  activityOf,
   exeOf,
   replacedIn,
   commandLines: async () =>

@@ -29,6 +29,17 @@ export interface ProcessLine {
   readonly commandLine: string;
 }
 
+/** What a process has done since it started. */
+export interface ProcessActivity {
+  /** The bytes that it and the children it has waited for have read and written. */
+  readonly readBytes: number;
+  readonly writtenBytes: number;
+  /** How often its first thread has slept and woken up again. */
+  readonly wakeUps: number;
+  /** True if one of its threads is in uninterruptible sleep, as during an fsync. */
+  readonly waitsForDisk: boolean;
+}
+
 /** Which environments to read. `ready` leaves out those that wait for a device. */
 export type Environments = 'none' | 'ready' | 'all';
 
@@ -43,6 +54,8 @@ export interface Processes {
   childrenOf(pid: number): Promise<readonly number[]>;
   /** The resident memory in bytes. Null if the system does not tell. */
   memoryOf(pid: number): Promise<number | null>;
+  /** Null if there is no such process, or if the system does not tell. */
+  activityOf(pid: number): Promise<ProcessActivity | null>;
   /** The path of the program. Empty if it is unknown. */
   exeOf(this: void, pid: number): string;
   /** Its program and the system's libraries, as far as other files have taken their place. */

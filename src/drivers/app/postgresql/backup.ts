@@ -7,6 +7,7 @@ import {remotePrimaryStatus} from './admit.ts';
 import {readControl} from './files.ts';
 import {asPgFailure, PgFailure, type Server} from './server.ts';
 import {serverEnvironment} from './surroundings.ts';
+import {directoryObserver, runTransfer} from './transfer.ts';
 
 /** Restores the backup into `folder`. Returns false, and leaves no such directory, if it cannot. */
 export async function restoreBackup(server: Server, folder: string): Promise<boolean> {
@@ -28,7 +29,8 @@ async function restore(server: Server, command: readonly string[], folder: strin
   const words = command.map((word) => word.replaceAll('%p', folder));
   // The other half of the time is reserved for cloning from the primary.
   const how = {...(await serverEnvironment(server)), withinMs: server.remainingMs / 2};
-  await server.run(words, {...how, action: 'start'});
+  const outside = directoryObserver(server, folder);
+  await runTransfer(server, words, {...how, title: 'restoring with fetch_command', outside});
   const own = await readControl(server, folder);
   const {system, history, timeline, position} = await remotePrimaryStatus(server);
   // The backup must be of the same database, and its checkpoint must lie before the point at which

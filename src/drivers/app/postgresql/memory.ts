@@ -51,6 +51,8 @@ export class Memory {
   pendingRepair: ReplicaRepair | null = null;
   /** True from an attempt to run `fetch_command` until this standby streams from the primary. */
   isBackupUnproven = false;
+  /** How many rewinds and clones in a row were abandoned for lack of progress. */
+  abandonedTransfers = 0;
   /** The inputs from which the settings file was last generated. */
   lastSettingsInputs: SettingsInputs | null = null;
   /** The value of `wal_sender_timeout` in the user's files. */

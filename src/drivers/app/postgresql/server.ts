@@ -62,7 +62,10 @@ interface LocalTarget {
   readonly database?: string;
 }
 
-interface RunOptions extends Pick<Call, 'input' | 'hidden' | 'before' | 'environment'> {
+export interface RunOptions extends Pick<
+  Call,
+  'input' | 'hidden' | 'before' | 'environment' | 'onSpawn'
+> {
   /** Set for a call that is part of a start or a stop, so that it is logged and recorded. */
   readonly action?: 'start' | 'stop';
   readonly withinMs?: number;

@@ -41,6 +41,7 @@ import type {PgStatus} from './rules/status.ts';
 import {unpromotedMarker} from './rules/primary-marker.ts';
 import {connectionTo} from './rules/settings.ts';
 import {asPgFailure, PgFailure, type Server} from './server.ts';
+import {baseBackupObserver, runTransfer, type Transfer} from './transfer.ts';
 import {endUnusedServer, isUnusedServer, prepareNode} from './unused.ts';
 
 const upgradeRepair: ReplicaRepair = {method: 'keep', why: 'the primary has a newer major version'};
@@ -179,6 +180,7 @@ const dateNow = (): string => new Date().toISOString().replaceAll(/:|\..*/g, '')
  * primary's timeline from its last checkpoint.
  */
 async function awaitCheckpoint(server: Server): Promise<void> {
+  server.context.report?.(`waiting for a checkpoint on ${server.remotePrimary} before the rewind`);
   const isMade = await server.until(Infinity, async () => {
     const {timeline, checkpointTimeline} = await remotePrimaryStatus(server);
     return timeline === checkpointTimeline;
@@ -211,7 +213,15 @@ async function rewind(server: Server, leader: string): Promise<ReplicaRepair | n
     await server.run(['sh', '-c', script, 'sh', old], {input});
     words.push('--restore-target-wal');
   }
-  await server.program('pg_rewind', words, logged);
+  try {
+    await runProgram(server, ['pg_rewind', ...words], {title: `rewinding from ${leader}`});
+  } catch (error) {
+    // An interrupted rewind leaves a mix of both nodes' files. ha never starts `DATA.old`, and
+    // without its control file nobody else can start it by mistake.
+    const control = `${old}/global/pg_control`;
+    await server.run(['mv', control, `${control}.rewind-failed`], logged).catch(asPgFailure);
+    throw error;
+  }
   await activateDataDirectory(server, old, leader);
   return replicaRepairFor(await replicaStatusFromFiles(server), await remotePrimaryStatus(server));
 }
@@ -231,7 +241,18 @@ async function recover(
   const own = ['config_file=/dev/null', 'wal_log_hints=on', 'wal_keep_size=1TB'];
   const settings = [...own, ...limits.map((one) => one.join('='))].flatMap((one) => ['-c', one]);
   const words = ['--single', '-D', copy, ...settings, 'template1'];
-  await server.program('postgres', words, {...logged, input: ''});
+  const title = 'running crash recovery before the rewind';
+  await runProgram(server, ['postgres', ...words], {title, input: ''});
+}
+
+/** Runs one of PostgreSQL's programs, which use no timers, for as long as it makes progress. */
+function runProgram(
+  server: Server,
+  [name, ...words]: readonly string[],
+  transfer: Transfer,
+): Promise<void> {
+  const argv = [`${server.resource.programs}/${name}`, ...words];
+  return runTransfer(server, argv, {...transfer, receiver: name!});
 }
 
 const locationsCommand = `select pg_tablespace_location(oid) from pg_tablespace
@@ -254,7 +275,10 @@ async function cloneStandby(server: Server, leader: string, aside: string): Prom
   words.push(`--label=${copyLabel}`);
   // With tablespaces the backup is not used, because a restore would overwrite the existing ones.
   if (locations.length > 0 || !(await restoreBackup(server, fresh)))
-    await server.program('pg_basebackup', [...words, ...mapping, '--no-manifest'], logged);
+    await runProgram(server, ['pg_basebackup', ...words, ...mapping, '--no-manifest'], {
+      title: `cloning from ${leader}`,
+      outside: baseBackupObserver(server, leader),
+    });
   const hasOld = await hasFile(server, 'PG_VERSION');
   if (hasOld) {
     await noteWalPlace(server);
