@@ -58,6 +58,21 @@ describe('a slot', () => {
     expect(encodeSlot(frame, options).claimsWritten).toBe(84);
   });
 
+  test('is encoded in linear time: ten times the services are read about ten times as often', () => {
+    const readsOf = (count: number): number => {
+      let reads = 0;
+      const get = (...access: [object, PropertyKey]): unknown => {
+        reads += 1;
+        return Reflect.get(...access);
+      };
+      const claims = given.claimsOf(count).map((claim) => new Proxy<typeof claim>(claim, {get}));
+      const slot = encodeSlot(given.frameOf({claims}), {slotBlocks: 32, auth: given.auth});
+      expect(slot.claimsWritten).toBe(count);
+      return reads;
+    };
+    expect(readsOf(1_000) / readsOf(100)).toBeLessThan(12);
+  });
+
   test('gives back its liveness record first, then the pages of the same write', () => {
     const view = given.viewOf();
     const outcome = read(view, slotOf({claims: given.claimsOf(60)}), 1_000);
