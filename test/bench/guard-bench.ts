@@ -19,10 +19,10 @@ import {findTracking} from '../../src/base/host/cgroup-place.ts';
 import {machineMs} from '../../src/guard/io/wire.ts';
 import {serviceName} from '../../src/base/common/ids.ts';
 import type {Cluster} from '../cluster/harness/cluster.ts';
-import {diskPath} from '../cluster/harness/node.ts';
+import {diskPath, type ClusterNode} from '../cluster/harness/node.ts';
 import {waitFor} from '../cluster/harness/wait-for.ts';
 import {row, spreadOf, type Row} from './measure.ts';
-import {withStage} from './stage.ts';
+import {withStage, type StageOptions} from './stage.ts';
 
 const settleMs = 10_000;
 const builtLine = new URL('../../dist/daemon/guard/line.js', import.meta.url).href;
@@ -35,14 +35,22 @@ export async function guardBench(idleMs: number): Promise<readonly Row[]> {
 
 const servicesText = (count: number): string => (count === 1 ? '1 service' : `${count} services`);
 
-/** Uses the configuration that docs/benchmarks.md shows. */
-function costRows(count: number, idleMs: number): Promise<readonly Row[]> {
+/** Measures the active node of a cluster with the configuration that docs/benchmarks.md shows. */
+export function withActiveNode(
+  chosen: Pick<StageOptions, 'count' | 'program'>,
+  measure: (owner: ClusterNode) => Promise<readonly Row[]>,
+): Promise<readonly Row[]> {
   let cluster: Cluster;
   const sections = ['[hb#3]', 'type = disk', `device = ${diskPath}`];
   const prepare = async (made: Cluster): Promise<void> => void (cluster = made);
-  const options = {count, timing: [], sections, prepare, disk: 'plain'} as const;
-  return withStage({...options, serviceClass: 'exclusive'}, async (stage) => {
-    const owner = cluster.node(stage.owner() ?? '');
+  const options = {...chosen, timing: [], sections, prepare, disk: 'plain'} as const;
+  return withStage({...options, serviceClass: 'exclusive'}, (stage) =>
+    measure(cluster.node(stage.owner() ?? '')),
+  );
+}
+
+function costRows(count: number, idleMs: number): Promise<readonly Row[]> {
+  return withActiveNode({count}, async (owner) => {
     const socket = readdirSync(owner.path('/run/ha')).find((name) => /^guard\.\d+$/.test(name));
     const proc = owner.path(`/proc/${socket?.replace('guard.', '')}`);
     await sleep(settleMs);

@@ -6,15 +6,15 @@
  *   npm run bench -- [PART...] [--all] [--json FILE] [--idle SECONDS] [--runs CRASHES]
  *                    [--only keepalived,clients,engine,codec,journal,cli,daemon,starts,
  *                            parallel,cluster,many,proof,guard,arrays,luns,replication,hast,carp,
- *                            reload,growth,soak,web,ready,hiccups]
+ *                            reload,growth,soak,web,ready,hiccups,regressions]
  *                    [--commands "status,explain SVC"] [--events timed,switch,last-path]
  *                    [--products understudy,keepalived,pacemaker,lone,postgresql,patroni]
  *                    [--minutes OF_THE_SOAK]
  *
- * `growth`, `reload`, `soak` and `hiccups` take long and run only if named, or with `--all`.
- * `--commands` selects lines of `growth`, `--events` and `--products` those of `hiccups`. If any
- * part misses a target, the exit code is 1. With `PUBLISH=1` a whole run of `hiccups` or `clients`
- * replaces its figures in docs/figures.json.
+ * `growth`, `reload`, `soak`, `hiccups` and `regressions` take long and run only if named, or with
+ * `--all`. `--commands` selects lines of `growth` and of `regressions`, `--events` and `--products`
+ * those of `hiccups`. If any part misses a target, the exit code is 1. With `PUBLISH=1` a whole run
+ * of `hiccups` or `clients` replaces its figures in docs/figures.json.
  */
 
 import {writeFileSync} from 'node:fs';
@@ -43,6 +43,7 @@ import {methodOf} from './methods.ts';
 import {parallelBench} from './parallel-bench.ts';
 import {readyBench} from './ready-bench.ts';
 import {proofBench} from './proof-bench.ts';
+import {regressionsBench} from './regressions.ts';
 import {reloadBench} from './reload-bench.ts';
 import {replicationBench} from './replication-bench.ts';
 import {soakBench} from './soak/soak-bench.ts';
@@ -76,7 +77,7 @@ const minutes = Number(values.minutes ?? minutesDefault);
 
 const [events, products] = [values.events?.split(',') ?? null, values.products?.split(',') ?? null];
 
-const long: ReadonlySet<string> = new Set(['growth', 'reload', 'soak', 'hiccups']);
+const long: ReadonlySet<string> = new Set(['growth', 'reload', 'soak', 'hiccups', 'regressions']);
 
 type Bench = () => Promise<readonly Row[]> | readonly Row[];
 
@@ -104,10 +105,12 @@ const benches: Readonly<Record<string, Bench>> = {
   replication: replicationBench,
   hast: hastBench,
   carp: carpBench,
-  reload: reloadBench,
+  reload: () => reloadBench(),
   web: webBench,
   growth: () => growthBench(values.commands?.split(',') ?? null, idleMs),
   hiccups: () => hiccupsBench({runs: Math.ceil(runs / 6), idleMs, events, products}),
+  regressions: () =>
+    regressionsBench(values.commands?.split(',') ?? null, Math.ceil(runs / 10), idleMs),
 };
 
 async function withDaemons(

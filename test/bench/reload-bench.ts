@@ -1,6 +1,6 @@
 /**
  * A reload of the largest configuration, with every file changed. It measures the longest turn of
- * the daemon's event loop and the processor time, neither of which has a target.
+ * the daemon's event loop and the processor time, which regressions.ts compares with a release.
  */
 
 import {writeFileSync} from 'node:fs';
@@ -44,9 +44,9 @@ async function reload(cluster: MeasuredCluster): Promise<Pick<Cost, 'turnMs' | '
   return {turnMs, workMs: costs.reduce((sumMs, cost) => sumMs + cost.workMs, 0)};
 }
 
-export async function reloadBench(): Promise<readonly Row[]> {
+export async function reloadBench(program?: string): Promise<readonly Row[]> {
   // With few resources both daemons are ready sooner. The first reload adds the others.
-  const cluster = await startMeasured(serviceTexts(1, '30s'));
+  const cluster = await startMeasured(serviceTexts(1, '30s'), program);
   try {
     const turnsMs: number[] = [];
     const costsMs: number[] = [];

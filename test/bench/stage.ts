@@ -26,6 +26,8 @@ export interface StageOptions extends Pick<ClusterOptions, 'disk'> {
   readonly sections?: readonly string[];
   /** Default address. */
   readonly serviceClass?: 'address' | 'exclusive' | 'data';
+  /** The path of `ha`. The default is that of this working tree. */
+  readonly program?: string;
   /** Further files of /etc/ha. */
   readonly extra?: Readonly<Record<string, string>>;
   /** What must be there before the daemons are. */
@@ -92,6 +94,7 @@ const ownEvents = '/run/events';
  */
 export class Stage {
   readonly #cluster: Cluster;
+  readonly #ha: string;
   readonly #events: string;
   readonly #isShared: boolean;
   readonly count: number;
@@ -99,6 +102,7 @@ export class Stage {
   constructor(cluster: Cluster, options: StageOptions) {
     const {count} = options;
     this.#cluster = cluster;
+    this.#ha = options.program ?? 'ha';
     this.count = count;
     this.#events = join(cluster.shared, 'events');
     mkdirSync(this.#events);
@@ -138,7 +142,7 @@ export class Stage {
       const node = this.#cluster.node(name);
       await node.must(['mkdir', '-p', ownEvents]);
       // A session of its own, as a service manager would give it.
-      await node.start(['setsid', 'ha', 'daemon'], 'daemon');
+      await node.start(['setsid', this.#ha, 'daemon'], 'daemon');
     }
   }
 
@@ -148,7 +152,7 @@ export class Stage {
       'the cluster is whole',
       async () => {
         for (const name of names) {
-          const {stdout} = await this.#cluster.node(name).exec(['ha', 'status']);
+          const {stdout} = await this.#cluster.node(name).exec([this.#ha, 'status']);
           const [first = ''] = stdout.split('\n');
           if (/: OK - .*takeover possible/.test(first)) continue;
           // Asking costs the daemons what they need to get there.
@@ -186,7 +190,7 @@ export class Stage {
   }
 
   async switchTo(from: string, to: string): Promise<void> {
-    await this.#cluster.node(from).must(['ha', 'switch', 's0', '--to', to]);
+    await this.#cluster.node(from).must([this.#ha, 'switch', 's0', '--to', to]);
   }
 
   /**
@@ -231,7 +235,7 @@ export class Stage {
 
   /** The journal of that node about the first service, as JSON lines. */
   events(name: string): Promise<string> {
-    return this.#cluster.node(name).must(['ha', 'events', '--json', '--service', 's0']);
+    return this.#cluster.node(name).must([this.#ha, 'events', '--json', '--service', 's0']);
   }
 
   /** What the scripts cost this machine: a shell calls as many starts, and nobody looks at them. */
@@ -245,7 +249,7 @@ export class Stage {
   }
 
   async lagMaxMs(name: string): Promise<number> {
-    const text = await this.#cluster.node(name).must(['ha', 'metrics']);
+    const text = await this.#cluster.node(name).must([this.#ha, 'metrics']);
     const match = /^ha_loop_lag_seconds\{quantile="1"\} ([\d.e+-]+)$/m.exec(text);
     return match === null ? Number.NaN : Number(match[1]) * 1_000;
   }

@@ -193,6 +193,9 @@ export const slices: readonly Slice[] = [
     {name: 'bench/largest', steps: ['bench growth reload --commands addresses']},
     {name: 'bench/growth', steps: ['bench growth --commands single']},
     {name: 'bench/allservices', steps: ['bench growth --commands allservices']},
+    {name: 'bench/regressions', steps: ['bench regressions --commands idle,apply,simulate']},
+    {name: 'bench/regressions-addresses', steps: ['bench regressions --commands addresses']},
+    {name: 'bench/regressions-reload', steps: ['bench regressions --commands reload']},
     {name: 'bench/hiccups', steps: ['bench hiccups']},
   ].map(alone),
 ];

@@ -1,7 +1,16 @@
 /** Another version of the program, built from its commit once and kept beside the packages. */
 
-import {existsSync, mkdirSync, readdirSync, renameSync, rmSync, symlinkSync} from 'node:fs';
-import {join} from 'node:path';
+import {
+  existsSync,
+  mkdirSync,
+  mkdtempSync,
+  readdirSync,
+  renameSync,
+  rmSync,
+  symlinkSync,
+} from 'node:fs';
+import {tmpdir} from 'node:os';
+import {basename, join} from 'node:path';
 import {runCommand} from '../cluster/harness/command.ts';
 import {projectRoot} from '../cluster/harness/node.ts';
 
@@ -68,6 +77,30 @@ export async function builtVersion(commit: string): Promise<string> {
     renameSync(draft, folder);
   } finally {
     rmSync(draft, {recursive: true, force: true});
+  }
+  return folder;
+}
+
+/**
+ * Like `builtVersion`, but the version's own script has also joined its modules, as in a package.
+ * Joining changes the memory use and the start time, so a benchmark needs it.
+ */
+export async function joinedVersion(commit: string): Promise<string> {
+  const built = await builtVersion(commit);
+  const folder = join(cache, `joined-${basename(built)}`);
+  if (existsSync(folder)) return folder;
+  // The script treats every file below node_modules as a library, so it must run elsewhere.
+  const outside = mkdtempSync(join(tmpdir(), 'ha-version-'));
+  const draft = `${folder}.${process.pid}.tmp`;
+  try {
+    await must(['cp', '-a', `${built}/.`, outside]);
+    const script = 'await (await import(process.argv[1])).joinModules(process.argv[2])';
+    const paths = [join(outside, 'scripts/lib/join-modules.mjs'), join(outside, 'dist')];
+    await must([process.execPath, '--input-type=module', '--eval', script, ...paths]);
+    await must(['mv', outside, draft]);
+    renameSync(draft, folder);
+  } finally {
+    for (const path of [outside, draft]) rmSync(path, {recursive: true, force: true});
   }
   return folder;
 }

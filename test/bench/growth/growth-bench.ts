@@ -54,10 +54,16 @@ function checkExit(exits: Exits, line: string, {exit, output}: Cost): void {
   throw new Error(`ha ${line} has ended with ${exits.get(line)}, and now with ${exit}:\n${output}`);
 }
 
-async function costsAt(count: number, lines: typeof measuredLines, exits: Exits): Promise<Costs> {
+async function costsAt(
+  count: number,
+  lines: typeof measuredLines,
+  exits: Exits,
+  program?: string,
+): Promise<Costs> {
   process.stderr.write(`bench: ${count} services ...\n`);
   const cluster = await startMeasured(
     new Map(Array.from({length: count}, (_, index) => [`s${index}`, serviceConf])),
+    program,
   );
   const costs = new Map<string, Cost[]>();
   try {
@@ -122,13 +128,20 @@ function rowsOf(line: string, all: readonly Costs[], atMostMs: number): readonly
   ];
 }
 
-export function applyRows(all: readonly Costs[]): readonly Row[] {
+/** The duration of `ha apply` alone, with 100 services. */
+export async function applyBench(program: string): Promise<readonly Row[]> {
+  const lines = measuredLines.filter(({line}) => line === 'apply');
+  return applyRows([await costsAt(counts[1], lines, new Map(), program)], 0);
+}
+
+/** `index` is the position of the costs with 100 services in `all`. */
+export function applyRows(all: readonly Costs[], index = 1): readonly Row[] {
   const costs = all.map((one) => one.get('apply') ?? []);
   if (costs.flat().some(({exit}) => exit !== 0)) throw new Error('ha apply has failed');
   const wallMs = costs.map((one) => medianOf(one.map(({wallMs: ms}) => ms)));
   const beside = `${wallMs.map(figure).join(', ')} ms`;
   const at = 'one changed file, 100 services';
-  return [row({what: 'ha apply', at, value: wallMs[1]!, unit: 'ms', beside})];
+  return [row({what: 'ha apply', at, value: wallMs[index]!, unit: 'ms', beside})];
 }
 
 function unknownCommands(): readonly string[] {
