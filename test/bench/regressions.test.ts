@@ -14,19 +14,19 @@ async function compared(unit: string, samples: Record<Version, readonly (number 
 }
 
 test.each([
-  ['a time at the tolerance', 'ms', [100], [150], 0],
-  ['a time above the tolerance', 'ms', [100], [151], 1],
-  ['an improvement', 'ms', [100], [10], 0],
-  ['memory at the tolerance', 'MB', [100], [115], 0],
-  ['memory above the tolerance', 'MB', [100], [116], 1],
-  ['one slow round of the working tree', 'ms', [100, 100, 100], [900, 100, 100], 0],
-  ['a regression beside one slow round of the release', 'ms', [900, 100, 100], [200, 200, 200], 1],
-  ['no figure of the release', 'ms', [null], [100], 1],
-  ['an infinite figure of the release', 'ms', [Infinity], [100], 1],
-  ['a round without a figure', 'ms', [100, 100, 100], [100, null, 100], 1],
-  ['no figure at all', 'ms', [null], [null], 1],
-])('the comparison judges %s', async (_, unit, release, tree, code) => {
-  const {rows} = await compared(unit, {release, tree});
+  ['a time at the tolerance', 'ms', {release: [100], tree: [150]}, 0],
+  ['a time above the tolerance', 'ms', {release: [100], tree: [151]}, 1],
+  ['an improvement', 'ms', {release: [100], tree: [10]}, 0],
+  ['memory at the tolerance', 'MB', {release: [100], tree: [115]}, 0],
+  ['memory above the tolerance', 'MB', {release: [100], tree: [116]}, 1],
+  ['one slow round', 'ms', {release: [100, 100, 100], tree: [900, 100, 100]}, 0],
+  ['a masked regression', 'ms', {release: [900, 100, 100], tree: [200, 200, 200]}, 1],
+  ['no figure of the release', 'ms', {release: [null], tree: [100]}, 1],
+  ['an infinite figure of the release', 'ms', {release: [Infinity], tree: [100]}, 1],
+  ['a round without a figure', 'ms', {release: [100, 100, 100], tree: [100, null, 100]}, 1],
+  ['no figure at all', 'ms', {release: [null], tree: [null]}, 1],
+])('the comparison judges %s', async (_, unit, samples, code) => {
+  const {rows} = await compared(unit, samples);
   expect(exitCodeOf(rows)).toBe(code);
 });
 

@@ -58,7 +58,7 @@ describe('a slot', () => {
     expect(encodeSlot(frame, options).claimsWritten).toBe(84);
   });
 
-  test('is encoded in linear time: ten times the services are read about ten times as often', () => {
+  test('is encoded with work that grows linearly with the number of services', () => {
     const readsOf = (count: number): number => {
       let reads = 0;
       const get = (...access: [object, PropertyKey]): unknown => {
