@@ -140,7 +140,7 @@ export const extensionUnseen = 0x800f;
  */
 export const extensionReceipts = 0x8010;
 export const receiptBytes = 11;
-export const receiptBit = {test: 1, wantsTest: 2, disqualified: 4} as const;
+export const receiptBit = {test: 1, wantsTest: 2, disqualified: 4, replaced: 8} as const;
 
 /** Maximum number of entries in the list of heard nodes: every other node on every link or disk. */
 export const heardMax = nodesMax * mediaMax;

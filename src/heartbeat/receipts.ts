@@ -14,12 +14,14 @@ export function writeReceipts(view: DataView, start: number, {receipts = []}: Fr
   if (receipts.length === 0) return start;
   view.setUint16(start, layout.extensionReceipts);
   view.setUint16(start + 2, receipts.length * layout.receiptBytes);
-  const {test, wantsTest, disqualified} = layout.receiptBit;
+  const {test, wantsTest, disqualified, replaced} = layout.receiptBit;
   let at = start + layout.extensionHeadBytes;
   for (const receipt of receipts) {
     const testBits = (receipt.isTest ? test : 0) | (receipt.wantsTest ? wantsTest : 0);
+    const trustBits =
+      (receipt.isDisqualified ? disqualified : 0) | (receipt.isReplaced === true ? replaced : 0);
     view.setUint32(at, receipt.medium);
-    view.setUint8(at + 4, testBits | (receipt.isDisqualified ? disqualified : 0));
+    view.setUint8(at + 4, testBits | trustBits);
     view.setUint16(at + 5, Math.floor(receipt.position / 2 ** 32));
     view.setUint32(at + 7, receipt.position % 2 ** 32);
     at += layout.receiptBytes;
@@ -40,6 +42,7 @@ export function readReceipts(view: DataView, start: number, bytes: number): read
       isTest: (bits & layout.receiptBit.test) !== 0,
       wantsTest: (bits & layout.receiptBit.wantsTest) !== 0,
       isDisqualified: (bits & layout.receiptBit.disqualified) !== 0,
+      ...((bits & layout.receiptBit.replaced) !== 0 && {isReplaced: true as const}),
     };
   });
 }

@@ -259,6 +259,8 @@ export interface Receipt {
   readonly wantsTest: boolean;
   /** True if the sender has found that the nodes do not see the same data in the medium. */
   readonly isDisqualified: boolean;
+  /** Set if the sender has found the medium replaced, and has verified it with no peer since. */
+  readonly isReplaced?: true;
 }
 
 export interface HeldReport {

@@ -61,7 +61,7 @@ export function confirmDead(
   const isUnrecorded =
     !canStoreRecord(engine) && engine.services.some((one) => usesStorePromise(engine, one));
   const bootOrder = isUnrecorded
-    ? `. This node cannot record on the heartbeat disk or the witness that the replica on ${node} ` +
+    ? `. This node cannot record on the heartbeat disk or the witness that ${node}'s replica ` +
       `is falling behind, so boot ${node} only while this node is running`
     : '';
   const text = `${node} counts as dead until it is heard again${caution}${bootOrder}`;

@@ -22,6 +22,7 @@ import {cause, notice, record} from '../../state/emit.ts';
 import {isOlderVersion, type MediumTrust, type Version} from '../../state/medium-trust.ts';
 import {isOff, type PeerRuntime} from '../../state/peer.ts';
 import type {Engine} from '../../state/state.ts';
+import {isAnswering} from '../../ownership/quorum.ts';
 import {saveTrust} from './saved-trust.ts';
 
 /**
@@ -90,8 +91,15 @@ export function acceptIfShared(engine: Engine, trust: MediumTrust): void {
 /**
  * Returns true if the peer is known to use this medium. Normally a receipt test shows that
  * (receipts.ts). Without a working network link, the only evidence is that the peer's slot changes.
+ *
+ * A witness can be tested only by nodes that hold leases on it. So it is enough there that the peer
+ * has found it replaced too. That peer no longer uses the original, and takes nothing over until
+ * the new witness has passed the test.
  */
-function isSharedWith(engine: Engine, trust: MediumTrust, {name}: PeerRuntime): boolean {
+function isSharedWith(engine: Engine, trust: MediumTrust, peer: PeerRuntime): boolean {
+  const {name} = peer;
+  const hasNoticed = isAnswering(peer) && trust.peers.get(name)?.reported?.isReplaced === true;
+  if (hasNoticed && trust.id === engine.config.arbiter?.id) return true;
   const slot = engine.peerView.tracksOf(name).find(({medium}) => medium.id === trust.id);
   return trust.verified.has(name) || (slot !== undefined && slot.lastMs > trust.brokenMs);
 }

@@ -64,7 +64,9 @@ export function takeReceipts(engine: Engine): readonly Receipt[] {
     const {hash: medium, position, isTestDue: isTest} = trust;
     trust.isTestDue = false;
     const wantsTest = peers.some((peer) => needsTest(engine, trust, peer));
-    return {medium, position, isTest, wantsTest, isDisqualified: trust.disqualified !== null};
+    const isDisqualified = trust.disqualified !== null;
+    const isReplaced = trust.brokenMs > -Infinity && !trust.isFirstUse && trust.verified.size === 0;
+    return {medium, position, isTest, wantsTest, isDisqualified, ...(isReplaced && {isReplaced})};
   });
 }
 

@@ -95,7 +95,8 @@ export function roleAlarms(engine: Engine, runtime: ServiceRuntime): readonly Al
     const why = relying === null ? waits : unstoredText(relying);
     const text = `commits of ${service} are waiting on ${node}: ${why}`;
     // The status offers the same command for any node that is merely unreachable.
-    const confirm = relying?.state === 'dead' ? [`ha confirm-dead ${relying.name} --i-have-checked`] : [];
+    const confirm =
+      relying?.state === 'dead' ? [`ha confirm-dead ${relying.name} --i-have-checked`] : [];
     const remedies = [`ha explain ${service}`, ...confirm];
     alarms.push({...alarmOf('COMMITS_WAITING', text, remedies), service});
   }
