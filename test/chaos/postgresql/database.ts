@@ -1,6 +1,7 @@
 /** The service `db` of the recipe on machines with their own disks, and its clients. */
 
 import type {Cluster} from '../../cluster/harness/cluster.ts';
+import {must} from '../../cluster/harness/command.ts';
 import {waitFor} from '../../cluster/harness/wait-for.ts';
 import {Machine, type Equip} from '../../recipes/kit/machine.ts';
 import {untilReady} from '../../recipes/kit/ready.ts';
@@ -69,11 +70,22 @@ export async function sql({node}: Machine, input: string): Promise<string> {
   return (await node.must(['runuser', '-u', 'postgres', '--', ...psql], {input})).trim();
 }
 
-/** The cables go first: the kernel outlives the node, and would close its connections. */
+/**
+ * The cables go first: the kernel outlives the node, and would close its connections. It would also
+ * go on answering for the service address once the network is healed, so that address is removed.
+ */
 export async function cutPower({network}: Cluster, machine: Machine): Promise<void> {
   await machine.node.freeze();
   await network.cut(machine.name);
   await machine.powerOff();
+  const inNode = ['ip', '-n', network.namespaceOf(machine.name)];
+  await must([...inNode, 'addr', 'flush', 'to', serviceAddress]);
+}
+
+/** A paused machine answers no ARP request, unlike the kernel of a frozen node. */
+export async function setArp({network}: Cluster, {name}: Machine, isOn: boolean): Promise<void> {
+  const write = `echo ${isOn ? 0 : 8} >/proc/sys/net/ipv4/conf/all/arp_ignore`;
+  await must(['ip', 'netns', 'exec', network.namespaceOf(name), 'sh', '-c', write]);
 }
 
 /** Only PostgreSQL on the other nodes no longer reaches that of this one, until `unblock`. */

@@ -7,7 +7,7 @@ import type {Machine} from '../../recipes/kit/machine.ts';
 import type {FaultyMedium} from '../medium/faulty-medium.ts';
 import type {Totals} from '../totals.ts';
 import type {Clients} from './clients.ts';
-import {block, cutPower, dataFolder} from './database.ts';
+import {block, cutPower, dataFolder, setArp} from './database.ts';
 import {nowMs} from './sightings.ts';
 import type {PostgresqlStage} from './stages.ts';
 
@@ -76,14 +76,16 @@ async function pauseBeyondLease(aim: Aim): Promise<void> {
   if (guardLagMs > 0) await signalGuard(one, 'STOP');
   await pause(aim);
   const sinceMs = nowMs();
-  if (isIsolated) await cluster.network.isolate(one.name);
+  await (isIsolated ? cluster.network.isolate(one.name) : setArp(cluster, one, false));
   const endMs = sinceMs + (chance.percent(70) ? stage.takeoverMs : chance.between(2_500, 5_000));
   await delay(2_500);
   while (nowMs() < endMs && !clients.hasOtherServed(one.node, sinceMs)) await delay(50);
   const isReplaced = clients.hasOtherServed(one.node, sinceMs);
   totals.add('pauses during which the other node confirmed commits', Number(isReplaced));
   if (isIsolated && chance.percent(50)) await cluster.network.unimpair();
-  say(`${one.name} wakes up after ${(nowMs() - sinceMs).toFixed(0)} ms`);
+  await setArp(cluster, one, true);
+  const other = `the other node has ${isReplaced ? '' : 'not '}confirmed commits`;
+  say(`${one.name} wakes up after ${(nowMs() - sinceMs).toFixed(0)} ms; ${other}`);
   wake(clients, one);
   await delay(guardLagMs);
   if (guardLagMs > 0) await signalGuard(one, 'CONT');
