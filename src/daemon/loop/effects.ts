@@ -128,11 +128,9 @@ function carryOut(effect: OutwardEffect, ports: EffectPorts): void {
     case 'give-record':
       return ports.runner.giveRecord(effect.plan, effect.record);
     case 'arm-watchdog':
-      return ports.watchdog.arm(effect.config);
     case 'feed-watchdog':
-      return ports.watchdog.feed(effect.untilMs);
     case 'release-watchdog':
-      return ports.watchdog.release();
+      return tendWatchdog(effect, ports);
     case 'guard':
       return ports.guard.order(effect.order);
     case 'fence':
@@ -164,6 +162,15 @@ function carryOut(effect: OutwardEffect, ports: EffectPorts): void {
     default:
       unreachable(effect);
   }
+}
+
+function tendWatchdog(
+  effect: Effect & {readonly type: `${string}-watchdog`},
+  {watchdog}: EffectPorts,
+): void {
+  if (effect.type === 'arm-watchdog') watchdog.arm(effect.config);
+  else if (effect.type === 'feed-watchdog') watchdog.feed(effect.untilMs);
+  else watchdog.release();
 }
 
 /**

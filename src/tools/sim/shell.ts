@@ -56,7 +56,7 @@ export class SimShell {
 
   perform(effect: OutwardEffect): void {
     if (this.#process.dead) return;
-    const {disks, send, onReply, onExit} = this.#ports;
+    const {send, onReply, onExit} = this.#ports;
     switch (effect.type) {
       case 'send':
         if (!this.#rough.losesFrame()) send(effect.link, effect.bytes);
@@ -65,13 +65,10 @@ export class SimShell {
         return send(effect.link.id, effect.bytes, effect.link);
       case 'use-config':
         return this.#ports.useConfig(effect.digest);
-      case 'write-slot': {
-        const index = disks.findIndex((disk) => disk.config.id === effect.disk);
-        this.#helpers[index]?.write(effect.bytes);
-        return;
-      }
+      case 'write-slot':
+        return this.#helperOf(effect.disk)?.write(effect.bytes);
       case 'read-slots':
-        return this.#helpers[disks.findIndex(({config}) => config.id === effect.disk)]?.read();
+        return this.#helperOf(effect.disk)?.read();
       case 'probe':
         return this.#probe(effect);
       case 'expect-start':
@@ -125,6 +122,10 @@ export class SimShell {
       case 'notice':
       case 'progress':
     }
+  }
+
+  #helperOf(disk: string): Helper | undefined {
+    return this.#helpers[this.#ports.disks.findIndex(({config}) => config.id === disk)];
   }
 
   #checkReady(effect: OutwardEffect & {type: 'check-ready'}): void {

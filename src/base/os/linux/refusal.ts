@@ -36,11 +36,11 @@ export async function refuse(pids: readonly number[], path: string): Promise<voi
     const enter = space === own ? [] : ['nsenter', `--net=/proc/${members[0]}/ns/net`];
     const [lister, ...listing] = [...enter, 'ss', '-Hltne'];
     const limits = {timeout: listMsMax, killSignal: 'SIGKILL', maxBuffer: listBytesMax} as const;
-    const {stdout} = await promisify(execFile)(lister!, listing, {env, ...limits});
+    const {stdout} = await promisify(execFile)(lister, listing, {env, ...limits});
     const rules = rulesOf(stdout, new Set(members.flatMap(socketsOf)));
     if (rules.length === 0) return;
     const [program, ...words] = [...enter, 'nft', '--interactive'];
-    const nft = spawn(program!, words, {env, stdio: ['pipe', 'ignore', 'ignore']});
+    const nft = spawn(program, words, {env, stdio: ['pipe', 'ignore', 'ignore']});
     for (const one of [nft, nft.stdin]) one.on('error', () => undefined);
     nft.stdin.write(transactionOf(rules));
   });
