@@ -164,10 +164,12 @@ function failsOverBetween({node}: Engine, service: ServiceRuntime, {name}: PeerR
 
 /**
  * Powers a peer on again after `device` has reported that the peer lost power. This is done only if
- * the peer would otherwise have been fenced, because that fencing would have rebooted it too.
+ * the peer would otherwise have been fenced, because that fencing would have rebooted it too. A
+ * peer that an operator has taken out of service, for example with `ha drain`, stays off.
  */
 function powerOnAgain(engine: Engine, peer: PeerRuntime, device: FenceConfig): void {
   if (!isFenceable(engine, peer) || engine.config.takeover === 'manual') return;
+  if (peer.fence.expected === 'off') return;
   // Fencing matters only for a service whose takeover needs strong evidence that the peer has
   // stopped it: an expired lease (level P2) or better.
   const needsProof = (service: ServiceRuntime): boolean =>
