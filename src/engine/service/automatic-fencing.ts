@@ -76,7 +76,7 @@ export function driveFencing(engine: Engine, reading: () => TurnEvidence): void 
       powerOnAgain(engine, peer, peer.fence.power.deviceThatFoundOff);
     peer.fence.power.deviceThatFoundOff = null;
     noteExpectedPower(engine, peer);
-    if (isAllowedToFence) powerOnIfAwaited(engine, peer);
+    if (isAllowedToFence) powerOnIfAwaited(engine, peer, reliesOnFencing);
     scheduleFencing(engine, peer, why);
     if (engine.nowMs >= peer.fence.dueMs) beginAutomaticFencing(engine, peer, why ?? '');
     testDevices(engine, peer);
@@ -170,14 +170,18 @@ function failsOverBetween({node}: Engine, service: ServiceRuntime, {name}: PeerR
 function powerOnAgain(engine: Engine, peer: PeerRuntime, device: FenceConfig): void {
   if (!isFenceable(engine, peer) || engine.config.takeover === 'manual') return;
   if (peer.fence.expected === 'off') return;
-  // Fencing matters only for a service whose takeover needs strong evidence that the peer has
-  // stopped it: an expired lease (level P2) or better.
-  const needsProof = (service: ServiceRuntime): boolean =>
-    proofRank(proofNeeded[service.config.serviceClass]) >= proofRank('P2');
-  if (!engine.services.some((one) => failsOverBetween(engine, one, peer) && needsProof(one)))
-    return;
+  if (!engine.services.some((service) => reliesOnFencing(engine, service, peer))) return;
   peer.fence.autoAtMs = engine.nowMs;
   switchOn(engine, peer, {device, hasFailed: true});
+}
+
+/**
+ * Returns true if the service fails over between this node and the peer, and its takeover needs
+ * strong evidence that the peer has stopped it: an expired lease (level P2) or better.
+ */
+function reliesOnFencing(engine: Engine, service: ServiceRuntime, peer: PeerRuntime): boolean {
+  const needed = proofNeeded[service.config.serviceClass];
+  return failsOverBetween(engine, service, peer) && proofRank(needed) >= proofRank('P2');
 }
 
 /**

@@ -1,5 +1,5 @@
 /**
- * Powers on a node for whose data a service is waiting (docs/reference/rules.md).
+ * Powers on a node that has not booted by itself after a blackout (docs/reference/rules.md).
  *
  * For example, both nodes lose power, and only node2 boots by itself. Its replica may be outdated,
  * so `db` waits for node1. node2 finds node1 powered off, and powers it on. This needs none of the
@@ -27,14 +27,24 @@ export function noteExpectedPower({standing}: Engine, peer: PeerRuntime): void {
   else if (isAlive(peer) && peer.proven) fence.expected = 'on';
 }
 
-/** Powers the peer on if it is off, is supposed to be running, and a service is waiting for it. */
-export function powerOnIfAwaited(engine: Engine, peer: PeerRuntime): void {
+/**
+ * Powers the peer on if it is off, is supposed to be running, and a service needs it. The service
+ * either waits for the peer's data, or has started alone and has the peer as its failover target.
+ */
+export function powerOnIfAwaited(
+  engine: Engine,
+  peer: PeerRuntime,
+  reliesOnFencing: (engine: Engine, service: ServiceRuntime, peer: PeerRuntime) => boolean,
+): void {
   const {state, boot, expected} = peer.fence;
   if (state !== 'confirmed' || boot !== null || engine.config.takeover === 'manual') return;
   // A heartbeat on a disk that announces no shutdown shows that the peer has lost power.
   const hasFailed = expected === 'on' || (expected === 'unknown' && peer.incarnation > 0);
   if (!hasFailed || isFrozenPeer(engine, peer)) return;
-  if (!engine.services.some((service) => awaitsDataOf(service, peer))) return;
+  // The service starts first, because the peer's first heartbeat ends the proof that it is off.
+  const hasStartedAlone = (service: ServiceRuntime): boolean =>
+    service.state === 'STARTED' && !peer.wasEverConnected && reliesOnFencing(engine, service, peer);
+  if (!engine.services.some((one) => awaitsDataOf(one, peer) || hasStartedAlone(one))) return;
   const test = trustedDevices(engine, peer).find(({device}) => device.action === 'reboot');
   if (test !== undefined) switchOn(engine, peer, {device: test.device, hasFailed});
 }
