@@ -5,7 +5,7 @@ import {cutPower, sql} from '../../chaos/postgresql/database.ts';
 import {untilSql, untilWell, type Roles} from '../../chaos/postgresql/database.ts';
 import {recipeSection, replaced} from '../../chaos/postgresql/set-up.ts';
 import type {Machine} from '../../recipes/kit/machine.ts';
-import {callsOf, shutDown, storiesOn, untilStatus} from './story.ts';
+import {callsOf, daemonLogOf, shutDown, storiesOn, untilStatus} from './story.ts';
 
 /** Each machine has its own copy, which a story may replace. */
 const programs = '/usr/local/lib/postgresql/15/bin';
@@ -96,5 +96,7 @@ story('after a shutdown of both, the last writer starts by itself', async (scene
 story('the service leaves a disk that is full', async ({primary, standby, clients}) => {
   const makeRoom = await primary.fillDisk();
   await clients.served(standby.node);
+  // The checkpoint before the stop crashes the server, which may then ignore a fast shutdown.
+  expect(daemonLogOf(primary)).not.toMatch(/sending SIGINT (to .*)[^]*sending SIGQUIT \1/);
   await makeRoom();
 });

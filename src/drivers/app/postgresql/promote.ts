@@ -12,6 +12,7 @@ import {
   isUnmanagedPrimary,
   seemsStandby,
   signalStandby,
+  whyDiskUnwritable,
   writeMark,
   writeSettings,
 } from './files.ts';
@@ -20,6 +21,7 @@ import {findPostmaster, halt, recoveryOf, reload, running, type Postmaster} from
 import {renewSlots} from './replication.ts';
 import {isQueriedStatus, type PgReplicaStatus} from './rules/following.ts';
 import type {PrimaryMarker} from './rules/primary-marker.ts';
+import {states} from './rules/sqlstates.ts';
 import {streamsTo} from './rules/status.ts';
 import {promotionObstacle, mayKeepTimeline} from './rules/promotion.ts';
 import {asPgFailure, PgFailure, type Server} from './server.ts';
@@ -28,6 +30,8 @@ import {shortFiles} from './timelines.ts';
 
 /** The longest time for which the checkpoint before a shutdown may delay it. */
 const checkpointMs = 10_000;
+/** The default size of a WAL segment, for when the server cannot be asked. */
+const usualSegmentBytes = 16 * 2 ** 20;
 /** A promotion that takes longer than this may be blocked by something. */
 const normalPromotionMs = 250;
 /**
@@ -207,9 +211,23 @@ export async function demote(server: Server): Promise<string> {
   // Clients can keep working during this checkpoint, and it leaves little for the shutdown
   // checkpoint to write.
   const withinMs = Math.min(checkpointMs, server.remainingMs / 8);
-  if (!server.memory.cannotCommit)
-    await server.sql(here, ['checkpoint'], {withinMs}).catch(asPgFailure);
+  if (!server.memory.cannotCommit) {
+    const end = await server.sql(here, ['checkpoint'], {withinMs}).catch(asPgFailure);
+    if (end instanceof PgFailure && (await hasCrashedOnFullDisk(server, end)))
+      server.memory.cannotCommit = true;
+  }
   return stopInstance(server);
+}
+
+/**
+ * Returns true if the checkpoint has failed because the server crashed on its full disk. The server
+ * then tries to recover, and can ignore a request for a clean shutdown.
+ */
+async function hasCrashedOnFullDisk(server: Server, failure: PgFailure): Promise<boolean> {
+  if (failure.code !== 'unreachable' && failure.state !== states.notNow) return false;
+  return (
+    typeof (await whyDiskUnwritable(server, usualSegmentBytes).catch(asPgFailure)) === 'string'
+  );
 }
 
 /**
