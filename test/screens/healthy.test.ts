@@ -4,6 +4,7 @@ import {readFileSync, writeFileSync} from 'node:fs';
 import {describe, expect, test} from 'vitest';
 import {resourceLabels} from '../../src/daemon/node/resource-labels.ts';
 import type {DaemonView} from '../../src/operator/control/daemon-view.ts';
+import {arbiterText} from '../../src/operator/status/arbiter.ts';
 import {Place, serve} from '../cli/cli.ts';
 import {initialised} from '../cli/initialised.ts';
 import {accept, twoLinks} from '../config/support.ts';
@@ -116,4 +117,10 @@ test('an alarm that does not know its beginning shows no age', async () => {
   const status = (ageMs: number) => typed(healthy({alarms: [{...alarm, ageMs}]}), 'status');
   expect(await status(0)).toMatch(/^!! HOST_ID: no id$/m);
   expect(await status(2_000)).toMatch(/^!! HOST_ID: no id \(2\.0 s\)$/m);
+});
+
+test('a witness that has never answered is not quoted', () => {
+  const failure = {state: 'failed', detail: 'timed out', answeredAgeMs: null} as const;
+  const view = withWitness({arbiter: {...withWitness().arbiter!, ...failure}});
+  expect(arbiterText(view)).toBe('has not answered since the daemon started (timed out)');
 });

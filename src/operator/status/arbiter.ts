@@ -29,7 +29,9 @@ export function leasesMatter(view: DaemonView): boolean {
 export function arbiterText(view: DaemonView, all = false): string | null {
   if (view.arbiter === undefined) return null;
   if (!all && !leasesMatter(view)) return 'answers';
-  const {state, detail, leftMs, nodes, writeFault} = view.arbiter;
+  const {state, detail, leftMs, nodes, writeFault, answeredAgeMs} = view.arbiter;
+  if (answeredAgeMs === null)
+    return `has not answered since the daemon started${detail === '' ? '' : ` (${detail})`}`;
   const lease =
     leftMs === null
       ? 'this node holds no lease'
