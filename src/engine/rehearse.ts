@@ -19,6 +19,8 @@ import {copyEngine} from './copy-engine.ts';
 import {TurnEvidence} from '../ownership/evidence.ts';
 import {chooseTarget} from './service/hand-over.ts';
 import {servicesMax} from '../base/common/limits.ts';
+import {guardKeepRisk} from './proof/guard-at-exit.ts';
+import {watchdogKeepRisk} from './proof/watchdog-at-exit.ts';
 import {confirmProbes} from './service/probe-freshness.ts';
 import {sendEvent} from './service/machine.ts';
 import {reviewService} from './turn/decide-service.ts';
@@ -48,6 +50,8 @@ export interface Rehearsal {
   readonly successors: ReadonlyMap<ServiceName, NodeName | {readonly refusal: string}>;
   /** One message for each service that a drain leaves on this node, with the reason. */
   readonly staying: readonly string[];
+  /** Why the services would not survive `ha daemon stop --keep`, or null if they would. */
+  readonly keepRisk: string | null;
 }
 
 /**
@@ -117,6 +121,7 @@ export function rehearse(engine: Engine, order: RehearsedOrder): Rehearsal {
       (isLeaving ? plans : []).map(({service}) => [service, successorOf(engine, service)]),
     ),
     staying: copy.drains.find((drain) => drain.id === id)?.staying ?? [],
+    keepRisk: watchdogKeepRisk(engine) ?? guardKeepRisk(engine),
   };
 }
 

@@ -67,7 +67,8 @@ async function stop(invocation: Invocation): Promise<number> {
       ? `This stops all services on ${where}; other nodes may take them over.`
       : `The services of ${where} keep running. Nothing monitors them while the ` +
         `daemon is stopped. Start the daemon again within ${formatDuration(keepMs)}: ` +
-        'the other nodes expect it back by then.';
+        'the other nodes expect it back by then. If another node is unreachable, first check ' +
+        'with --dry-run that the services can keep running.';
   const refused = await confirm(invocation, {flag: 'yes', warning});
   if (refused !== null) return refused;
   const exit = await runSteps(invocation, [

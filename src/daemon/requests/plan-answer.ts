@@ -87,7 +87,7 @@ async function answerOfNode(question: PlanQuestion): Promise<PlanAnswer> {
         ([name, state]) => `${name} is ${state} on this node and would stay in that state`,
       )
     : staying;
-  const head = [...wordsFor(command, plans.length), ...firstElsewhere(question)];
+  const head = [...wordsFor(command, rehearsal), ...firstElsewhere(question)];
   const text = [...head, ...lines.flat(), ...more, ...left].join('\n');
   return {exit: exitCodes.done, text, data: {plans}};
 }
@@ -178,9 +178,10 @@ function seenSince({instances}: ServiceView, node: NodeName): readonly ResourceP
 
 /**
  * Returns the opening lines of a dry run, which describe the command's effect on the node as a
- * whole. `count` is the number of starts and stops that are listed after them.
+ * whole. The starts and stops in `plans` are listed after them.
  */
-function wordsFor(command: Command, count: number): readonly string[] {
+function wordsFor(command: Command, {plans, keepRisk}: Rehearsal): readonly string[] {
+  const count = plans.length;
   const colon = count === 0 ? '' : ':';
   const gives = count === 0 ? '' : ', and would move its services to other nodes if possible';
   switch (command.verb) {
@@ -191,11 +192,16 @@ function wordsFor(command: Command, count: number): readonly string[] {
     case 'drain':
       return [`this node would not accept any services${gives}${colon}`];
     case 'shutdown':
-      if (command.keep) return ['the daemon would exit and leave its services running'];
+      if (command.keep) return [keepWords(keepRisk)];
       return [count === 0 ? 'the daemon would exit' : 'the daemon would exit after these actions:'];
     default:
       return count === 0 ? [`${command.verb}: no script would be called`] : [];
   }
+}
+
+function keepWords(risk: string | null): string {
+  if (risk === null) return 'the daemon would exit and leave its services running';
+  return `the daemon would exit, but its services could not keep running, because ${risk}`;
 }
 
 function fenceWords(node: NodeName, fences: readonly FenceConfig[]): string {

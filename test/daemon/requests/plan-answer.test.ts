@@ -41,6 +41,7 @@ const none = {
   stays: new Map(),
   successors: new Map(),
   staying: [],
+  keepRisk: null,
 };
 
 /** What is told of an order whose rehearsal came to this. */
@@ -67,6 +68,12 @@ const planOf = (intent: PlanIntent, config = web): ActionPlan => {
   if (!plan.ok) throw new Error(plan.error.message);
   return plan.value;
 };
+
+it('warns in a dry run that the services would not survive a stop with --keep', async () => {
+  const keepRisk = 'this node has no contact with node2';
+  const {text} = await told({verb: 'shutdown', keep: true, keepMs: 60_000}, {keepRisk});
+  expect(text).toContain(`could not keep running, because ${keepRisk}`);
+});
 
 describe('a dry run of an order for a service', () => {
   it('names what other nodes do first: start an instance, or stop a child', async () => {
