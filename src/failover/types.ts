@@ -201,6 +201,8 @@ export interface ProbeOutcome {
    * again.
    */
   readonly broken?: true;
+  /** True if the resource is `broken` and cannot recover by itself, so that waiting is useless. */
+  readonly needsRestart?: true;
   /** True if its check fails or times out although its program runs. The state is not `up`. */
   readonly ailing?: true;
   /** True if its processes are frozen, so that no check has run. The state is `unknown`. */

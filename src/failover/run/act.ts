@@ -299,7 +299,8 @@ function* lookUntil(actor: Actor, options: LookOptions): Work<ProbeOutcome> {
     const seen = yield* look(actor, options.probeMs, options.signal);
     const isFinal = options.wanted === null || !tells(actor, seen) || isLingering(actor);
     const hasEnded = seen.state === 'down' && traitsOf(actor.resource).staysDown === true;
-    const isOver = isFinal || hasEnded || seen.state === options.wanted;
+    const isStuck = options.wanted === 'up' && seen.needsRestart === true;
+    const isOver = isFinal || hasEnded || isStuck || seen.state === options.wanted;
     const leftMs = dueMs - actor.runtime.nowMs();
     if (isOver || leftMs <= 0 || options.signal.aborted) return seen;
     if (pauseMs === lookMsMax && told !== seen.state) {

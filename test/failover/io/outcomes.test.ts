@@ -6,7 +6,7 @@ import {buildPlan} from '../../../src/failover/plan.ts';
 import {resourceId} from '../../../src/base/common/ids.ts';
 import {makeFolder, scriptResource, serviceOf, type Folder} from '../../drivers/scripts.ts';
 import {naming} from '../../naming.ts';
-import {makeRig, statefulScript, type Rig} from './rig.ts';
+import {driverOf, makeRig, statefulScript, type Rig} from './rig.ts';
 
 let folder: Folder;
 let rig: Rig;
@@ -139,6 +139,23 @@ describe('a start', () => {
       'undo r1 done',
     ]);
     expect(rig.progress[1]!.detail).toMatchSnapshot();
+  });
+
+  test('is not waited for if the resource says that it needs a restart', async () => {
+    const seen = {state: 'unknown', verifiable: true, detail: '', broken: true} as const;
+    const down = {state: 'down', verifiable: true, detail: ''} as const;
+    const done = {kind: 'done', detail: 'done', durationMs: 0} as const;
+    let isStarted = false;
+    const set = (value: boolean) => async () => {
+      isStarted = value;
+      return done;
+    };
+    const probe = async () => (isStarted ? ({...seen, needsRestart: true} as const) : down);
+    await rig.runner.close();
+    rig = makeRig({driverFor: () => driverOf({start: set(true), stop: set(false), probe})});
+    const outcome = await rig.run(await service(1, {r1: {startMs: 600_000, settleMs: 3_000}}));
+    expect(outcome).toMatchObject({kind: 'failed', clean: true});
+    expect(rig.story()).not.toContain('start r1 settling');
   });
 
   test('that returns early has no longer than its deadline to settle', async () => {

@@ -290,7 +290,8 @@ async function checkServer(server: Server): Promise<ProbeOutcome> {
   if (isQueriedStatus(own) && own.isPaused) {
     const [low] =
       (await readControl(server)).limits.find(([name, least]) => own.limits[name]! < least) ?? [];
-    if (low !== undefined) return broken(`${low} is lower than on the primary`);
+    if (low !== undefined)
+      return {...broken(`${low} is lower than on the primary`), needsRestart: true};
   }
   // If an action has run or the primary has changed since `own` was read, that status is stale.
   if (run === memory.run) followInBackground(server, here, own);
