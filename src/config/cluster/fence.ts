@@ -38,7 +38,8 @@ export const fenceKeys = {
   ),
   action: key.choice(
     'With `off`, the fenced node stays off. With `reboot`, it is powered on again once the ' +
-      'power-off has been verified, unless it keeps failing. `reboot` requires an `agent`.',
+      'power-off has been verified, unless it keeps failing. So is a node that has not booted ' +
+      'after a blackout. `reboot` requires an `agent`.',
     {choices: ['off', 'reboot'], default: 'off', agree: true},
   ),
   timeout: key.duration(
