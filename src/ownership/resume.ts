@@ -22,7 +22,7 @@ import {isLeasedByMajority, promiseMs} from '../config/times/inequalities.ts';
 import {claimsToRun, hasReceivedStates, isDown} from '../state/claims.ts';
 import {isAlive, isOff, type PeerRuntime} from '../state/peer.ts';
 import type {ServiceRuntime} from '../state/service.ts';
-import {claimOf, type Engine} from '../state/state.ts';
+import {claimOf, type Engine, type MediumRuntime} from '../state/state.ts';
 import {holdsWitnessLease} from './arbiter.ts';
 import {findsNoClaim, hasRunSince} from './claim.ts';
 import {hasLostSavedState} from './doubts.ts';
@@ -190,8 +190,23 @@ function refuseIfPeerMayHaveRun(question: ResumeCheck, peer: PeerRuntime): Refus
   if (peer.left && peer.complete) return null;
   return (
     awaitEndOfPartition(engine, peer) ??
+    awaitReadOfDisks(question) ??
     no('outcome-unknown', `${peer.name} is out now, but may have run the service meanwhile`)
   );
+}
+
+/**
+ * Postpones the permanent refusal between the renewal of the lease on a disk and the read that
+ * follows it, because that read may show that there was no takeover.
+ */
+function awaitReadOfDisks({engine, service}: ResumeCheck): Refusal | null {
+  const {endMs} = service.lease.suspension!;
+  const isUnread = ({kind, faults, readMs, writeMs}: MediumRuntime): boolean =>
+    kind === 'disk' &&
+    faults.write === null &&
+    (writeMs ?? -Infinity) > Math.max(endMs, readMs ?? 0);
+  if (!engine.media.some(isUnread)) return null;
+  return no('no-right', 'the shared disk has not been read since the lease was renewed');
 }
 
 /**
