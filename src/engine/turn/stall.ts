@@ -29,12 +29,27 @@ export function detectStall(engine: Engine, nowMs: number, waitedMs = 0): boolea
   const lateMs = Math.max(nowMs - engine.dueMs, waitedMs);
   if (lateMs <= engine.config.timing.stallMs || engine.stall.isDraining) return false;
   engine.stall.begin({nowMs, lateMs});
+  extendShutdown(engine, lateMs);
   allowTimeForRenewal(engine, nowMs);
   const why = cause('stalled', `this daemon stalled for ${Math.round(lateMs)} ms`);
   record(engine, {kind: 'stall', service: null, cause: why, data: {lateMs: Math.round(lateMs)}});
   notice(engine, 'warning', null, why);
   engine.out.push({type: 'drain'});
   return true;
+}
+
+/**
+ * Keeps a stall from counting towards the time limits of a shutdown. The daemon would otherwise
+ * exit as soon as it wakes up, before it has stopped the services that a peer has taken over.
+ */
+function extendShutdown(engine: Engine, lateMs: number): void {
+  const shutdown = engine.pendingShutdown;
+  if (shutdown === null) return;
+  engine.pendingShutdown = {
+    ...shutdown,
+    deadlineMs: shutdown.deadlineMs + lateMs,
+    idleSinceMs: shutdown.idleSinceMs === null ? null : shutdown.idleSinceMs + lateMs,
+  };
 }
 
 /**
