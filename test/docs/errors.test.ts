@@ -35,6 +35,7 @@ const environment = new Set([
   'HA_LOG',
   'HA_MACHINE',
   'HA_NODE',
+  'HA_OLD_COMMIT',
   'HA_PROGRAM',
   'HA_UNIT',
   'HA_RESOURCE',

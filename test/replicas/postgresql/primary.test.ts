@@ -94,9 +94,12 @@ story('after a shutdown of both, the last writer starts by itself', async (scene
 });
 
 story('the service leaves a disk that is full', async ({primary, standby, clients}) => {
+  const logStart = daemonLogOf(primary).length;
   const makeRoom = await primary.fillDisk();
   await clients.served(standby.node);
   // The checkpoint before the stop crashes the server, which may then ignore a fast shutdown.
-  expect(daemonLogOf(primary)).not.toMatch(/sending SIGINT (to .*)[^]*sending SIGQUIT \1/);
+  const log = daemonLogOf(primary).slice(logStart);
+  const signals = log.match(/app#1\.primary: sending SIG\w+/g) ?? [];
+  expect(signals.length, signals.join()).toBeLessThan(2);
   await makeRoom();
 });
