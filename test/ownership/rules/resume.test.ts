@@ -140,7 +140,7 @@ cases('beside a silent peer, by the disk, it', refusal, [suspended, silent()], {
     peer({lastSignOfLifeMs: ago(19_000)}),
     (s) => Object.assign(s.engine.config.disks[1]!, {deadMs: 9_000}),
   ],
-  'not by a read before its renewal': [unknown, disk({readMs: ago(101)})],
+  'waits for the read that follows its renewal': ['no-right', disk({readMs: ago(101)})],
   'not without a read': ['disk-unreadable', disk({readMs: null})],
   'not by a renewal at the deadline': [unknown, since(100)],
   'not by a renewal that is half used': [unknown, disk({writeMs: ago(4_000)})],
@@ -148,9 +148,14 @@ cases('beside a silent peer, by the disk, it', refusal, [suspended, silent()], {
   'not by a slot that was never written': ['disk-unreadable', on('hb#2', {watchedMs: 0})],
   'not by a damaged slot': ['disk-unreadable', on('hb#2', {fault: 'torn'})],
   'not by a disk that may be a copy': ['disk-unreadable', stillSlot],
-  'not by one of two disks': [unknown, {disks: 2}, disk({readMs: ago(101)}, 1)],
+  'waits for the read of both disks': ['no-right', {disks: 2}, disk({readMs: ago(101)}, 1)],
   'resumes after a whole goodbye': [null, left(), disk({readMs: ago(101)})],
-  'not after a part of one': [unknown, left(), disk({readMs: ago(101)}), peer({complete: false})],
+  'waits for the read after a part of one': [
+    'no-right',
+    left(),
+    disk({readMs: ago(101)}),
+    peer({complete: false}),
+  ],
 });
 
 cases('beside a silent peer, by etcd, it', refusal, [suspended, witness, silent()], {
