@@ -201,7 +201,7 @@ const running = table({
   plans: {
     most: 32,
     of: 'services that a node starts or stops at the same time (at most 28 may be starting)',
-    beyond: 'The others wait.',
+    beyond: 'The others wait. Up to 32 starts that have lasted more than 5 s are not counted.',
   },
   tasks: {most: 4, of: 'tasks that a node runs at the same time', beyond: 'The others wait.'},
   wakeConnections: {

@@ -30,6 +30,7 @@ import {executePlan} from './execute.ts';
 import {Prober} from './prober.ts';
 import {checkResources, type ReadyQuestion} from './readiness.ts';
 import {RecordRequests} from './record-requests.ts';
+import {StartSlots} from './start-slots.ts';
 import {StartGate} from '../start-gate.ts';
 import {actorOf, type Execution} from './execution.ts';
 import type {Checking} from './check.ts';
@@ -132,7 +133,7 @@ export class PlanRunner {
   /** The process groups of each resource that have survived SIGKILL. */
   readonly #stuck = new Map<string, readonly (number | undefined)[]>();
   readonly #lingering: Execution['lingering'];
-  #runningStarts = 0;
+  readonly #slots: StartSlots;
   #isClosed = false;
 
   constructor(options: RunnerPorts) {
@@ -144,6 +145,9 @@ export class PlanRunner {
       has: (key) => this.#isStuck(key) || options.leftovers?.has(key) === true,
       add: (key, group) => this.#stuck.set(key, [...(this.#stuck.get(key) ?? []), group]),
     };
+    this.#slots = new StartSlots(options.runtime, this.#parallelMax, () =>
+      this.#apart('beginning the next start', () => this.#startWhatFits()),
+    );
     this.#early = new EarlyProbes(options.runtime);
     this.#requests = new RecordRequests(options.runtime, options.onRecordRequest);
     this.#prober = new Prober({
@@ -256,7 +260,8 @@ export class PlanRunner {
    * the queued starts of other services go first. Such a start counts as waiting.
    */
   counts(): {readonly running: number; readonly waiting: number} {
-    return {running: this.#activeCount(), waiting: this.#waitingCount() + this.#parked.size};
+    const parked = this.#parked.size;
+    return {running: this.#running.size - parked, waiting: this.#waitingCount() + parked};
   }
 
   /**
@@ -343,7 +348,7 @@ export class PlanRunner {
     this.#waiting[job.plan.kind].delete(job.plan.id);
     this.#running.set(job.plan.id, job);
     this.#busyServices.add(job.service.name);
-    if (job.plan.kind === 'start') this.#runningStarts += 1;
+    if (job.plan.kind === 'start') this.#slots.take(job.plan.id);
     const {runtime} = this.#ports;
     drive(runtime, this.#execute(job), (outcome) => {
       this.#apart(`the plan ${job.plan.id}`, () => this.#finish(job, outcome));
@@ -359,7 +364,7 @@ export class PlanRunner {
     const parked = this.#parked.get(id);
     if (parked === undefined) return false;
     this.#parked.delete(id);
-    this.#runningStarts += 1;
+    this.#slots.take(id);
     parked.goOn();
     return true;
   }
@@ -370,19 +375,20 @@ export class PlanRunner {
    */
   *#park({plan, controller}: Job): Work<void> {
     if (this.#waiting.start.size === 0 || controller.signal.aborted) return;
-    this.#runningStarts -= 1;
+    this.#slots.leave(plan.id);
     yield* wait<void>((goOn) => {
       this.#parked.set(plan.id, {sinceMs: this.#ports.runtime.nowMs(), goOn});
       this.#startWhatFits();
     });
   }
 
+  /** Counts the actions that occupy a slot. */
   #activeCount(): number {
-    return this.#running.size - this.#parked.size;
+    return this.#running.size - this.#parked.size - this.#slots.released;
   }
 
   #hasStartPlace(): boolean {
-    return this.#runningStarts < this.#startsMax() && this.#activeCount() < this.#parallelMax;
+    return this.#slots.occupied < this.#startsMax() && this.#activeCount() < this.#parallelMax;
   }
 
   #startsMax(): number {
@@ -413,7 +419,7 @@ export class PlanRunner {
       this.#prober.forget(service.name);
       if (outcome.kind === 'done') this.#prober.keep(service, job.up);
     });
-    if (plan.kind === 'start') this.#runningStarts -= 1;
+    this.#slots.leave(plan.id);
     this.#apart('reporting the result of a start or stop', () =>
       this.#ports.onResult(plan, outcome),
     );
