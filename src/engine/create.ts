@@ -128,7 +128,7 @@ function emptyEngine(options: EngineOptions): Engine {
     watchdog: createWatchdog(),
     guard: createGuard(),
     interfaces: new Map(),
-    ping: {askedMs: new Map(), fault: null, reachable: null},
+    ping: {askedMs: new Map(), fault: null},
     arbiter: createArbiter(nowMs),
     ownDevice: {attempt: 0, askedMs: null, calls: []},
     deferred: [],

@@ -50,9 +50,10 @@ export function refuseIfRecordUnread(
     );
   if (hasReadLastRecord(question, peer, sinceMs)) return null;
   // The read may still be in progress, so wait for it for one heartbeat timeout.
-  if (nowMs > peer.stateSinceMs + config.timing.deadMs)
-    return bringBackRefusal(name, `${detail} can not be read`);
-  return {...no('copy-unheard', `${detail} is being read`), waitMs: config.timing.beatMs};
+  const leftMs = peer.stateSinceMs + config.timing.deadMs - nowMs;
+  if (leftMs <= 0) return bringBackRefusal(name, `${detail} can not be read`);
+  const waitMs = Math.min(config.timing.beatMs, leftMs);
+  return {...no('copy-unheard', `${detail} is being read`), waitMs};
 }
 
 /**

@@ -206,9 +206,4 @@ export interface PingRuntime {
   readonly askedMs: Map<string, number>;
   /** Why pings cannot be sent. Null if they can. */
   fault: string | null;
-  /**
-   * True if enough targets answer. Null if no targets are configured, or if there is no result yet.
-   * A change makes the engine re-evaluate all services.
-   */
-  reachable: boolean | null;
 }

@@ -7,12 +7,9 @@ import type {PingConfig} from '../../config/types.ts';
 import type {Engine} from '../../state/state.ts';
 import type {Input} from '../../state/inputs.ts';
 import type {PingView} from '../../state/view-protection.ts';
-import {answeringTargets, pingReachable, replyAgeMs} from '../../state/ping.ts';
+import {answeringTargets, replyAgeMs} from '../../state/ping.ts';
 
-/**
- * Stores the results of a round of pings, and re-evaluates all services if this node has gained or
- * lost its network.
- */
+/** Stores the results of a round of pings. */
 export function onPinged(engine: Engine, input: Input & {readonly type: 'pinged'}): void {
   const {ping} = engine;
   const configured = engine.config.pings.get(engine.node)?.targets ?? [];
@@ -25,9 +22,6 @@ export function onPinged(engine: Engine, input: Input & {readonly type: 'pinged'
     ping.askedMs.set(target, Math.max(ping.askedMs.get(target) ?? -Infinity, askedMs));
   }
   ping.fault = input.fault;
-  const reachable = pingReachable(engine);
-  if (reachable === ping.reachable) return;
-  ping.reachable = reachable;
 }
 
 /** Returns the state of the ping targets for `ha status`, or null if this node has none. */

@@ -223,7 +223,7 @@ export function refreshMeansOfProof(engine: Engine): void {
   let isChanged = false;
   for (const peer of engine.peers.values()) {
     const means = meansAgainst(engine, peer);
-    const key = `${keyOf(means)} ${peer.guard} ${peer.guarded.size} ${peer.watchdogMs}`;
+    const key = keyOf(means);
     isChanged ||= key !== peer.lastMeans?.key;
     peer.lastMeans = {means, key};
   }

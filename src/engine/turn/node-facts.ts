@@ -92,6 +92,7 @@ function comparePeerFacts(facts: Comparison, engine: Engine, peer: PeerRuntime):
   facts.add(peer.state).add(peer.proven).add(peer.incarnation);
   facts.add(peer.frozen).add(peer.drained).add(peer.unfit);
   facts.add(peer.leaving).add(peer.keepingUntilMs);
+  facts.add(peer.guard).add(peer.watchdogMs);
   // Whether both nodes have the same configuration, directives and service states.
   facts.add(peer.configDigest).add(peer.greeting).add(peer.isSkewed);
   facts.add(hasOrdersOf(standing, name)).add(standing.peers.get(name)?.merged);
