@@ -90,6 +90,16 @@ export function withCheckResult(last: Answered | null, check: Check, atMs: numbe
   return {check, atMs, faults: [...(last?.faults ?? []), isFault].slice(-rememberedMax)};
 }
 
+/** A check is flapping if its result has changed this often among its remembered answers. */
+const changesMin = 4;
+
+/** Counts how often a check has changed between passing and failing in its remembered answers. */
+export function changesOf({faults}: Answered): number {
+  return faults.filter((one, index) => index > 0 && one !== faults[index - 1]).length;
+}
+
+export const isFlapping = (answered: Answered): boolean => changesOf(answered) >= changesMin;
+
 /** A readiness check that was requested from the resources. */
 export interface Question {
   readonly sinceMs: number;

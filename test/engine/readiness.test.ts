@@ -152,6 +152,19 @@ describe('readiness', () => {
     expect(readiness(desks[0])?.word).toBe('ready');
   });
 
+  it('is known again within one regular interval after a check has stopped flapping', () => {
+    const desks = pair({readyMs: 60_000});
+    for (const answer of [missing, {word: 'ready', detail: ''} as const, missing]) {
+      desks[1].ready = answer;
+      run(desks, 60_000);
+    }
+    desks[1].ready = {word: 'ready', detail: ''};
+    while (readiness(desks[1])?.why?.detail.includes(missing.detail) !== false) run(desks, 1_000);
+    expect(readiness(desks[1])?.word).toBe('unknown');
+    run(desks, 30_000);
+    expect(readiness(desks[0])?.word).toBe('ready');
+  });
+
   it('is unknown if a check gives no answer, or is overdue', () => {
     const desks = pair({readyMs: 1_000});
     desks[1].ready = null;

@@ -14,13 +14,10 @@ import {whyAffinityForbids, upNode} from '../placement/relations.ts';
 import {isDead} from '../resources/dead-resources.ts';
 import {standbyOf} from '../resources/resource-plans.ts';
 import {isOffSiteAsyncReplica} from '../service/replication-status.ts';
-import type {Answered} from '../../state/readiness.ts';
+import {changesOf, isFlapping, type Answered} from '../../state/readiness.ts';
 import type {ServiceRuntime} from '../../state/service.ts';
 import type {Engine} from '../../state/state.ts';
 import {roundOverdueMs} from './rounds.ts';
-
-/** A check is flapping if its result has changed this often among its remembered answers. */
-const flapsMin = 4;
 
 /**
  * Returns the current results of all checks on whether this node could start the service. It only
@@ -110,11 +107,11 @@ function resourceChecks({nowMs}: Engine, service: ServiceRuntime): readonly Aged
 }
 
 /** Returns a check's last result, downgraded to `unknown` if it is flapping or overdue. */
-export function effectiveCheckResult({check, faults}: Answered, isOverdue: boolean): Check {
+export function effectiveCheckResult(answered: Answered, isOverdue: boolean): Check {
+  const {check, faults} = answered;
   const {about, word, detail} = check;
-  const flaps = faults.filter((one, index) => index > 0 && one !== faults[index - 1]).length;
-  if (flaps >= flapsMin) {
-    const count = `${flaps} times in the last ${faults.length} checks`;
+  if (isFlapping(answered)) {
+    const count = `${changesOf(answered)} times in the last ${faults.length} checks`;
     return {about, word: 'unknown', detail: `its answer has changed ${count}; now: ${detail}`};
   }
   if (!isOverdue || (word !== 'ready' && word !== 'n/a')) return check;

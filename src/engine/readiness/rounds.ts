@@ -22,7 +22,7 @@ import {claimsToRun, isDown} from '../../state/claims.ts';
 import {persistChanged} from '../../state/emit.ts';
 import {isUntilCleared} from '../../state/facts.ts';
 import {isAlive} from '../../state/peer.ts';
-import {withCheckResult, type Question} from '../../state/readiness.ts';
+import {isFlapping, withCheckResult, type Question} from '../../state/readiness.ts';
 import type {ServiceRuntime} from '../../state/service.ts';
 import type {Engine} from '../../state/state.ts';
 import {isVacant} from '../../base/common/roles.ts';
@@ -36,6 +36,8 @@ const monitorIntervalsPerRound = 6;
 const unmonitoredIntervalMs = 60_000;
 /** The pause between rounds during a switchover, and the first pause after a failed round. */
 const shortPauseMs = 2_000;
+/** The pause after a round that has passed although one of its checks still counts as flapping. */
+const settlingPauseMs = 5_000;
 
 /** Returns the regular interval between the service's rounds. */
 function intervalMs({config}: ServiceRuntime): number {
@@ -241,6 +243,10 @@ function pauseMs(service: ServiceRuntime, {sinceMs}: Question): number {
   const needsPrimary =
     election !== undefined && isVacant(election.roles) && service.state === 'STOPPED';
   if (needsPrimary && faultCount > 0) return Math.min(shortPauseMs, intervalMs(service));
+  // A check that has flapped is trusted again only after several passes in a row. At the regular
+  // interval, the node would count as not ready for minutes after the fault has ended.
+  if (faultCount === 0 && [...service.ready.answers.values()].some(isFlapping))
+    return Math.min(settlingPauseMs, intervalMs(service));
   const isRegular = faultCount === 0 || service.config.readyMs !== undefined;
   if (isRegular) return intervalMs(service);
   return backoff(shortPauseMs, Math.min(faultCount - 1, 20), intervalMs(service));
