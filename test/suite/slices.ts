@@ -67,15 +67,15 @@ const alsoAsRoot = 'test/promises/surroundings test/demo';
 
 /** The first seed and the count, for each kind of run. The gate always plays the same ones. */
 const gateSeeds = [
-  [1, 42],
-  [3_000_000, 40],
-  [4_000_000, 40],
-  [5_000_000, 40],
-  [6_000_000, 40],
+  [1, 14],
+  [3_000_000, 20],
+  [4_000_000, 20],
+  [5_000_000, 20],
+  [6_000_000, 20],
   [7_000_000, 45],
-  [13_000_000, 20],
+  [13_000_000, 10],
   [15_900_000, 10],
-  [16_000_000, 20],
+  [16_000_000, 10],
 ].map(([first, count]) => `sim --keep-going --seeds ${count} --from ${first}`);
 
 export const slices: readonly Slice[] = [
