@@ -42,6 +42,19 @@ story('a setting reaches all nodes, and one restart raises or lowers a limit', a
   await expectAll(machines, 'max_connections', '60');
 });
 
+story('a standby lowers a raised limit by itself once its primary has done so', async (scene) => {
+  const {machines, primary, standby} = scene;
+  const shutDownServer = `kill -INT $(head -1 ${dataFolder}/postmaster.pid)`;
+  const source = "select source from pg_settings where name = 'max_connections'";
+  await write(primary, 'settings', 'work_mem = 8MB\nmax_connections = 50');
+  await primary.type('ha apply');
+  await standby.type(shutDownServer);
+  await untilSql(standby, source, 'command line');
+  await primary.type(shutDownServer);
+  for (const machine of machines) await untilSql(machine, 'show max_connections', '50');
+  expect(await sql(standby, 'select pg_is_in_recovery()')).toBe('t');
+});
+
 story('a line that is taken back needs no restart, also in a file from Windows', async (scene) => {
   const {primary} = scene;
   const good = (await primary.type('cat /etc/ha/db.settings')).trim();

@@ -11,8 +11,8 @@
  */
 
 import {readOrNull} from '../../../base/common/fields.ts';
-import {system as os} from '../../../base/os/system.ts';
 import {dataFile, hasFile, readControl, settingOf, settingsFile, usersFile} from './files.ts';
+import {raisedLimitsState} from './limits.ts';
 import {findPostmaster} from './postmaster.ts';
 import {primaryMarkerFile} from './rules/primary-marker.ts';
 import {
@@ -22,7 +22,6 @@ import {
   type DataDirectoryState,
   type DataDirectoryReport,
 } from './rules/original.ts';
-import {sharedLimits} from './rules/settings.ts';
 import {PgFailure, type Server, type Target} from './server.ts';
 
 /** The file in which `alter system` stores its settings. */
@@ -56,27 +55,6 @@ export async function reportDataDirectory(
     raisedLimitsState(server),
   ]);
   return {stored, ...(raised && {raised})};
-}
-
-/**
- * Reports on limits such as `max_connections` that ha has raised on a standby's command line,
- * because the primary had higher values than `settings_file` specifies. It returns:
- * - null if no limit is raised, or the service has no `settings_file`;
- * - `needed` if the replayed WAL still requires a raised value;
- * - `needless` if the configured values would now be enough.
- */
-async function raisedLimitsState(server: Server): Promise<'needed' | 'needless' | null> {
-  const here = server.resource.carried?.settings ? await findPostmaster(server) : null;
-  // ha passes each raised limit as `name=value` on the postmaster's command line.
-  const words = here?.isOurs === true ? await os.processes.wordsOf(here.pid) : null;
-  const raised = (words ?? [])
-    .map((word) => word.split('=')[0]!)
-    .filter((name) => Object.hasOwn(sharedLimits, name));
-  if (raised.length === 0) return null;
-  for (const [name, least] of (await readControl(server)).limits) {
-    if (raised.includes(name) && Number(await settingOf(server, name)) < least) return 'needed';
-  }
-  return 'needless';
 }
 
 /** Describes the local data directory from its files, without connecting to the server. */

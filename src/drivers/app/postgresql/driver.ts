@@ -36,7 +36,8 @@ import {followInBackground} from './standby.ts';
 import {startInstance, foreignText, restingText} from './start.ts';
 import type {PostgresqlResource} from './type.ts';
 import type {HandedBack} from '../../../base/common/hand-back.ts';
-import {readControl, seemsStandby} from './files.ts';
+import {seemsStandby} from './files.ts';
+import {whyLimitsNeedRestart} from './limits.ts';
 import {findPostmaster, isOutdated, survivorsOf, type Postmaster} from './postmaster.ts';
 import {isQueriedStatus} from './rules/following.ts';
 import {standbyOf, type PgStatus} from './rules/status.ts';
@@ -286,13 +287,8 @@ async function checkServer(server: Server): Promise<ProbeOutcome> {
   // broken, because the next start performs that repair.
   if (remotePrimary !== null && memory.pendingRepair !== null)
     return broken(memory.pendingRepair.why);
-  // PostgreSQL pauses replay if a limit such as `max_connections` is lower than on the primary.
-  if (isQueriedStatus(own) && own.isPaused) {
-    const [low] =
-      (await readControl(server)).limits.find(([name, least]) => own.limits[name]! < least) ?? [];
-    if (low !== undefined)
-      return {...broken(`${low} is lower than on the primary`), needsRestart: true};
-  }
+  const wrongLimit = isQueriedStatus(own) ? await whyLimitsNeedRestart(server, own) : null;
+  if (wrongLimit !== null) return {...broken(wrongLimit), needsRestart: true};
   // If an action has run or the primary has changed since `own` was read, that status is stale.
   if (run === memory.run) followInBackground(server, here, own);
   const lag = typeof run.lagBytes === 'number' && {lagBytes: run.lagBytes};

@@ -4,7 +4,8 @@
 
 import {stat} from 'node:fs/promises';
 import {printable} from '../../../base/host/output.ts';
-import {dataFile, hasFile, onDisk, readControl, settingOf, settingsFile} from './files.ts';
+import {dataFile, hasFile, onDisk, settingOf, settingsFile} from './files.ts';
+import {limitsToRaise} from './limits.ts';
 import {findPostmaster, halt, recoveryOf, type Postmaster} from './postmaster.ts';
 import {standbyOverrides} from './rules/settings.ts';
 import {asPgFailure, Server, PgFailure} from './server.ts';
@@ -56,18 +57,6 @@ export async function launch(server: Server, asked: readonly string[] = []): Pro
 
 /** A failed start for which the log shows no cause. */
 class Unexplained extends PgFailure {}
-
-/**
- * Returns the limits that must be raised, because a standby does not start with lower limits than
- * its last primary had.
- */
-async function limitsToRaise(server: Server): Promise<readonly string[]> {
-  if (!(await hasFile(server, 'standby.signal'))) return [];
-  const needed = (await readControl(server)).limits.map(async ([name, least]) =>
-    Number(await settingOf(server, name)) < least ? [`${name}=${least}`] : [],
-  );
-  return (await Promise.all(needed)).flat();
-}
 
 /**
  * Returns the setting that turns off a standby's `restore_command`, if it has one. The archive may

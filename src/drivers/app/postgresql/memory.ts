@@ -189,6 +189,8 @@ interface Run {
   lagBytes?: number | null;
   /** The WAL position at which this standby has stayed although it is behind, and since when. */
   stuck?: {readonly position: number; readonly sinceMs: number} | null;
+  /** Since when this standby has run with a raised limit that its primary no longer requires. */
+  needlessLimitSinceMs?: number | null;
   /** On the primary, true while a probe is adjusting the synchronous standbys. */
   isLeading?: boolean;
   /** The first checkpoint after the promotion. */
