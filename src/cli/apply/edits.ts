@@ -58,7 +58,7 @@ export async function quietly(
 }
 
 export async function liveView(invocation: Invocation): Promise<DaemonView | number> {
-  return needDaemon(invocation, await askView(invocation, null));
+  return await needDaemon(invocation, () => askView(invocation, null));
 }
 
 /**

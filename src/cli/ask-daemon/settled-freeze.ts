@@ -88,7 +88,7 @@ export async function untilSettled(
   const about = reach.scope.kind === 'service' ? reach.scope.service : null;
   try {
     for (;;) {
-      const view = needDaemon(invocation, await askView(local, about));
+      const view = await needDaemon(invocation, () => askView(local, about));
       if (typeof view === 'number') return view;
       const [first] = concerned(view, reach).filter(isUnderWay);
       if (first === undefined) return view;

@@ -34,7 +34,7 @@ const catchAll: Readonly<Record<string, Takes>> = {
 export async function runForAll(invocation: Invocation, verb: Verb): Promise<number> {
   const [name = ''] = invocation.operands;
   const local = {...invocation, flags: {...invocation.flags, node: undefined}};
-  const seen = needDaemon(invocation, await askView(local, null));
+  const seen = await needDaemon(invocation, () => askView(local, null));
   if (typeof seen === 'number') return seen;
   const node = nodeFlag(invocation) ?? seen.node;
   const meant = seen.services.filter((service) => catchAll[name]!(service, node));

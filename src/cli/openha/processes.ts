@@ -8,7 +8,7 @@ import {needDaemon} from '../ask-daemon/need-daemon.ts';
 import type {OpenhaLine} from './openha-line.ts';
 
 export async function showProcesses(line: OpenhaLine): Promise<number> {
-  const view = needDaemon(line, await askView(line, null));
+  const view = await needDaemon(line, () => askView(line, null));
   if (typeof view === 'number') return view;
   const children = Object.entries(view.mediaPids).filter(([, pid]) => pid !== view.pid);
   const rows = [

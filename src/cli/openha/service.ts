@@ -72,7 +72,7 @@ export async function act(
     world.stderr.write(`Error: action ${printable(order.action)} not found !\n`);
     return exitCodes.usage;
   }
-  const view = needDaemon(line, await askView(line, order.name));
+  const view = await needDaemon(line, () => askView(line, order.name));
   if (typeof view === 'number') return view;
   const named = order.name === null ? null : findService(world, view, order.name);
   if (typeof named === 'number') return named;

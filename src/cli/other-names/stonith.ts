@@ -26,9 +26,8 @@ export async function stonith(world: World, name: string): Promise<number> {
     world.stderr.write(`${printable(world.programName)}: expected stonith, found "${found}"\n`);
     return exitCodes.usage;
   }
-  const view = needDaemon(
-    {world},
-    await askView({world, paths: pathsOf(world, {}), flags: {}}, name),
+  const view = await needDaemon({world}, () =>
+    askView({world, paths: pathsOf(world, {}), flags: {}}, name),
   );
   if (typeof view === 'number') return view;
   const service = findService(world, view, name);

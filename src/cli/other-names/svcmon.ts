@@ -11,7 +11,7 @@ import {roleWord} from '../../operator/status/instances.ts';
 
 export async function svcmon(world: World): Promise<number> {
   const line = {world, paths: pathsOf(world, {}), flags: {}};
-  const view = needDaemon(line, await askView(line, null));
+  const view = await needDaemon(line, () => askView(line, null));
   if (typeof view === 'number') return view;
   const names = view.nodes.map(({name}) => name);
   const threads = view.media.flatMap(({id, label, fault, peers}) =>

@@ -33,7 +33,9 @@ async function targetOf(invocation: Invocation, withChecks = false): Promise<Tar
   // Drop `--node` for this query, so that the status comes from the local daemon. Here `--node`
   // only selects where the service is started or stopped.
   const local = {...invocation, flags: {...invocation.flags, node: undefined}};
-  const seen = needDaemon(invocation, await askView(local, invocation.operands[0], {withChecks}));
+  const seen = await needDaemon(invocation, () =>
+    askView(local, invocation.operands[0], {withChecks}),
+  );
   if (typeof seen === 'number') return seen;
   const service = findService(invocation.world, seen, invocation.operands[0]!);
   if (typeof service === 'number') return service;

@@ -94,7 +94,7 @@ async function reachOf(invocation: Invocation): Promise<Reach | number> {
     return misuse(world, command, 'name a service, or give --node NODE or --all');
   }
   const local = {...invocation, flags: {...flags, node: undefined}};
-  const view = needDaemon(invocation, await askView(local, name ?? null));
+  const view = await needDaemon(invocation, () => askView(local, name ?? null));
   if (typeof view === 'number') return view;
   const nodes = view.nodes.map((each) => each.name);
   if (all) return {scope: {kind: 'cluster'}, nodes, what: 'the cluster', view};

@@ -21,7 +21,7 @@ export async function planHandBack(
   invocation: Invocation,
   name: string,
 ): Promise<readonly Answer[] | number> {
-  const view = needDaemon(invocation, await askView(invocation, name));
+  const view = await needDaemon(invocation, () => askView(invocation, name));
   if (typeof view === 'number') return view;
   const no = (message: string, hint: string): number =>
     refuse(invocation, {message, hint}, exitCodes.unsafe);

@@ -28,7 +28,7 @@ interface Seen {
 }
 
 async function look(invocation: Invocation, name: string): Promise<Seen | number> {
-  const view = needDaemon(invocation, await askView(invocation, name, {withChecks: true}));
+  const view = await needDaemon(invocation, () => askView(invocation, name, {withChecks: true}));
   if (typeof view === 'number') return view;
   const service = findService(invocation.world, view, name);
   return typeof service === 'number' ? service : {view, service};

@@ -28,7 +28,7 @@ async function nodeTarget(invocation: Invocation): Promise<NodeTarget | number> 
     return misuse(invocation.world, invocation.command, text);
   }
   const local = {...invocation, flags: {...invocation.flags, node: undefined}};
-  const view = needDaemon(invocation, await askView(local, null));
+  const view = await needDaemon(invocation, () => askView(local, null));
   if (typeof view === 'number') return view;
   const node = (operand ?? flag ?? view.node) as NodeName;
   if (view.nodes.some((each) => each.name === node)) return {view, node};

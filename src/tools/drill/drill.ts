@@ -37,7 +37,7 @@ export async function drill(invocation: Invocation): Promise<number> {
   const {world, flags, command} = invocation;
   const loaded = await usableConfig(invocation);
   if (typeof loaded === 'number') return loaded;
-  const view = needDaemon(invocation, await askView(invocation));
+  const view = await needDaemon(invocation, () => askView(invocation));
   if (typeof view === 'number') return view;
   const facts = await guardFacts(invocation, view.node, view);
   const config = asKnown(loaded.config, facts);
