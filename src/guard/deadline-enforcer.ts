@@ -132,8 +132,11 @@ export class DeadlineEnforcer {
   #hasMissedDeadline = false;
   /** When the processes were killed. */
   #killedMs = 0;
-  /** For each killed resource, a function that describes what is left of it, or returns null. */
-  readonly #leftoverChecks = new Map<string, () => string | null>();
+  /**
+   * For each killed resource, whether its kill target was complete, and a function that describes
+   * what is left of it, or returns null.
+   */
+  readonly #leftoverChecks = new Map<string, {isWhole: boolean; check: () => string | null}>();
   /** When the node is reset if anything is left. */
   #resetMs = 0;
 
@@ -497,7 +500,6 @@ export class DeadlineEnforcer {
 
   /** Kills the service's processes, and prepares the checks that `confirmKill` runs afterwards. */
   #kill(nowMs: number): number {
-    const {ports} = this.#guard;
     const suspension = this.#suspension;
     this.#phase = 'ending';
     this.#killedMs = nowMs;
@@ -508,22 +510,32 @@ export class DeadlineEnforcer {
     if (!hasPauseFailed || this.#hasMissedDeadline) this.#resetMs = nowMs + checkMs;
     else if (!hasIncompleteTarget(suspension.killTargets))
       this.#resetMs = Math.max(this.#resetMs, nowMs + killMsMin);
-    // Kill the processes of every resource first. Each check then removes the addresses on its
-    // first call, and returns a description of what is left, or null.
+    this.#applyKillTargets(suspension?.killTargets ?? this.#guard.killTargets.get(this.#service));
+    return Infinity;
+  }
+
+  /**
+   * Kills the processes of each resource, unless that was already done with a target that is at
+   * least as complete. Each check then removes the addresses on its first call.
+   */
+  #applyKillTargets(killTargets: ReadonlyMap<string, KillTarget> | undefined): void {
+    const {ports} = this.#guard;
     const killsProcesses = this.#deadline.scope === 'service';
-    const killTargets = suspension?.killTargets ?? this.#guard.killTargets.get(this.#service) ?? [];
-    for (const [rid, killTarget] of killTargets) {
+    for (const [rid, killTarget] of killTargets ?? []) {
+      const {isWhole} = killTarget;
+      const applied = this.#leftoverChecks.get(rid);
+      if (applied !== undefined && (applied.isWhole || !isWhole)) continue;
       const processesLeft = killsProcesses
         ? ports.kill({...killTarget, addresses: []})
         : () => null;
-      const unkillable = killsProcesses && !killTarget.isWhole ? 'only its own stop ends it' : null;
+      const unkillable = killsProcesses && !isWhole ? 'only its own stop ends it' : null;
       const removal = deferredAddressRemoval(ports, killTarget);
-      this.#leftoverChecks.set(rid, () => {
+      const check = (): string | null => {
         const address = removal();
         return processesLeft() ?? address ?? unkillable;
-      });
+      };
+      this.#leftoverChecks.set(rid, {isWhole, check});
     }
-    return Infinity;
   }
 
   /**
@@ -534,7 +546,10 @@ export class DeadlineEnforcer {
     if (this.#phase !== 'ending') return Infinity;
     const {ports, mayReset} = this.#guard;
     const killTargets = this.#guard.killTargets.get(this.#service);
-    const remains = [...this.#leftoverChecks].flatMap(([rid, check]) => {
+    // The backup guard of a new daemon may receive its kill targets only after the kill. A resource
+    // that was not killed must not count as ended.
+    this.#applyKillTargets(killTargets);
+    const remains = [...this.#leftoverChecks].flatMap(([rid, {check}]) => {
       const left = killTargets?.has(rid) === true ? check() : null;
       return left === null ? [] : [`${rid}: ${left}`];
     });
