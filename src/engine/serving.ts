@@ -8,6 +8,7 @@
  */
 
 import type {ClusterConfig} from '../config/types.ts';
+import {failsHealthRoute} from '../base/common/outage.ts';
 import type {Serving} from '../base/common/serving.ts';
 import {deadlineOf, type BothLeases} from '../ownership/deadline.ts';
 import {NodeLease} from '../ownership/node-lease.ts';
@@ -93,7 +94,7 @@ function seemsWell(engine: Engine, service: ServiceRuntime): boolean {
   if (engine.guard.doomed.has(config.name) || engine.guard.expiredDeadlines.has(config.name))
     return false;
   const isDown = probe?.partial === true || probe?.state === 'down';
-  return !isDown && faults.every(({severity}) => severity !== 'critical');
+  return !isDown && !faults.some(failsHealthRoute);
 }
 
 /**

@@ -242,6 +242,12 @@ export interface ProbeOutcome {
   /** True if the resource is up, but an operator should check it. `detail` says why. */
   readonly impaired?: true;
   /**
+   * Set if the resource is up, but a new client is not served, and says why. The engine reports
+   * this as an outage (NOT_SERVING). It neither restarts nor moves the service, because that would
+   * not remove the cause, such as exhausted connections.
+   */
+  readonly unserved?: string;
+  /**
    * True if the resource is down, but lacks the setup that it needs while another node runs the
    * service. For example, a replica is not receiving the changes from the active node. Running the
    * resource's stop action performs that setup.

@@ -52,10 +52,11 @@ export interface Restarts {
  * What a probe has found wrong with a resource:
  * - `broken`: it has failed, although the service runs here.
  * - `unknown`: its state could not be determined.
+ * - `unserved`: it runs, but a new client is not served.
  * - `impaired`: it works, but is degraded.
  * - `stray`: it is up, although the service does not run here.
  */
-export type FaultKind = 'broken' | 'unknown' | 'impaired' | 'stray';
+export type FaultKind = 'broken' | 'unknown' | 'unserved' | 'impaired' | 'stray';
 
 /** A fault of one resource. */
 export interface ResourceFault {

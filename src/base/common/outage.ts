@@ -9,11 +9,26 @@ export const isOfAbsence = (code: unknown): boolean => absences.some((one) => on
 const codes: ReadonlySet<unknown> = new Set([
   'CLIENTS_CUT_OFF',
   'COMMITS_WAITING',
+  'NOT_SERVING',
   'RESOURCE_BROKEN',
   'RESOURCE_UNKNOWN',
 ]);
 
 export const mayBeOutage = (code: unknown): boolean => codes.has(code);
+
+/**
+ * True if the health routes must send clients away from a node because of a resource's fault.
+ *
+ * The fault `unserved` is an outage, but the service stays on its node, so a load balancer has no
+ * better one to choose. A failing route would make it drop the clients that are still served. With
+ * exhausted connections that would also clear the fault, and the route would flap.
+ */
+export function failsHealthRoute(fault: {
+  readonly kind: string;
+  readonly severity: string;
+}): boolean {
+  return fault.severity === 'critical' && fault.kind !== 'unserved';
+}
 
 /** A mere warning is about an optional resource. The records of 0.3 have no severity. */
 export function isOutage(alarm: {readonly code?: unknown; readonly severity?: unknown}): boolean {

@@ -56,6 +56,7 @@ export const alarms = {
   JEOPARDY: {severity: 'critical', reason: 'links-degraded', level: 'JEOPARDY', about: 'pair'},
   NOT_CONFIGURED: {severity: 'warning', reason: 'service-removed', ends: 'run'},
   NOT_KNOWN: {severity: 'critical', reason: 'peer-not-proven-dead', level: 'DEGRADED'},
+  NOT_SERVING: {severity: 'critical', reason: 'not-serving', ends: 'run'},
   NO_QUORUM: {severity: 'critical', reason: 'no-quorum'},
   PATCH_STOPPED: {severity: 'warning', about: 'cluster', ends: 'seen'},
   PEER_CHANNEL: {severity: 'warning'},

@@ -179,6 +179,7 @@ export const reasons = {
   'service-down': 'the service should run, but has been down for some time',
   'resource-broken': 'a resource of a running service is broken',
   'resource-unknown': 'several checks of a resource gave no clear answer',
+  'not-serving': 'the service runs, but a new client is not served',
   'resource-impaired': 'a resource of a running service has lost redundancy',
   'commits-waiting': 'the primary confirms no writes, because it waits for a standby',
   'restart-pending': 'a new program or setting takes effect only with a restart',

@@ -39,7 +39,8 @@ export function noteHealth(engine: Engine, service: ServiceRuntime, probe: Servi
   service.faults = probe.resources.flatMap((seen) => {
     const kind = kindOf(service, seen) ?? strayKind(engine, service, seen);
     if (kind === null) return [];
-    const {rid, detail, removal} = seen;
+    const {rid, removal} = seen;
+    const detail = (kind === 'unserved' ? seen.unserved : undefined) ?? seen.detail;
     const known = service.faults.find((one) => one.rid === rid && one.kind === kind);
     const sinceMs = known?.sinceMs ?? engine.nowMs;
     // A probe may repeat a resource's earlier result. Only a result that has just arrived is
@@ -55,9 +56,9 @@ export function noteHealth(engine: Engine, service: ServiceRuntime, probe: Servi
 
 /**
  * Returns the fault that a probe shows in a resource, or null if there is none. `broken` means that
- * the resource has failed, `unknown` that the probe was inconclusive, and `impaired` that the
- * resource is up but reports a problem. Resources that an operator has stopped
- * (`stoppedByOperator`) and those that cannot be probed have no faults.
+ * the resource has failed, `unknown` that the probe was inconclusive, `unserved` that the resource
+ * is up but serves no new client, and `impaired` that it reports a lesser problem. Resources that
+ * an operator has stopped (`stoppedByOperator`) and those that cannot be probed have no faults.
  */
 function kindOf(service: ServiceRuntime, seen: ResourceProbe): FaultKind | null {
   const {state, stoppedByOperator} = service;
@@ -72,6 +73,7 @@ function kindOf(service: ServiceRuntime, seen: ResourceProbe): FaultKind | null 
   // The resource has failed, is up but unusable (`isUnfit`), or was taken by another node (`lost`).
   if (isDead(seen) || isUnfit(seen) || seen.lost === true) return 'broken';
   if (isUnclear) return 'unknown';
+  if (seen.unserved !== undefined) return 'unserved';
   return seen.impaired === true ? 'impaired' : null;
 }
 
@@ -123,9 +125,9 @@ function severityOf(
     isFailureTolerated(service, rid) || service.waiting?.reason === 'waiting-for-probe';
   if (kind === 'broken' && !isLost && isTolerated) return 'note';
   // Most faults of a frozen service are only warnings, because an operator is looking after it. A
-  // broken resource stays critical, because a freeze does not mean that the service should be down.
+  // known outage stays critical, because a freeze does not mean that the service should be down.
   const isFrozen = (freeze ?? engine.facts.frozen ?? engine.facts.clusterFrozen) !== null;
-  const isMild = kind === 'impaired' || (isFrozen && kind !== 'broken');
+  const isMild = kind === 'impaired' || (isFrozen && kind === 'unknown');
   // `idleBy` is `optional` for a resource that the service can run without.
   return isMild || idleBy === 'optional' ? 'warning' : 'critical';
 }

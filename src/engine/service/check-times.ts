@@ -53,14 +53,15 @@ export function dueMsOf(service: ServiceRuntime, resource: ResourceConfig): numb
  * Returns the check interval of a resource in ms, or 0 if it has no regular checks.
  *
  * Even a resource without regular checks is probed occasionally, for example when a freeze ends. If
- * such a probe was inconclusive, the resource is checked until the result is clear, because
- * otherwise its fault would never be cleared.
+ * such a probe was inconclusive or found that no new client is served, the resource is checked
+ * until that has ended, because otherwise its fault would never be cleared.
  */
 function checkIntervalMs(service: ServiceRuntime, resource: ResourceConfig): number {
   const intervalMs = intervalOf(service.config, resource);
   if (intervalMs > 0 || !isRunning(service)) return intervalMs;
   const fault = service.faults.find(({rid}) => rid === resource.rid);
-  return fault?.kind === 'unknown' || fault?.severity === 'note' ? unclearProbeMs : 0;
+  const mayEndUnseen = fault?.kind === 'unknown' || fault?.kind === 'unserved';
+  return mayEndUnseen || fault?.severity === 'note' ? unclearProbeMs : 0;
 }
 
 /** Returns when the earliest regular check of any resource of the service is due. */

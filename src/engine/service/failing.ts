@@ -42,9 +42,9 @@ export function failingOf(
   {nowMs}: Engine,
   {probe, faults, config}: ServiceRuntime,
 ): {readonly failingMs?: number} {
-  const ages = (probe?.resources ?? []).map(({rid, state, code}) => {
+  const ages = (probe?.resources ?? []).map(({rid, state, code, unserved}) => {
     const resource = config.resources.find((one) => one.rid === rid);
-    if (state === 'up' || resource?.optional !== false) return 0;
+    if ((state === 'up' && unserved === undefined) || resource?.optional !== false) return 0;
     const fault = faults.find((one) => one.rid === rid && one.kind !== 'impaired');
     return nowMs - (fault?.sinceMs ?? nowMs) + (code === 'timed-out' ? resource.probeMs : 0);
   });

@@ -106,7 +106,7 @@ function logAlarm(
   const about = name === undefined ? null : (engine.byName.get(name) ?? null);
   const outageDetails =
     raised && isOfAbsence(code) && about !== null ? {because: whyDown(about).reason} : {};
-  const isResourceFault = code === 'RESOURCE_BROKEN' || code === 'RESOURCE_UNKNOWN';
+  const isResourceFault = ['RESOURCE_BROKEN', 'RESOURCE_UNKNOWN', 'NOT_SERVING'].includes(code);
   const faultDetails = raised &&
     isResourceFault &&
     about !== null && {severity, ...failingOf(engine, about)};

@@ -40,6 +40,12 @@ const kinds: readonly KindOfAlarm[] = [
     commands: ({service}) => [`ha status ${service}`, `ha explain ${service}`],
   },
   {
+    kind: 'unserved',
+    code: 'NOT_SERVING',
+    says: 'serves no new client',
+    commands: ({service}) => [`ha status ${service}`],
+  },
+  {
     kind: 'impaired',
     code: 'IMPAIRED',
     says: 'has a degraded resource',

@@ -86,6 +86,7 @@ const remedies: Partial<Readonly<Record<ReasonCode, Remedy>>> = {
   ],
   'resource-broken': ({service}) => [`ha explain ${service}`],
   'resource-unknown': ({service}) => [`ha status ${service}`],
+  'not-serving': ({service}) => [`ha status ${service}`],
   'resource-impaired': ({service}) => [`ha status ${service}`],
   'monitor-none': ({service}) => [`ha history ${service}`],
   'monitor-freezestop': ({service}) => [`ha history ${service}`, `ha unfreeze ${service}`],

@@ -2,6 +2,7 @@
  * Builds the HTTP responses to health checks of a service or node, from the local daemon's status.
  */
 
+import {failsHealthRoute} from '../../base/common/outage.ts';
 import type {DaemonView} from '../control/daemon-view.ts';
 import type {InstanceView, ServiceView} from '../../state/view-services.ts';
 import {instanceAvail} from '../status/json.ts';
@@ -61,7 +62,7 @@ function standbyAnswer(view: DaemonView, {state, role, readiness}: InstanceView)
 
 function isWell(here: InstanceView): boolean {
   const faults = here.local?.faults ?? [];
-  return instanceAvail(here) === 'up' && faults.every(({severity}) => severity !== 'critical');
+  return instanceAvail(here) === 'up' && !faults.some(failsHealthRoute);
 }
 
 function mayStart(view: DaemonView, service: ServiceView, here: InstanceView): boolean {

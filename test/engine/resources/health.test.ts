@@ -105,6 +105,27 @@ describe('a resource without an answer', () => {
   });
 });
 
+describe('a resource that serves no new client', () => {
+  const full = {...up, unserved: 'no connection is free'};
+
+  it('is an outage at once, and is neither restarted nor moved', () => {
+    const desk = running({restarts: 1});
+    look(desk, full);
+    expect(about(desk)).toEqual(['critical NOT_SERVING']);
+    for (let count = 0; count < 5; count += 1) look(desk, full);
+    expect(desk.state()).toBe('STARTED');
+    expect(desk.effects.some(({type}) => type === 'run-plan')).toBe(false);
+    look(desk, up);
+    expect(told(desk)).toEqual(['NOT_SERVING raised', 'NOT_SERVING over']);
+  });
+
+  it('is only a warning if it is optional', () => {
+    const desk = running({}, {optional: true});
+    look(desk, full);
+    expect(about(desk)).toEqual(['warning NOT_SERVING']);
+  });
+});
+
 describe('a broken resource', () => {
   it('is an alarm at once where nothing is to be done about it', () => {
     const desk = running({monitorActions: ['none']});

@@ -196,11 +196,11 @@ const fault = of<ResourceFaultView>()(
   keys({
     rid,
     kind: [
-      z.enum(['broken', 'unknown', 'impaired', 'stray']),
+      z.enum(['broken', 'unknown', 'unserved', 'impaired', 'stray']),
       'The kind of fault. `broken` means that the resource has failed, `unknown` that its ' +
         'checks are inconclusive, and `impaired` that it works but has a defect such as lost ' +
         'redundancy. `stray` means that an IP address is up on a node that does not run the ' +
-        'service.',
+        'service. `unserved` means that the resource runs, but a new client is not served.',
     ],
     detail: [text, 'A description of the fault.'],
     severity: [
