@@ -63,6 +63,7 @@ import {onInterfaces, updateClientReach} from './placement/client-reach.ts';
 import {dropRemovedServices, onReload} from './reload.ts';
 import {dropEndedHolds, refreshHolds} from './inventory/holds.ts';
 import {onProcessEnded} from './resources/checks.ts';
+import {onCheckOverdue} from './resources/health.ts';
 import {transferHeldResources} from './resources/hand-on.ts';
 import {onReadyResult} from './readiness/rounds.ts';
 import {expectDueMs, repeatLikelyStarts} from './readiness/likely-start.ts';
@@ -140,9 +141,9 @@ function dispatchInput(engine: Engine, input: Input): void {
     case 'plan-result':
       return onRunnerReport(engine, input);
     case 'probe-result':
-      return onProbeResult(engine, input);
     case 'process-ended':
-      return onProcessEnded(engine, input);
+    case 'check-overdue':
+      return onResourceReport(engine, input);
     case 'ready-result':
       return onReadyResult(engine, input);
     case 'command-result':
@@ -197,6 +198,16 @@ function onRunnerReport(
   if (input.type === 'record-requested') onRecordRequested(engine, input);
   else if (input.type === 'plan-progress') onPlanProgress(engine, input.progress);
   else handleOrDeferResult(engine, input);
+}
+
+/** Passes on what a check or a driver has found out about a service's resources. */
+function onResourceReport(
+  engine: Engine,
+  input: Extract<Input, {readonly type: 'probe-result' | 'process-ended' | 'check-overdue'}>,
+): void {
+  if (input.type === 'probe-result') onProbeResult(engine, input);
+  else if (input.type === 'process-ended') onProcessEnded(engine, input);
+  else onCheckOverdue(engine, input);
 }
 
 /**

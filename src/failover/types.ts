@@ -299,6 +299,13 @@ export interface ProbeOutcome {
   readonly lost?: boolean;
 }
 
+/** A check that has timed out on a busy machine, and is being repeated. */
+export interface OverdueCheck {
+  readonly service: ServiceName;
+  readonly rid: ResourceId;
+  readonly detail: string;
+}
+
 /** The result of probing a service, with the results of its resources. */
 export interface ServiceProbe {
   /**

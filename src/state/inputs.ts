@@ -26,6 +26,7 @@ import type {
   PlanProgress,
   PowerReport,
   ServiceProbe,
+  OverdueCheck,
 } from '../failover/types.ts';
 import type {GuardReport} from '../guard/types.ts';
 import type {DiskId, LinkId, NodeName, ResourceId, ServiceName} from '../base/common/ids.ts';
@@ -134,6 +135,7 @@ type News =
       readonly detail: string;
     }
   | {readonly type: 'process-ended'; readonly service: ServiceName; readonly rid: ResourceId}
+  | ({readonly type: 'check-overdue'} & OverdueCheck)
   | {readonly type: 'watchdog'; readonly report: WatchdogReport}
   | {readonly type: 'guard'; readonly report: GuardReport}
   | {

@@ -21,6 +21,8 @@ export interface HealthCheckState {
   readonly isAiling?: true;
   /** True while a slow check is still running. */
   readonly isPending?: boolean;
+  /** Describes the timeout of the running check, while a second attempt has yet to decide. */
+  readonly overdue?: string;
 }
 
 /** A program that is running but fails its health check. */

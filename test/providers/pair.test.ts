@@ -63,10 +63,15 @@ async function untilServed(pair: Pair, cloud: Cloud, node: string): Promise<void
   });
 }
 
-function untilImpaired(pair: Pair, node: string, cause: RegExp): Promise<boolean> {
+function untilAlarm(
+  pair: Pair,
+  node: string,
+  cause: RegExp,
+  wanted = 'IMPAIRED',
+): Promise<boolean> {
   return waitFor(`an alarm of ${node} says ${cause}`, async () => {
     const {alarms} = await pair.status(node);
-    if (alarms.some(({code, text}) => code === 'IMPAIRED' && cause.test(text))) return true;
+    if (alarms.some(({code, text}) => code === wanted && cause.test(text))) return true;
     throw new Error(JSON.stringify(alarms));
   });
 }
@@ -105,7 +110,7 @@ cloudTest(
     const node = pair.node('node1');
     cloud.setMode('silent');
     await node.must(['ip', 'addr', 'del', `${cloudAddress}/32`, 'dev', 'eth0']);
-    await untilImpaired(pair, 'node1', /does not answer/);
+    await untilAlarm(pair, 'node1', /does not answer/);
     expect(await cloud.fetch(80)).toBe('node1');
     cloud.point('node2');
     cloud.setMode('well');
@@ -157,7 +162,7 @@ cloudTest(
     ] as const;
     for (const [mode, cause] of causes) {
       cloud.setMode(mode);
-      await untilImpaired(pair, 'node1', cause);
+      await untilAlarm(pair, 'node1', cause);
       expect(await cloud.fetch(80), mode).toBe('node1');
     }
     expect(JSON.stringify((await pair.status('node1')).alarms)).not.toContain('ip addr del');
@@ -204,11 +209,16 @@ cloudTest(
     );
     await pair.powerOff('node1');
     await pair.untilState('node2', 'STARTED');
-    await untilImpaired(pair, 'node2', /maintenance/);
+    await untilAlarm(pair, 'node2', /maintenance/);
 
     // Its claims are confirmed, but have no effect.
     cloud.setMode('late');
-    await untilImpaired(pair, 'node2', /routes it to server 1, not to node2; if that lasts/);
+    await untilAlarm(
+      pair,
+      'node2',
+      /routes it to server 1, not to node2; if that lasts/,
+      'NOT_SERVING',
+    );
     cloud.setMode('well');
     await waitFor('node2 serves the clients', async () => (await cloud.fetch(80)) === 'node2');
     expect(cloud.deliver()).toBeGreaterThan(0);

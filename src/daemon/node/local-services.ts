@@ -185,6 +185,7 @@ function runnerOf(
     },
     onResult: ({id, service}, outcome) => give({type: 'plan-result', plan: id, service, outcome}),
     onRecordRequest: ({id, service}) => give({type: 'record-requested', plan: id, service}),
+    onOverdue: (check) => give({type: 'check-overdue', ...check}),
     onLog: (line) => news.line(known.renamed(line)),
   });
   return createRunner(ports);

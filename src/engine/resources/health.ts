@@ -10,13 +10,14 @@
  */
 
 import {countsAtAll} from '../../failover/merge-probes.ts';
-import type {ResourceProbe, ServiceProbe} from '../../failover/types.ts';
+import type {OverdueCheck, ResourceProbe, ServiceProbe} from '../../failover/types.ts';
 import type {ServiceState} from '../../base/common/words.ts';
 import {claimsToRun} from '../../state/claims.ts';
 import {isAlive} from '../../state/peer.ts';
 import type {FaultKind, ResourceFault} from '../../state/resource-health.ts';
 import type {ServiceRuntime} from '../../state/service.ts';
 import {isDead, isFailureTolerated, isUnfit, isWanted, policyFor} from './dead-resources.ts';
+import {isRunning} from '../service/check-times.ts';
 import {locateFrozenService} from '../service/moved-by-hand.ts';
 import type {Engine} from '../../state/state.ts';
 
@@ -36,7 +37,10 @@ export function noteHealth(engine: Engine, service: ServiceRuntime, probe: Servi
   // An operator may have moved a frozen service by hand. Until the other nodes have probed it, a
   // new fault is only a note.
   const mayBeMoved = locateFrozenService(engine, service, probe);
-  service.faults = probe.resources.flatMap((seen) => {
+  service.faults = probe.resources.flatMap((last) => {
+    const overdue = service.checks.get(last.rid)?.overdue;
+    const seen: ResourceProbe =
+      overdue === undefined ? last : {...last, state: 'unknown', detail: overdue};
     const kind = kindOf(service, seen) ?? strayKind(engine, service, seen);
     if (kind === null) return [];
     const {rid, removal} = seen;
@@ -52,6 +56,18 @@ export function noteHealth(engine: Engine, service: ServiceRuntime, probe: Servi
     const waits = mayBeMoved && (known?.severity ?? 'note') === 'note';
     return [{...fault, severity: waits ? 'note' : severityOf(engine, service, fault)}];
   });
+}
+
+/**
+ * Notes that a check has timed out, so that the status stops saying OK. Nothing is repaired until
+ * the second attempt has ended.
+ */
+export function onCheckOverdue(engine: Engine, {service: name, rid, detail}: OverdueCheck): void {
+  const service = engine.byName.get(name);
+  const known = service?.checks.get(rid);
+  if (service?.probe == null || known === undefined || !isRunning(service)) return;
+  service.checks.set(rid, {...known, overdue: detail});
+  noteHealth(engine, service, service.probe);
 }
 
 /**

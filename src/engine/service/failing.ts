@@ -42,11 +42,13 @@ export function failingOf(
   {nowMs}: Engine,
   {probe, faults, config}: ServiceRuntime,
 ): {readonly failingMs?: number} {
-  const ages = (probe?.resources ?? []).map(({rid, state, code, unserved}) => {
+  const ages = (probe?.resources ?? []).map(({rid, state, code, unserved, silent}) => {
     const resource = config.resources.find((one) => one.rid === rid);
     if ((state === 'up' && unserved === undefined) || resource?.optional !== false) return 0;
     const fault = faults.find((one) => one.rid === rid && one.kind !== 'impaired');
-    return nowMs - (fault?.sinceMs ?? nowMs) + (code === 'timed-out' ? resource.probeMs : 0);
+    // A driver that reports `silent` has not waited for the whole timeout.
+    const waitedMs = code === 'timed-out' && silent !== true ? resource.probeMs : 0;
+    return nowMs - (fault?.sinceMs ?? nowMs) + waitedMs;
   });
   const failingMs = Math.round(Math.max(0, ...ages));
   return failingMs === 0 ? {} : {failingMs};

@@ -13,6 +13,8 @@ export interface Checking {
   readonly signal: AbortSignal;
   /** True if the machine has no processor time to spare. Default: it has. */
   readonly isBusy?: (() => Work<boolean>) | undefined;
+  /** Called with the result of a check that has timed out, if a second one has to decide. */
+  readonly onOverdue?: (first: ProbeOutcome) => void;
 }
 
 /** A check counts only if this process has stood still for less than this share of its time. */
@@ -25,12 +27,13 @@ const tickMsMin = 50;
  * Where a timeout is a failure, the answer is marked `late` if the program had all its time. On a
  * busy machine it gets a second, longer check that comes before other work.
  */
-export function* check(actor: Actor, {signal, isBusy}: Checking): Work<ProbeOutcome> {
+export function* check(actor: Actor, {signal, isBusy, onOverdue}: Checking): Work<ProbeOutcome> {
   const {probeMs} = actor.resource;
   if (!policyOf(actor.service, actor.resource).timeoutFails)
     return yield* look(actor, probeMs, signal);
   const first = yield* timed(actor, probeMs, signal);
   if (first.late !== true || isBusy === undefined || !(yield* isBusy())) return first;
+  onOverdue?.(first);
   return yield* timed({...actor, urgent: true}, busyFactor * probeMs, signal);
 }
 

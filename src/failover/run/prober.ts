@@ -11,7 +11,8 @@ import {groundsOf, type Grounds} from '../grounds.ts';
 import {mergeProbes} from '../merge-probes.ts';
 import {ProbesAfterStart, type SeenUp} from '../probes-after-start.ts';
 import {ProbesAtRest} from '../probes-at-rest.ts';
-import type {ProbeOrder, ProbeOutcome, ResourceProbe, Round, ServiceProbe} from '../types.ts';
+import type {OverdueCheck, ProbeOrder, ProbeOutcome, ResourceProbe} from '../types.ts';
+import type {Round, ServiceProbe} from '../types.ts';
 import type {Lingering, WorkDriver} from './act.ts';
 import {check, type Checking} from './check.ts';
 import {roundWaitMs} from '../../base/common/ending.ts';
@@ -22,6 +23,8 @@ export interface ProberOptions extends Pick<Checking, 'isBusy'> {
   readonly log: (service: ServiceName, rid: ResourceId, line: string) => void;
   /** The resources with a process that could not be ended. Their keys come from `lingeringKey`. */
   readonly lingering: Lingering;
+  /** Called when a check has timed out, while its result still waits for a second check. */
+  readonly onOverdue?: ((check: OverdueCheck) => void) | undefined;
 }
 
 /**
@@ -236,6 +239,8 @@ export class Prober {
   ): Work<ResourceProbe> {
     const {signal} = this.#controller;
     const {runtime, isBusy} = this.#options;
+    const onOverdue = ({detail}: ProbeOutcome): void =>
+      this.#options.onOverdue?.({service: service.name, rid: resource.rid, detail});
     const lookNow = (): Work<ProbeOutcome> => {
       const actor = {
         ...grounds,
@@ -249,7 +254,7 @@ export class Prober {
       };
       function* inPlace(): Work<ProbeOutcome> {
         onPlaced?.();
-        return yield* check(actor, {signal, isBusy});
+        return yield* check(actor, {signal, isBusy, onOverdue});
       }
       return this.#places.during(inPlace());
     };

@@ -27,15 +27,14 @@ import type {SeenUp} from '../probes-after-start.ts';
 import {look, type Lingering, type WorkDriver} from './act.ts';
 import {EarlyProbes} from './early-probes.ts';
 import {executePlan} from './execute.ts';
-import {Prober} from './prober.ts';
+import {Prober, type ProberOptions} from './prober.ts';
 import {checkResources, type ReadyQuestion} from './readiness.ts';
 import {RecordRequests} from './record-requests.ts';
 import {StartSlots} from './start-slots.ts';
 import {StartGate} from '../start-gate.ts';
 import {actorOf, type Execution} from './execution.ts';
-import type {Checking} from './check.ts';
 
-export interface RunnerPorts extends Pick<Checking, 'isBusy'> {
+export interface RunnerPorts extends Pick<ProberOptions, 'isBusy' | 'onOverdue'> {
   readonly runtime: Runtime;
   readonly driverFor: (resource: ResourceConfig) => WorkDriver;
   readonly onProgress: (progress: PlanProgress) => void;
@@ -154,6 +153,7 @@ export class PlanRunner {
       runtime: options.runtime,
       driverFor: options.driverFor,
       isBusy: options.isBusy,
+      onOverdue: options.onOverdue,
       log: (service, rid, line) => this.#log({service, rid, level: 'info', line}),
       lingering: this.#lingering,
     });

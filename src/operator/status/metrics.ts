@@ -10,7 +10,7 @@ import {unguardedInstance} from './guard.ts';
 import {backupMetrics} from './backup-metrics.ts';
 import {flag, one, seconds, type Labels, type Metric, type Sample} from './metric.ts';
 import {isRunning} from './model.ts';
-import {isAvailable, servingOf} from './serving.ts';
+import {isUp, servingOf} from './serving.ts';
 import {problemsOf} from './problems.ts';
 import {measuredTakeover, needsNoTakeover} from './unguarded.ts';
 
@@ -109,10 +109,10 @@ export const metrics: readonly Metric[] = [
     name: 'ha_service_available',
     type: 'gauge',
     help:
-      '1 if the service is running on a reachable node and has no alarm that indicates an ' +
-      'outage. Otherwise 0, even if its state is unknown.',
+      '1 if the service is running on a reachable node, has passed its last checks, and has no ' +
+      'alarm that indicates an outage. Otherwise 0, even if its state is unknown.',
     samples: (view) =>
-      view.services.flatMap((own) => one(flag(isAvailable(view, own)), {service: own.name})),
+      view.services.flatMap((own) => one(flag(isUp(servingOf(view, own))), {service: own.name})),
   },
   {
     name: 'ha_service_serves',

@@ -18,9 +18,10 @@ export const servingWords = ['yes', 'no', 'unknown'] as const;
  * - `stop-failed`: the stop may have left all of it running.
  * - `unprobed`: its daemon is new, or the probe gives no clear answer.
  * - `kept`: the daemon has left it running on purpose, and is not overdue.
- * - `check`: it is STARTED, but a resource is stopped or fails a check, or a heartbeat is late.
+ * - `check`: it is STARTED, but a resource is stopped or fails a check.
+ * - `late`: it served at its node's last heartbeat, but the next one is overdue.
  */
-const doubts = ['silent', 'stop-failed', 'unprobed', 'kept', 'check'] as const;
+const doubts = ['silent', 'stop-failed', 'unprobed', 'kept', 'late', 'check'] as const;
 type Doubt = (typeof doubts)[number];
 
 export type Serving =
@@ -36,12 +37,17 @@ export function servingOf(view: DaemonView, service: ServiceView): Serving {
   if (answers.includes('yes')) return {word: 'yes'};
   // Beside an instance that is heard to run, no silent one does, unless it is a clone.
   const counts = (one: Doubt): boolean =>
-    one === 'check' || service.flex !== undefined || !instances.some(isRunning);
+    one === 'check' || one === 'late' || service.flex !== undefined || !instances.some(isRunning);
   const doubt = doubts.find((one) => answers.includes(one) && counts(one));
   if (doubt === undefined) return {word: 'no'};
   const all = instances.filter((_, at) => answers[at] === doubt);
   const owners = all.filter(({owner}) => owner);
   return {word: 'unknown', doubt, where: owners.length > 0 ? owners : all};
+}
+
+/** Reduces the answer to yes or no. A single late heartbeat must not page anybody. */
+export function isUp({word, doubt}: Serving): boolean {
+  return word === 'yes' || doubt === 'late';
 }
 
 function answerOf(view: DaemonView, service: ServiceView, one: InstanceView): 'yes' | 'no' | Doubt {
@@ -50,7 +56,8 @@ function answerOf(view: DaemonView, service: ServiceView, one: InstanceView): 'y
   if (isRunning(one)) {
     const codes = outagesOn(view, service, one);
     if (codes.some((code) => code !== 'RESOURCE_UNKNOWN')) return 'no';
-    return codes.length > 0 || isUnwell || node?.isOverdue ? 'check' : 'yes';
+    if (codes.length > 0 || isUnwell) return 'check';
+    return node?.isOverdue ? 'late' : 'yes';
   }
   if (isUnwell || (state !== 'UNKNOWN' && state !== 'STOP_FAILED')) return 'no';
   if (state === 'STOP_FAILED') return 'stop-failed';
@@ -69,11 +76,6 @@ function outagesOn(view: DaemonView, {name}: ServiceView, {node}: InstanceView):
   return view.alarms
     .filter((one) => one.service === name && (one.node ?? view.node) === node && isOutage(one))
     .map(({code}) => code);
-}
-
-/** True if it runs somewhere without such an alarm. */
-export function isAvailable(view: DaemonView, service: ServiceView): boolean {
-  return service.instances.some((one) => isRunning(one) && !outagesOn(view, service, one).length);
 }
 
 /** For example `node1 is silent; web may still run there`. Null if no silent node may run it. */

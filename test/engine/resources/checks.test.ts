@@ -59,6 +59,7 @@ class Node {
       onProgress: (progress) => this.desk.give({type: 'plan-progress', progress}),
       onResult: ({id}, outcome) =>
         this.desk.give({type: 'plan-result', plan: id, service: web, outcome}),
+      onOverdue: (check) => this.desk.give({type: 'check-overdue', ...check}),
       onLog: () => undefined,
     });
     this.run(1_000);
@@ -300,6 +301,30 @@ describe('a program that hangs', () => {
     const node = new Node({a: {}});
     expect(node.after('a', 'hung', 100_000)).toEqual([]);
     expect(node.desk.alarms()).toContain('RESOURCE_UNKNOWN');
+  });
+});
+
+describe('a timeout on a busy machine', () => {
+  const shapes = [{a: fails}, {a: fails, b: {}}];
+
+  it.each(shapes)('is shown while the second check runs, and not after it has passed', (shape) => {
+    const node = Object.assign(new Node(shape), {isBusy: true});
+    const isUnwell = () =>
+      view(node.desk.engine, node.desk.nowMs).services[0]!.instances[0]!.isUnwell;
+    node.is.set('a', 'hung');
+    while (node.checksOf('a') < 2) node.run(100);
+    for (let count = 0; count < 10; count += 1) {
+      expect(isUnwell()).toBe(true);
+      node.run(100);
+    }
+    expect(node.done).toEqual([]);
+
+    const starved = Object.assign(new Node(shape), {isBusy: true});
+    starved.is.set('a', 'starved');
+    while (starved.checksOf('a') < 2) starved.run(100);
+    starved.run(1_000);
+    const [own] = view(starved.desk.engine, starved.desk.nowMs).services[0]!.instances;
+    expect(own!.isUnwell).toBeUndefined();
   });
 });
 

@@ -3,6 +3,7 @@
 import {execFileSync} from 'node:child_process';
 import {subscribe, unsubscribe} from 'node:diagnostics_channel';
 import {copyFileSync, mkdirSync, readFileSync, rmSync, writeFileSync} from 'node:fs';
+import pg from 'pg';
 import {expect, onTestFinished, test, vi} from 'vitest';
 import {overseeRuns} from '../../../src/base/host/run.ts';
 import {Server} from '../../../src/drivers/app/postgresql/server.ts';
@@ -156,6 +157,55 @@ real('a refusal is an alarm, and commits go on without a lost standby', patient,
   admit(one, peer, copies);
   await eventually(async () => expect(await one.sql('select 1')).toBe('1'));
   await one.sql('insert into t values (1)');
+});
+
+real('a primary with only reserved connections left serves no new client', patient, async () => {
+  const {one, skip} = await pair('max_connections = 12\nsuperuser_reserved_connections = 5');
+  await one.sql('create role app login');
+  admit(one, 'local all app trust', peer, copies);
+  expect((await one.probe('instance')).unserved).toBeUndefined();
+  const place = {host: `${one.root}/run/postgresql`, port: Number(port), database: 'postgres'};
+  const clients: pg.Client[] = [];
+  const leave = () => Promise.all(clients.splice(0).map((client) => client.end()));
+  onTestFinished(async () => void (await leave()));
+  const fill = async (): Promise<never> => {
+    for (;;) {
+      const client = new pg.Client({...place, user: 'app'});
+      await client.connect();
+      clients.push(client);
+    }
+  };
+  await eventually(() => expect(fill()).rejects.toMatchObject({code: '53300'}));
+  for (let at = 0; at < 4; at += 1) {
+    await expect(fill()).rejects.toMatchObject({code: '53300'});
+    skip(20_000);
+    const {instance, primary} = await round(one);
+    expect(instance).toMatchObject({state: 'up', unserved: expect.any(String)});
+    expect([instance, primary].filter(isFailure)).toEqual([]);
+  }
+  await leave();
+  await eventually(async () => expect((await one.probe('instance')).unserved).toBeUndefined());
+});
+
+real('a server is broken only if no role can begin a session', patient, async () => {
+  const {one, skip} = await pair();
+  const probes = async () => {
+    const all = [];
+    for (let at = 0; at < 5; at += 1) {
+      skip(11_000);
+      all.push(await one.probe('instance'));
+    }
+    return all;
+  };
+  await one.sql(`alter role ha_replica set session_preload_libraries = 'missing'`);
+  expect((await probes()).filter(({state, unserved}) => state !== 'up' || unserved)).toEqual([]);
+
+  await one.sql(`alter role postgres set session_preload_libraries = 'missing'`);
+  skip(60_000);
+  const all = await probes();
+  expect(all[0]).toMatchObject({state: 'unknown', silent: true});
+  expect(all[0]!.broken).toBeUndefined();
+  expect(all.at(-1)).toMatchObject({broken: true});
 });
 
 real('a role that has expired is mended', patient, async () => {

@@ -21,12 +21,8 @@ import type {Carried, Tried} from './config/carried.ts';
 import {isUnusedServer} from './unused.ts';
 import {handBack} from './hand-back.ts';
 import {unqueryableStandbyStatus, localReplicaStatus, staysShutDown} from './disk.ts';
-import {
-  checkNewConnections,
-  unavailabilityOf,
-  localPgStatus,
-  trackUnresponsiveness,
-} from './health.ts';
+import {unavailabilityOf, localPgStatus, trackUnresponsiveness} from './health.ts';
+import {checkNewClients, expectNotStopped} from './new-clients.ts';
 import {Memory} from './memory.ts';
 import {probePrimary} from './primary.ts';
 import {demote, promote, stopInstance} from './promote.ts';
@@ -225,6 +221,7 @@ async function probeInstance(server: Server): Promise<ProbeOutcome> {
   }
   // The query has failed. A rejected login is only a fault, whereas a stuck recovery or a long time
   // without a response needs a restart.
+  if (seen.state === states.tooMany) return {...impaired(seen.message), unserved: seen.message};
   if (isRefusal(seen.state)) return impaired(seen.message);
   if (seen.state === states.notNow && unavailabilityOf(server) === 'stuck')
     return broken(stuckText);
@@ -263,11 +260,12 @@ async function checkServer(server: Server): Promise<ProbeOutcome> {
   const isAboutToBePromoted =
     server.context.roles?.promoting === server.node && run.silence === null;
   if (isAboutToBePromoted) return answer('up', 'PostgreSQL runs');
+  expectNotStopped(server, here);
   const own = await localReplicaStatus(server, here, localPgStatus).catch(asPgFailure);
   if (own instanceof PgFailure) return followDespiteRejection(server, here, own);
   // `isQueriedStatus` is false if the status had to be read from the files.
-  if (isQueriedStatus(own)) await checkNewConnections(server, here, own);
-  else if (unavailabilityOf(server) === 'stuck') return broken(stuckText);
+  if (!isQueriedStatus(own) && unavailabilityOf(server) === 'stuck') return broken(stuckText);
+  const unserved = isQueriedStatus(own) ? await checkNewClients(server, here, own) : null;
   const restart = isQueriedStatus(own) && pendingRestart(here, own);
   const pending = {
     ...(run.warning && {warning: run.warning}),
@@ -279,6 +277,7 @@ async function checkServer(server: Server): Promise<ProbeOutcome> {
     return {
       ...answer('up', `${title}, primary`),
       ...restart,
+      ...(unserved !== null && {unserved}),
       role: 'primary',
       replica: {...probationWarning(server), ...pending, ...commitsWait(server, own)},
     };

@@ -1,6 +1,6 @@
 /**
  * Checks the health of the local server for the probes. It provides one status query that the
- * probes share, and detects the failures that an already open connection would hide.
+ * probes share, and tracks for how long the server has been closed or unresponsive.
  */
 
 import {system} from '../../../base/os/system.ts';
@@ -8,17 +8,13 @@ import {seemsStandby} from './files.ts';
 import {postgresqlHangMs} from '../../traits.ts';
 import {findPostmaster, recoveryOf, type Postmaster} from './postmaster.ts';
 import type {PgStatus} from './rules/status.ts';
-import {closedFor, hasNewRules, type Closure} from './rules/health.ts';
-import {isDamage, isRefusal, states} from './rules/sqlstates.ts';
+import {closedFor, type Closure} from './rules/health.ts';
+import {isDamage, states} from './rules/sqlstates.ts';
 import {asPgFailure, PgFailure, type Server} from './server.ts';
 import {knock} from './session.ts';
 
 /** The probes of one round start within this time of each other, and share a status query. */
 const roundMs = 100;
-/** The interval between connection tests, each of which makes the postmaster fork a process. */
-const connectionTestMs = 5_000;
-/** The timeout of the login that follows an unanswered connection test. */
-const loginMs = 2_500;
 /**
  * The number of probes that must go unanswered. A single one may have spanned a pause of the
  * machine.
@@ -83,45 +79,6 @@ export function unavailabilityOf({memory}: Server): Closure {
   const {closed} = memory.run;
   if (!closed || memory.runningActions > 0) return 'brief';
   return closedFor(closed, performance.now());
-}
-
-/**
- * Checks whether a new connection would succeed, and records a rejection in
- * `memory.loginRejection`. Throws if the postmaster does not respond. Only a real login is
- * conclusive, but it requires running a helper program, so it is tried only when there is reason
- * for doubt.
- */
-export async function checkNewConnections(
-  server: Server,
-  here: Postmaster,
-  own: PgStatus,
-): Promise<void> {
-  const {memory} = server;
-  const nowMs = performance.now();
-  const entry = (memory.connectionTest ??= {dueMs: nowMs + connectionTestMs, rules: own.rules});
-  const isDue = nowMs >= entry.dueMs;
-  // A login is needed if the authentication rules have changed, or to see if a rejection is over.
-  let needsLogin = hasNewRules(entry.rules, own.rules) || (isDue && memory.loginRejection !== null);
-  let wasIgnored = false;
-  // The cheap test opens a TCP connection without logging in. If the postmaster ignores it, a real
-  // login decides.
-  if (isDue && !needsLogin && here.address !== null) {
-    const reaction = await knock({host: here.address, port: here.port}, server.context.signal);
-    if (reaction === 'refused') {
-      memory.loginRejection = 'PostgreSQL can start no process for a new client: see its log';
-      return;
-    }
-    needsLogin = wasIgnored = reaction === 'silent';
-  }
-  if (needsLogin) {
-    const how = {isFresh: true, ...(wasIgnored && {withinMs: loginMs})} as const;
-    const end = await server.sql(here, [], how).catch(asPgFailure);
-    memory.run.ignoresConnections =
-      wasIgnored && end instanceof PgFailure && end.code === 'timed-out';
-    if (end instanceof PgFailure && !isRefusal(end.state)) throw end;
-    memory.loginRejection = end instanceof PgFailure ? end.message : null;
-  }
-  memory.connectionTest = {dueMs: isDue ? nowMs + connectionTestMs : entry.dueMs, rules: own.rules};
 }
 
 /**

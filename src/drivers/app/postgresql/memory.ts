@@ -72,8 +72,8 @@ export class Memory {
   databases: readonly DatabaseWithNeeds[] = [];
   /** The reason why PostgreSQL rejects new logins from ha, with the remedy. */
   loginRejection: string | null = null;
-  /** When the postmaster is next tested, and the authentication rules as of the last test. */
-  connectionTest: {readonly dueMs: number; readonly rules: PgStatus['rules']} | null = null;
+  /** The state of the tests of new connections (see new-clients.ts). */
+  connectionTest: ConnectionTest | null = null;
   /**
    * True from when the primary becomes unable to commit until it recovers or is stopped. A clean
    * shutdown would hang in this state, so it is skipped.
@@ -144,6 +144,20 @@ export class Memory {
   }
 }
 
+/** The schedule and the last result of the connection tests. */
+export interface ConnectionTest {
+  dueMs: number;
+  /** When the next test has to be a login, and from when that login may be made over TCP. */
+  loginDueMs: number;
+  trialFromMs: number;
+  /** The number of consecutive logins over TCP that the server has not admitted. */
+  failedTrials: number;
+  /** The authentication rules as of the last test. */
+  rules: PgStatus['rules'];
+  /** Why the last test has found that no new client is served. */
+  unserved: string | null;
+}
+
 /** The state of the installation of the managed files. */
 interface ManagedFilesState {
   /** The inputs of the last installation (`texts` and `key`), and when to retry it (`dueMs`). */
@@ -171,6 +185,8 @@ interface Run {
    */
   silence?: {readonly sinceMs: number; readonly probes: number} | null;
   ignoresConnections?: boolean;
+  /** True if the last poll has found the primary's connections used up. */
+  wasFull?: boolean;
   /** The start time of the oldest waiting commit, and when a probe first saw it. */
   waiting?: {readonly since: string; readonly seenMs: number} | null;
 

@@ -19,6 +19,8 @@ export interface Postmaster {
   /** True if it was started with ha's generated configuration file. */
   readonly isOurs: boolean;
   readonly isStopping: boolean;
+  /** True if a signal such as SIGSTOP has stopped the process. */
+  readonly isPaused: boolean;
 }
 
 /**
@@ -40,7 +42,8 @@ export async function findPostmaster(server: Server): Promise<Postmaster | null>
   const [first = '', data, , port, folder = '', listens = '', , status = ''] = lines;
   if (!/^[1-9]\d{0,9}$/.test(first)) return null;
   const pid = Number(first);
-  if (!(await isAlive(pid))) return null;
+  const facts = await system.processes.factsOf(pid);
+  if (facts === null || !exists(facts)) return null;
   const words = (await system.processes.wordsOf(pid)) ?? [];
   if (!/(?:^|\/)post(?:gres|master)$/.test(words[0] ?? '')) return null;
   const named = words.includes('-D') ? (words[words.indexOf('-D') + 1] ?? '') : '';
@@ -49,7 +52,15 @@ export async function findPostmaster(server: Server): Promise<Postmaster | null>
   const address = (listens === '*' ? 'localhost' : listens) || null;
   const isStopping = status.startsWith('stopping');
   const socket = placeOf(folder, server.resource.data);
-  return {pid, port: Number(port), socket, address, isStopping, isOurs};
+  return {
+    pid,
+    port: Number(port),
+    socket,
+    address,
+    isStopping,
+    isPaused: facts.state === 'T',
+    isOurs,
+  };
 }
 
 async function isAlive(pid: number): Promise<boolean> {

@@ -264,6 +264,12 @@ export class Server implements Site {
     return this.#lookAt(this.node).catch(() => Promise.reject(seen));
   }
 
+  /** Logs in to the local server over TCP, as the other nodes do. Returns the failure, or null. */
+  tryLogin(withinMs: number): Promise<PgFailure | null> {
+    const how = {kind: 'trial', isFresh: true, withinMs} as const;
+    return this.sql(this.node, [], how).then(() => null, asPgFailure);
+  }
+
   /** Closes the idle connections to a server. */
   hangUp(target: Target): void {
     this.#sessionsTo(target).drop();

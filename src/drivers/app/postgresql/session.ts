@@ -32,11 +32,16 @@ export interface Remote {
 /**
  * The kind of connection. A `replication` connection also accepts SQL, and counts against
  * `max_wal_senders` instead of `max_connections`. A `physical` one logs in exactly as a standby
- * does, and accepts no SQL.
+ * does, and accepts no SQL. A `trial` is an ordinary one that is closed right after the login.
  */
-export type Kind = 'ordinary' | 'replication' | 'physical';
+export type Kind = 'ordinary' | 'trial' | 'replication' | 'physical';
 
-const replicationOf = {ordinary: 'false', replication: 'database', physical: 'true'} as const;
+const replicationOf = {
+  ordinary: 'false',
+  trial: 'false',
+  replication: 'database',
+  physical: 'true',
+} as const;
 
 /** The connect timeout. A node that takes longer may have lost power. */
 const reachMs = 2_000;
@@ -168,7 +173,7 @@ export class Session {
   async #logIn(signal: AbortSignal): Promise<Session> {
     try {
       await this.#awaitUnlessAborted(this.#client.connect(), signal);
-      if (this.kind !== 'physical') await this.ask(newerOptions, signal);
+      if (this.kind !== 'physical' && this.kind !== 'trial') await this.ask(newerOptions, signal);
       return this;
     } catch (error) {
       this.#socket.destroy();

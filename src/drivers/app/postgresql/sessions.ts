@@ -118,7 +118,7 @@ export class Sessions {
 
   /** Returns a connection to the pool, or closes it if it may not be used again. */
   #keep(session: Session): void {
-    if (this.#isClosed || this.#old.has(session)) session.close();
+    if (this.#isClosed || this.#old.has(session) || session.kind === 'trial') session.close();
     this.#free = [...this.#free, session].filter((one) => one.isOpen);
     if (this.#free.length <= freeMax) return;
     // The connection that is closed is a duplicate, so that one of each kind remains.

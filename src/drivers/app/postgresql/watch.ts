@@ -12,6 +12,7 @@
 import {setTimeout as sleep} from 'node:timers/promises';
 import {resourceId} from '../../../base/common/ids.ts';
 import {promotedBy} from '../../../base/common/roles.ts';
+import {system} from '../../../base/os/system.ts';
 import type {ProbeOutcome} from '../../../failover/types.ts';
 import {isThere} from '../../kit/held-processes.ts';
 import {localPgStatus} from './health.ts';
@@ -55,8 +56,13 @@ export function watchPrimary(server: Server, here: Postmaster): void {
  */
 async function pollOnce(server: Server, here: Postmaster): Promise<boolean> {
   const {run} = server.memory;
+  // The open connection keeps answering while the postmaster is stopped.
+  if ((await system.processes.factsOf(here.pid))?.state === 'T') requestProbe(server);
   const own = await localPgStatus(server, here);
   if (!own.writes) return false;
+  const isFull = own.isFull === true;
+  if (isFull !== (run.wasFull ?? false)) requestProbe(server);
+  run.wasFull = isFull;
   for (const node of server.others) {
     const pace = paceOf(run.paces?.get(node), [own, node], performance.now());
     if (pace !== undefined) (run.paces ??= new Map()).set(node, pace);
@@ -83,7 +89,8 @@ function blocksCommits(
  * (`app#1.primary`) and its instance (`app#1`). The instance is included because its probe is the
  * one that reports waiting commits.
  */
-function requestProbe({host, resource, context}: Server): void {
+function requestProbe({host, resource, context, memory}: Server): void {
+  memory.run.healthyOutcomes?.clear();
   for (const rid of [resource.rid, resourceId(promotedBy(resource.rid)!)])
     host.held?.checkNow({resource: {rid}, context});
 }
@@ -119,7 +126,8 @@ export async function probeOrReuse(
   // The new outcome is cached only if the status did not change during the probe, and neither a
   // test write nor a change of synchronous standbys is in progress.
   const isStable = look === memory.statusCache.get('')?.look && !run.testWrite && !run.proposedMs;
-  const isHealthy = outcome.state === 'up' && outcome.impaired !== true && look?.waits === false;
+  const hasFault = outcome.impaired === true || outcome.unserved !== undefined;
+  const isHealthy = outcome.state === 'up' && !hasFault && look?.waits === false;
   if (isStable && isHealthy) outcomes.set(resource.rid, {grounds, look, outcome, atMs: nowMs});
   return outcome;
 }

@@ -33,6 +33,24 @@ export function isRefusal(state: string | null): boolean {
   return [notUnderstood, notAdmitted, wrongPassword, tooMany, '3D000'].includes(state ?? '');
 }
 
+/**
+ * Classifies the error with which the superuser's login has failed:
+ * - `damaged`: the server cannot begin any session, and needs a restart or a failover. For a
+ *   superuser, a lack of privilege (42501) can only be about the server's own files.
+ * - `unserved`: the server lacks a resource (class 53), such as connections or memory. The clients
+ *   would use it up on another node too.
+ * - `rejected`: the rules do not admit ha, which says nothing about other clients.
+ * - `unclear`: any other failure.
+ */
+export function loginVerdict(
+  state: string | null,
+): 'damaged' | 'unserved' | 'rejected' | 'unclear' {
+  if (state === null) return 'unclear';
+  if (isDamage(state) || state === '42501') return 'damaged';
+  if (state.startsWith('53')) return 'unserved';
+  return isRefusal(state) ? 'rejected' : 'unclear';
+}
+
 /** Returns advice for the operator on how to let ha log in again on the Unix socket. */
 export function remedyFor(state: string, user: string): string {
   if (state === states.tooMany) return 'raise max_connections and max_wal_senders';

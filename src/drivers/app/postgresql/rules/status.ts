@@ -97,6 +97,11 @@ export interface PgStatus extends Identity {
   readonly inserted: number;
   /** True if `archive_timeout` is active, so any write soon causes a WAL segment to be archived. */
   readonly archivesByTime: boolean;
+  /**
+   * True if every connection that is not reserved is in use, so that an ordinary user is refused.
+   * Only a superuser sees all sessions, so this is meaningful only for the local server.
+   */
+  readonly isFull?: boolean;
 }
 
 /** One row of the primary's `pg_stat_replication`. */
@@ -120,6 +125,11 @@ const fileText = (path: string): string =>
 export const preparedPrefix = '/* often */ ';
 
 const syncWaits = `from pg_stat_get_activity(null) where wait_event = 'SyncRep'`;
+/** Computes `PgStatus.isFull`. The setting `reserved_connections` exists since PostgreSQL 16. */
+const isFull = `(select count(*) >= current_setting('max_connections')::int
+    - current_setting('superuser_reserved_connections')::int
+    - coalesce(current_setting('reserved_connections', true)::int, 0)
+  from pg_stat_get_activity(null) where backend_type = 'client backend')`;
 
 /**
  * A cheap query that detects changes on a primary. A standby returns no row for it. As long as its
@@ -127,7 +137,7 @@ const syncWaits = `from pg_stat_get_activity(null) where wait_event = 'SyncRep'`
  * changes only through new WAL, a reload or a restart.
  */
 export const changeDetectionQuery = `${preparedPrefix}select pg_current_wal_flush_lsn(),
-  pg_current_wal_insert_lsn(), pg_conf_load_time(), pg_postmaster_start_time(),
+  pg_current_wal_insert_lsn(), pg_conf_load_time(), pg_postmaster_start_time(), ${isFull},
   ${fileText(`'${primaryMarkerFile}'`)},
   array(select row(pid, state, sent_lsn, flush_lsn, sync_state) from pg_stat_get_wal_senders()),
   array(select row(query_start,
@@ -161,6 +171,7 @@ export function pgStatusQueries(role: string | null): readonly string[] {
       and current_setting('archive_timeout') <> '0',
     'major', current_setting('server_version_num')::int / 10000,
     'writes', not reads,
+    'isFull', ${isFull},
     'applied', case when reads then pg_last_wal_replay_lsn() else redo_lsn end - '0/0',
     'history', (select ${fileText(`'pg_wal/' || max(name)`)}
       from pg_ls_waldir() where name like '%.history'),

@@ -113,7 +113,9 @@ class Claims {
     // An alarm would advise the owner to remove its address.
     const {removal: _, ...owned} = seen;
     const isOwner = this.#host.announcer.mayHold(context.service.name);
-    return {...(isOwner ? owned : seen), impaired: true, detail: `${seen.detail}, but ${fault}`};
+    const detail = `${seen.detail}, but ${fault}`;
+    const effect = pointer.isElsewhere ? {unserved: detail} : {impaired: true as const};
+    return {...(isOwner ? owned : seen), ...effect, detail};
   };
 
   readonly ready: IpDriver['ready'] = async (resource, context) => {

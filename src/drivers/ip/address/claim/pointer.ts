@@ -60,6 +60,14 @@ export class Pointer {
     return failure ?? (isLate ? 'the provider has not yet confirmed that it routes it here' : null);
   }
 
+  /**
+   * True if the provider's last answer was that it routes the address elsewhere. A mere failure of
+   * its API does not mean that, because the route stays as it is.
+   */
+  get isElsewhere(): boolean {
+    return this.#stranger !== null;
+  }
+
   /** For a start, whose permit is the right to claim. Resolves when the first claim has ended. */
   take(): Promise<void> {
     this.#begin(-Infinity);
