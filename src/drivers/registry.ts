@@ -15,6 +15,10 @@ import {ResourceGroups, type Subject} from './kit/resource-groups.ts';
 import {serviceProcesses} from './service/processes.ts';
 import {serviceTriggers} from './service/triggers.ts';
 import {ReplacedPrograms} from './layers/replaced-programs.ts';
+import {Listening} from './listening/layer.ts';
+import {createSurvey} from './listening/survey.ts';
+import {fixedPath} from '../base/host/fixed-path.ts';
+import {system} from '../base/os/system.ts';
 import {withTags} from './layers/tagged.ts';
 import type {Copier} from './copy/copier.ts';
 import {Evidence} from './layers/evidence.ts';
@@ -123,6 +127,8 @@ function wrapped(
     }
   };
   const replaced = new ReplacedPrograms(host.held!);
+  const {connections} = system.network;
+  const listening = connections && new Listening(createSurvey(connections, fixedPath), host.held!);
   let urls: UrlLayers | undefined;
   /** A primary is judged through its instance. */
   const urlsOf = (one: ResourceConfig): UrlLayers | undefined => {
@@ -140,7 +146,8 @@ function wrapped(
     const held = tracked?.track(whole, resource) ?? whole;
     const proved = evidence?.demand(held, resource) ?? held;
     const asked = byKernel(url?.outer(proved) ?? proved, resource, host.held!);
-    return guardedDriver(withTags(replaced.watch(asked), resource), resource);
+    const tagged = withTags(replaced.watch(asked), resource);
+    return guardedDriver(listening?.watch(tagged, resource) ?? tagged, resource);
   };
 }
 

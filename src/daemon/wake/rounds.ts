@@ -21,7 +21,7 @@ export interface Waking {
 }
 
 export interface RoundPorts {
-  readonly system: Connections;
+  readonly system: Pick<Connections, 'list' | 'stamp' | 'listeners' | 'end' | 'send'>;
   readonly sleep: (ms: number) => Promise<unknown>;
 }
 
@@ -108,7 +108,9 @@ function groupsOf({seats, connections}: Waking): Map<string, Group> {
 }
 
 /** If the listeners are unknown, every port counts as listening. */
-async function readListeners(system: Connections): Promise<(one: Connection) => boolean> {
+async function readListeners(
+  system: Pick<Connections, 'listeners'>,
+): Promise<(one: Connection) => boolean> {
   const found = new Set<string>();
   const fault = await system.listeners((one) => found.add(ownAddress(one) + ownPort(one)).size > 0);
   const anyIpv6 = '0'.repeat(32);

@@ -43,7 +43,7 @@ class Node {
     return this.slices.flat();
   }
 
-  readonly system: Connections = {
+  readonly system: Pick<Connections, 'list' | 'stamp' | 'listeners' | 'end' | 'send'> = {
     list: async (_, take) => {
       this.counts.lists += 1;
       this.sockets.every(take);

@@ -7,8 +7,9 @@ import {readFileSync} from 'node:fs';
 import {hexOf, ownAddress, type Connection} from '../../common/connection.ts';
 import type {IpAddress} from '../../common/ip-address.ts';
 import {loadSocketCalls, type SocketCalls} from '../libc-socket.ts';
-import type {Connections} from '../parts/connections.ts';
-import {connectionOf, destroyRequest, families, listRequest} from './socket-diag.ts';
+import type {BoundSocket, Connections} from '../parts/connections.ts';
+import {mayForward, socketsOf, udpSockets} from './listeners.ts';
+import {boundSocketOf, connectionOf, destroyRequest, families, listRequest} from './socket-diag.ts';
 import {protocolTcp, readPart, states} from './socket-diag.ts';
 import {closeOnExec, dontWait} from './sockets.ts';
 
@@ -32,6 +33,14 @@ const load = (): Promise<SocketCalls | null> => (loaded ??= loadSocketCalls());
 export const connections: Connections = {
   list: (addresses, take) => listOn(addresses, (connection) => take(connection)),
   listeners: (take) => dump(states.listening, [], (socket) => take(connectionOf(socket))),
+  async tcpListeners() {
+    const all: BoundSocket[] = [];
+    const fault = await dump(states.listening, [], (one) => all.push(boundSocketOf(one)) > 0);
+    return fault === null ? all : null;
+  },
+  udpSockets,
+  socketsOf,
+  mayForward,
   stamp,
   end,
   refuse: async (...order) => (await import('./refusal.ts')).refuse(...order),

@@ -1,7 +1,8 @@
 /** The messages of sock_diag(7) for TCP. All supported machines are little-endian. */
 
-import type {Connection} from '../../common/connection.ts';
+import {ownAddress, type Connection} from '../../common/connection.ts';
 import type {IpAddress} from '../../common/ip-address.ts';
+import type {BoundSocket} from '../parts/connections.ts';
 
 export const families = {4: 2, 6: 10} as const;
 /** A bit for each state of netinet/tcp.h. */
@@ -17,7 +18,9 @@ const flags = {request: 0x1, dump: 0x300};
 /** The sizes of struct nlmsghdr, inet_diag_req_v2 and inet_diag_sockid. */
 const sizes = {header: 16, request: 56, id: 48};
 /** Places in struct inet_diag_msg. */
-const places = {id: 4, ports: 4, own: 8, client: 24};
+const places = {id: 4, ports: 4, own: 8, client: 24, inode: 68, attributes: 72};
+/** INET_DIAG_SKV6ONLY, which the kernel adds to each IPv6 listener. */
+const ipv6OnlyAttribute = 11;
 const operations = {jump: 1, isOwnAddress: 7};
 const filterAttribute = 1;
 /** The kernel tries the addresses of a filter one by one, so more are left to the reader. */
@@ -98,6 +101,16 @@ export function readPart(part: Buffer): Part {
     at += (length + 3) & ~3;
   }
   return {sockets, errno: null};
+}
+
+export function boundSocketOf(socket: Buffer): BoundSocket {
+  let isIpv6Only = false;
+  for (let at = places.attributes; at + 4 < socket.length;) {
+    if (socket.readUInt16LE(at + 2) === ipv6OnlyAttribute) isIpv6Only = socket[at + 4] === 1;
+    at += (Math.max(socket.readUInt16LE(at), 4) + 3) & ~3;
+  }
+  const [port, id] = [socket.readUInt16BE(places.ports), socket.readUInt32LE(places.inode)];
+  return {address: ownAddress(connectionOf(socket)), port, id, isIpv6Only};
 }
 
 /** A socket of IPv6 that serves a client of IPv4 gives a connection of IPv4. */

@@ -18,6 +18,17 @@ export interface Sent {
   readonly filtered?: readonly number[];
 }
 
+/** A socket on which a server waits for clients. */
+export interface BoundSocket {
+  /** The 4 or 16 bytes of its address in hexadecimal. All zeros is the wildcard address. */
+  readonly address: string;
+  readonly port: number;
+  /** Identifies the socket in the result of `socketsOf`. */
+  readonly id: number;
+  /** True if it is known that an IPv6 socket accepts no IPv4 clients. */
+  readonly isIpv6Only: boolean;
+}
+
 /** No function but `refuse` makes the event loop wait. */
 export interface Connections {
   /**
@@ -32,6 +43,20 @@ export interface Connections {
   stamp?(): string | null;
   /** As `list`, for listeners, on any address. */
   listeners(take: (listener: Connection) => boolean): Promise<string | null>;
+  /** The same listeners in more detail. Null if they cannot be listed. */
+  tcpListeners(): Promise<readonly BoundSocket[] | null>;
+  /** The UDP sockets that have no fixed peer. Null if they cannot be listed. */
+  udpSockets(): Promise<readonly BoundSocket[] | null>;
+  /**
+   * The ids of the sockets that these processes have open. Null if they cannot all be read, or if
+   * one of the processes is in another network namespace.
+   */
+  socketsOf(pids: readonly number[]): Promise<ReadonlySet<number> | null>;
+  /**
+   * False only if the kernel is known not to route, balance or redirect packets, so that a client
+   * needs a socket on the address to which it connects. `path` is the PATH for programs.
+   */
+  mayForward(path: string): Promise<boolean>;
   /** Ends the connections on addresses that this host no longer has. Returns as `list` does. */
   end(addresses: readonly IpAddress[]): Promise<string | null>;
   /**

@@ -2,19 +2,20 @@
  * Checks that the server listens where its clients and standbys connect. PostgreSQL binds its
  * addresses only at startup, and it starts before the service address is added to the node. It can
  * therefore accept connections on that address only if it listens on all addresses.
+ *
+ * src/drivers/listening makes a similar check for every service. This one can be stricter, because
+ * it knows the server's port and setting.
  */
 
 import {lookup} from 'node:dns/promises';
-import {hexOf, ownAddress, ownPort} from '../../../base/common/connection.ts';
 import {familyOf} from '../../../base/common/families.ts';
 import {parseAddress, type IpAddress} from '../../../base/common/ip-address.ts';
 import {system} from '../../../base/os/system.ts';
+import {isLoopback, receivesOn} from '../../listening/rules.ts';
 import {onDisk} from './files.ts';
 import type {Postmaster} from './postmaster.ts';
 import {listIn} from './config/loading.ts';
 import type {Server} from './server.ts';
-
-const loopbacks = new Set(['127.0.0.1', '::1'].map((text) => hexOf(parseAddress(text)!.bytes)));
 
 /** Returns the service's IP addresses or host names, as they are written in the service file. */
 export function serviceAddresses({context}: Server): readonly string[] {
@@ -44,21 +45,14 @@ export async function listeningFault(
   setting: string,
 ): Promise<string | null> {
   if (listIn(setting).includes('*')) return null;
-  // Collect the addresses on which the server's port is bound, in hexadecimal. An address of all
-  // zeros is the wildcard.
-  const bound = new Set<string>();
-  const fault = await system.network.connections?.listeners((one) => {
-    if (Number.parseInt(ownPort(one), 16) === here.port) bound.add(ownAddress(one));
-    return true;
-  });
-  if (fault !== null) return null;
-  const listensOn = ({bytes}: IpAddress): boolean =>
-    bound.has(hexOf(bytes)) || bound.has('00'.repeat(bytes.length));
+  const listeners = await system.network.connections?.tcpListeners();
+  if (!listeners) return null;
+  const bound = listeners.filter(({port}) => port === here.port);
   const wanted = serviceAddresses(server);
   const unbound: string[] = [];
   for (const text of wanted) {
     const address = parseAddress(text) ?? (await resolved(text));
-    if (address !== null && !listensOn(address)) unbound.push(text);
+    if (address !== null && !bound.some(receivesOn([address]))) unbound.push(text);
   }
   // An address that `listen_addresses` names must be bound.
   const namedButUnbound = unbound.find((text) => listIn(setting).includes(text));
@@ -69,8 +63,7 @@ export async function listeningFault(
   );
   const isClosedToClients = isOnlyApplication && unbound.length === wanted.length;
   // The standbys on the other nodes cannot connect to a loopback address.
-  const isClosedToStandbys =
-    server.others.length > 0 && [...bound].every((one) => loopbacks.has(one));
+  const isClosedToStandbys = server.others.length > 0 && bound.every(isLoopback);
   const missed =
     namedButUnbound ??
     (isClosedToClients ? unbound[0] : undefined) ??
