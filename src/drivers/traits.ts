@@ -57,6 +57,8 @@ interface ProgramTraits<Config> {
   readonly findsHangMs?: number;
   /** Set if its probe only asks a manager whether it runs, which a program that hangs does. */
   readonly asksManager?: true;
+  /** Set if its probe asks the server itself, without a check that the user has configured. */
+  readonly asksServer?: true;
   /** Set if its manager names its processes, so that they can be ended without a cgroup. */
   readonly namesProcesses?: true;
   /** Set if other resources can run inside of it. */
@@ -229,6 +231,7 @@ const traits: {readonly [Type in ResourceConfig['type']]?: Traits<ResourceOf<Typ
     keepsCopy: ({keepsCopy}) => keepsCopy === true,
   },
   'app.ocf': {
+    asksServer: true,
     hasStandbys: true,
     losesInCrash: ({agent}) => !/^(?:pgsql|pgsqlms|mysql|mariadb|galera)$/.test(agent),
     lateFails: true,
@@ -247,6 +250,7 @@ const traits: {readonly [Type in ResourceConfig['type']]?: Traits<ResourceOf<Typ
     mayHide: true,
   },
   'app.postgresql': {
+    asksServer: true,
     guardReach: 'cgroup',
     tracked: 'start',
     mayBreak: true,

@@ -13,6 +13,7 @@ import type {BoundSocket} from '../../base/os/parts/connections.ts';
 import type {ResourceConfig, ServiceConfig} from '../../config/types.ts';
 import type {Driver, DriverContext, ReadyContext} from '../../failover/types.ts';
 import type {HeldProcesses} from '../kit/held-processes.ts';
+import {traitsOf} from '../traits.ts';
 import {isLoopback, socketText} from './rules.ts';
 import type {Question, Survey} from './survey.ts';
 
@@ -35,10 +36,10 @@ function patienceMs(programs: readonly ResourceConfig[], found: readonly BoundSo
 
 function hasCheck(one: ResourceConfig): boolean {
   const hasCommand = 'check' in one && Boolean(one.check);
-  return hasCommand || one.checkUrl !== undefined || /^app\.(?:ocf|postgresql)$/.test(one.type);
+  return hasCommand || one.checkUrl !== undefined || traitsOf(one).asksServer === true;
 }
 
-const isAddress = ({type}: ResourceConfig): boolean => type === 'ip' || type === 'ip.carp';
+const isAddress = ({type}: ResourceConfig): boolean => familyOf(type) === 'ip';
 const isProgram = ({type}: ResourceConfig): boolean =>
   ['app', 'script', 'container'].includes(familyOf(type));
 
@@ -47,7 +48,8 @@ const isProgram = ({type}: ResourceConfig): boolean =>
  * container's network, or through a provider that translates the address.
  */
 function servesOtherwise(one: ResourceConfig): boolean {
-  return one.encap || one.type === 'ip.netns' || familyOf(one.type) === 'share' || 'claim' in one;
+  const isInContainer = one.encap || traitsOf(one).startsAfter === 'container';
+  return isInContainer || familyOf(one.type) === 'share' || 'claim' in one;
 }
 
 interface Watch {
@@ -163,7 +165,7 @@ export class Listening {
     return watch;
   }
 
-  /** Looks once, and again by itself shortly after a start, or for as long as something is wrong. */
+  /** Looks once, and again by itself shortly after a start, or while something is wrong. */
   async #follow(watch: Watch, state: State): Promise<void> {
     if (watch.state !== state || this.#watches.get(watch.service.name) !== watch) return;
     state.dueMs = Infinity;
@@ -231,6 +233,6 @@ async function killTargetOf({service, up}: Watch, one: ResourceConfig): Promise<
 
 /** A host name is known only while its address is up on this node. */
 async function addressOf(watch: Watch, one: ResourceConfig): Promise<IpAddress | null> {
-  if ((one.type === 'ip' || one.type === 'ip.carp') && one.address !== null) return one.address;
+  if ('address' in one && one.address !== null) return one.address;
   return parseAddress((await killTargetOf(watch, one)).addresses?.[0]?.address ?? '');
 }
