@@ -9,6 +9,7 @@ import {Watchdog} from '../arbitration/io/watchdog.ts';
 import type {UnixServer} from '../operator/control/io/unix-server.ts';
 import {renamesBetween} from '../config/service/renames.ts';
 import type {ClusterConfig, WatchdogConfig} from '../config/types.ts';
+import {exitCodes} from '../base/common/exit-codes.ts';
 import {apart} from '../base/host/faults.ts';
 import {admit, newNames, nextDueMs, step, view} from '../engine/index.ts';
 import {hasStalled} from '../engine/turn/stall.ts';
@@ -411,6 +412,10 @@ export class Daemon {
       patch: () => this.#patch,
       rehearse: (order) => dryRunCode.get().rehearse(this.#live(), order),
       drill: (order, actor) => {
+        if (!('fault' in order)) {
+          this.#loop.give({type: 'drill', forMs: order.forMs}, () => undefined);
+          return {exit: exitCodes.done, text: ''};
+        }
         const note = (detail: string): void => this.#note({reason: 'drill', detail});
         if (order.fault === 'pause') this.#setup.manager.allowPause(order.forMs);
         return this.#media.drill(order, actor, note);

@@ -47,6 +47,7 @@ export function addPeer(engine: Engine, name: NodeName): void {
     watchdogMs: 0,
     guard: null,
     storesClaims: false,
+    forecasts: [],
     sendsReceipts: false,
     passedMs: -Infinity,
     lease: null,

@@ -222,6 +222,8 @@ const notLeaving = {
   finalHeartbeats: null,
   keepSequence: 0,
   isPatching: false,
+  drill: {untilMs: -Infinity, exempted: new Set<string>()},
+  forecasts: {madeMs: -Infinity, reports: []},
 } as const;
 
 /**

@@ -86,6 +86,7 @@ import {tendPlannedMoves} from './commands/planned-moves.ts';
 import {checkInvariants} from '../ownership/invariants.ts';
 import {doubtRecordsIfLeaseLost} from './proof/adopt-records.ts';
 import {onCopied} from './service/replication-quorum.ts';
+import {refreshForecasts} from './readiness/forecast.ts';
 
 /** Runs one step for the input, and returns its effects. */
 export function takeStep(engine: Engine, input: Input, nowMs: number): readonly Effect[] {
@@ -171,6 +172,7 @@ function dispatchInput(engine: Engine, input: Input): void {
     case 'load':
     case 'local-time':
     case 'patching':
+    case 'drill':
       return onHostReport(engine, input);
     case 'too-old':
       return onTooOld(engine, input);
@@ -228,14 +230,16 @@ function onTooOld({peers}: Engine, {node, life}: Input & {readonly type: 'too-ol
   if (peer !== undefined) peer.tooOldIncarnation = life;
 }
 
-/** Stores a report about the host: its interfaces, load or local time, or a patch in progress. */
+/** Stores a report about the host: its interfaces, load or local time, or a patch or drill. */
 function onHostReport(
   engine: Engine,
-  input: Input & {readonly type: 'interfaces' | 'load' | 'local-time' | 'patching'},
+  input: Input & {readonly type: 'interfaces' | 'load' | 'local-time' | 'patching' | 'drill'},
 ): void {
   if (input.type === 'interfaces') onInterfaces(engine, input);
   else if (input.type === 'load') engine.load = input.load;
   else if (input.type === 'patching') engine.isPatching = input.isOpen;
+  else if (input.type === 'drill')
+    engine.drill = {untilMs: engine.nowMs + input.forMs, exempted: new Set()};
   else engine.localOffsetMs = input.localMs - engine.nowMs;
 }
 
@@ -273,6 +277,7 @@ function decideAndSend(engine: Engine): readonly ServiceRuntime[] {
     raiseIncarnationIfBehind(engine);
     updateClientReach(engine);
     refreshMeansOfProof(engine);
+    refreshForecasts(engine);
     tendTakeoverChecks(engine);
   }
   if (beat || nowMs >= engine.expectDueMs) repeatLikelyStarts(engine);

@@ -27,6 +27,7 @@ import {readBids} from './bids.ts';
 import {readHeld} from './held-report.ts';
 import {readReceipts} from './receipts.ts';
 import {readCopies} from './copy-reports.ts';
+import {readForecasts} from './forecasts.ts';
 
 /**
  * The fields that can be read without a key. They can not be trusted until the signature was
@@ -295,7 +296,9 @@ function readReach(view: DataView, start: number, index: number): Reach {
 }
 
 type OfNode = {
-  -readonly [Field in 'proposal' | 'off' | 'held' | 'receipts']?: NonNullable<Frame[Field]>;
+  -readonly [Field in 'proposal' | 'off' | 'forecasts' | 'held' | 'receipts']?: NonNullable<
+    Frame[Field]
+  >;
 } & {
   load: NodeLoad | null;
 };
@@ -337,6 +340,8 @@ function readExtensions(
     else if (type === layout.extensionBids) bidsAt = valueAt;
     else if (type === layout.extensionCopies) copiesAt = valueAt;
     else if (type === layout.extensionOff) ofNode.off = readOff(view, valueAt, bytes);
+    else if (type === layout.extensionForecasts)
+      ofNode.forecasts = readForecasts(view, valueAt, bytes);
     else if (type === layout.extensionReceipts)
       ofNode.receipts = readReceipts(view, valueAt, bytes);
     else if (type === layout.extensionHeld && bytes >= layout.heldHeadBytes)

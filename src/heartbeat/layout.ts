@@ -142,6 +142,14 @@ export const extensionReceipts = 0x8010;
 export const receiptBytes = 11;
 export const receiptBit = {test: 1, wantsTest: 2, disqualified: 4, replaced: 8} as const;
 
+/**
+ * Extension `forecasts`: for each `ForecastReport` the subject (4 bytes), the source (1), the proof
+ * (1), and the usual time, the longest time and the damping (4 each).
+ */
+export const extensionForecasts = 0x8012;
+export const forecastBytes = 18;
+export const forecastsMax = 6;
+
 /** Maximum number of entries in the list of heard nodes: every other node on every link or disk. */
 export const heardMax = nodesMax * mediaMax;
 

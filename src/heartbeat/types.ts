@@ -9,6 +9,7 @@ import type {Reach} from '../base/common/reach.ts';
 import type {ServiceState} from '../base/common/words.ts';
 import type {ReadyClaim} from '../base/common/readiness.ts';
 import type {Bid} from '../base/common/roles.ts';
+import type {ProofClass} from '../base/common/proof.ts';
 
 export interface FrameFlags {
   /** The sender shuts down. All its services are stopped, and probes have confirmed this. */
@@ -229,6 +230,8 @@ export interface Frame {
   readonly orders?: OrdersReport;
   /** The nodes that a fence device has shown to the sender as off. Absent if there are none. */
   readonly off?: readonly OffReport[];
+  /** How long the sender would need to take services over. Absent if it would take none over. */
+  readonly forecasts?: readonly ForecastReport[];
   /** Absent if the sender holds no thing for the wrong service, and has no doubt. */
   readonly held?: HeldReport;
   /**
@@ -270,6 +273,20 @@ export interface HeldReport {
   readonly asks?: number;
   /** hashName of the service that waits for a thing, and of the one that has it. */
   readonly words: readonly {readonly successor: number; readonly holder: number}[];
+}
+
+/** A node's forecast of its own takeover of a service, or of a group of similar services. */
+export interface ForecastReport {
+  /** The hash that identifies the service or the group (engine/readiness/forecast.ts). */
+  readonly subject: number;
+  /** The source of the proof, such as `fencing`, and the best proof that is available. */
+  readonly source: string;
+  readonly proof: ProofClass;
+  /** The usual and the longest time from the failure until the start. Both include damping. */
+  readonly usualMs: number;
+  readonly worstMs: number;
+  /** The time for which damping still applies, or 0. */
+  readonly dampedMs: number;
 }
 
 export interface OffReport {

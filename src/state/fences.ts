@@ -34,6 +34,16 @@ export function fenceCooldownMs(engine: Engine, {name, fence}: PeerRuntime): num
 }
 
 /**
+ * Allows the node to be fenced again at once, because an operator has moved a service to it. The
+ * operator evidently trusts the node again, and the service needs protection there. A loop of
+ * fencings cannot result, because each round would need another command.
+ */
+export function endFenceCooldown({peers}: Engine, node: NodeName): void {
+  const peer = peers.get(node);
+  if (peer !== undefined) peer.fence.autoAtMs = null;
+}
+
+/**
  * Returns true if a fence device has reported the peer as powered off, and no heartbeat has arrived
  * since. The heartbeat timeout then need not be waited for. Each working shared disk
  * must have been read since that report, or the peer's last disk heartbeat could still be mistaken

@@ -186,6 +186,8 @@ type News =
   | {readonly type: 'local-time'; readonly localMs: number}
   /** `ha patch` has begun or ended. */
   | {readonly type: 'patching'; readonly isOpen: boolean}
+  /** `ha drill` runs for at most `forMs` from now. 0 means that it has ended. */
+  | {readonly type: 'drill'; readonly forMs: number}
   /**
    * The peer's daemon with the incarnation (start number) `life` has turned out to run a release
    * that is too old for this one.

@@ -24,6 +24,7 @@ import type {ConfigReport} from './change.ts';
 import type {Means} from '../config/times/takeover.ts';
 import type {FenceRuntime} from './peer-fencing.ts';
 import type {JudgedRuntime} from './peer-verdicts.ts';
+import type {ForecastReport} from '../heartbeat/types.ts';
 
 /** Another node: what it reports about itself, and what is known about it. */
 export interface PeerRuntime {
@@ -113,6 +114,8 @@ export interface PeerRuntime {
    * (ownership/claim.ts).
    */
   storesClaims: boolean;
+  /** How long the peer would need to take services over (engine/readiness/forecast.ts). */
+  forecasts: readonly ForecastReport[];
   /**
    * True if the peer's heartbeats carry receipts, which identify its last write to each disk and to
    * etcd, so that we can check that we read the same data (engine/media/receipts.ts).

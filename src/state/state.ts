@@ -39,6 +39,7 @@ import type {Standing} from './standing.ts';
 import type {Stall} from './stall.ts';
 import type {MediumTrust} from './medium-trust.ts';
 import type {Hold} from './inventory.ts';
+import type {ForecastReport} from '../heartbeat/types.ts';
 
 /** After a change, the new state is sent three times: at once, after 5 ms and after 20 ms. */
 export const announceCopies = 3;
@@ -170,6 +171,10 @@ export interface Engine {
   localOffsetMs: number;
   /** True while `ha patch` is in progress, or was interrupted. */
   isPatching: boolean;
+  /** When the current `ha drill` ends, and which actions it has exempted from damping. */
+  drill: {readonly untilMs: number; readonly exempted: Set<string>};
+  /** The forecasts that this node announces, and when it computed them. */
+  forecasts: {readonly madeMs: number; readonly reports: readonly ForecastReport[]};
   readonly startedMs: number;
   nowMs: number;
   /**

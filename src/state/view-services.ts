@@ -30,6 +30,8 @@ export interface ServiceView {
    * (`old-copy`).
    */
   readonly noTakeover?: 'manual' | 'no-copy' | 'old-copy';
+  /** Absent if no node would take the service over, or that node has announced no forecast. */
+  readonly forecast?: ServiceForecastView;
   /**
    * Describes the placement policy, the order of nodes, and the relations to other services. Absent
    * if all of these have their defaults.
@@ -188,4 +190,16 @@ export interface ReadinessView {
    * check.
    */
   readonly ageMs?: number;
+}
+
+/** How long the takeover of a service would take, as forecast by the node that would take over. */
+export interface ServiceForecastView {
+  readonly by: NodeName;
+  /** The source of the proof, such as `disk lease`. */
+  readonly source: string;
+  /** The usual and the longest time from the failure until the start. Both include damping. */
+  readonly usualMs: number;
+  readonly worstMs: number;
+  /** The time for which damping still applies, or 0. */
+  readonly dampedMs: number;
 }

@@ -82,8 +82,8 @@ export interface TakeoverView {
   /** Services that would stay down, because a proof or some data is missing. */
   readonly except?: readonly ServiceName[];
   /**
-   * The longest wait that the key `damping` would add on this node, either to the fencing of a node
-   * or to the takeover of a service. It is included in `worstMs`.
+   * The longest wait that the key `damping` would add, either to the fencing of a node or to the
+   * takeover of a service. It is included in `worstMs`.
    */
   readonly damping?: {
     readonly delays: 'fencing' | 'takeover';

@@ -36,6 +36,7 @@ describe('a request', () => {
     ],
     ['patch-record', {...base, op: 'patch-record', patch: null, waiting: ''}],
     ['drill', {...base, op: 'drill', fault: 'cut', medium: 'hb#1', forMs: 30_000}],
+    ['drill-notice', {...base, op: 'drill-notice', forMs: 30_000}],
     ['hint', {...base, op: 'hint', hint: {source: 'hast', words: ['split-brain', 'disk1']}}],
     ['fence-copy', {...base, op: 'fence-copy', disk: 'r0', peers: ['node2']}],
     ['outdate-copy', {...base, op: 'outdate-copy', disk: 'r0'}],
@@ -137,7 +138,7 @@ describe('a request', () => {
         'sync, trial, sync-offer, copy-ready, copy-folder, copy-done, copy-lags, node-news, ' +
         'config-sums, config-files, config-entries, log-part, ready-checks, ssh-keys, ' +
         'fence-copy, outdate-copy, hint, ' +
-        'drill, alert-notes, apply, apply-edits, config-history, config-diff, files-state, ' +
+        'drill, drill-notice, alert-notes, apply, apply-edits, config-history, config-diff, files-state, ' +
         'files-history, files-contents, files-step, patch, patch-record, reload, processes, ' +
         'storage-ids, stored-data, hand-back, agent-news, connections, hardware, still-asked, ' +
         'forget, hello, found "reboot"',

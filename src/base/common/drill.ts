@@ -24,5 +24,10 @@ export interface DrillOrder {
   readonly forMs: number;
 }
 
+/** Tells a node that a drill runs for at most `forMs`, or has ended if that is 0. */
+export interface DrillNotice {
+  readonly forMs: number;
+}
+
 /** The longest duration of a fault, ms. */
 export const drillMsMax = 600_000;

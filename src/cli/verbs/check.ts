@@ -7,7 +7,7 @@ import {hungFindings} from '../../operator/forecast/hung.ts';
 import {noMediumNotes} from '../../config/check/no-medium.ts';
 import type {Inequality} from '../../config/times/inequalities.ts';
 import type {Finding} from '../../config/findings/place.ts';
-import {timeline, type Timeline} from '../../config/times/timeline.ts';
+import type {Timeline} from '../../config/times/timeline.ts';
 import {checkGuard, type Guarded, type GuardQuestion} from '../../operator/forecast/guard-check.ts';
 import {asKnown} from '../../operator/forecast/guard-known.ts';
 import {scenariosOf, type Scenario} from '../../operator/forecast/scenarios.ts';
@@ -37,6 +37,7 @@ import {parentsNotes} from '../config/parents-notes.ts';
 import {poolFaultLines, poolFaults} from '../config/pool-faults.ts';
 import {bucketLines, shortLeaseLines} from '../output/lease-lines.ts';
 import {printJson, printLines} from '../terminal/print.ts';
+import {liveTimeline} from '../config/live-timeline.ts';
 
 /**
  * Checks the configuration and prints the result. Only errors make the command fail, because the
@@ -126,7 +127,7 @@ async function assess(
   const stops = await measuredStops(invocation, question.config);
   const {guarded, findings} = checkGuard({...question, ...facts, stops});
   const config = asKnown(question.config, facts);
-  const line = {...timeline(config, weak), scenarios: scenariosOf(config, weak), guarded};
+  const line = {...liveTimeline(config, weak, view), scenarios: scenariosOf(config, weak), guarded};
   return {line, findings};
 }
 
@@ -177,7 +178,7 @@ function failingProofs(view: DaemonView | null): readonly string[] {
 }
 
 function failingLines(failing: readonly string[]): readonly Line[] {
-  const effect = 'The forecast below assumes that it works.';
+  const effect = 'Where no other proof can replace it, the forecast below assumes that it works.';
   return failing.flatMap((text) => [blank, ...labelled('fails', 'bad', `${text}. ${effect}`)]);
 }
 

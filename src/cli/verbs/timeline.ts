@@ -1,6 +1,6 @@
 /** `ha timeline` shows what each fault would do to the services of this configuration. */
 
-import {timeline as timelineOf, type ServiceGrade} from '../../config/times/timeline.ts';
+import type {ServiceGrade} from '../../config/times/timeline.ts';
 import {forecastClone} from '../../operator/forecast/clone.ts';
 import {diskName} from '../../operator/forecast/faults.ts';
 import {asKnown, caveatsOf} from '../../operator/forecast/guard-known.ts';
@@ -17,6 +17,7 @@ import {caveatLines} from '../output/check-lines.ts';
 import {failureLines, fateOf} from '../output/failure-lines.ts';
 import {forecastLines, matrixLines, takeoverLines} from '../output/timeline-lines.ts';
 import {usableConfig} from '../config/usable-config.ts';
+import {liveTimeline} from '../config/live-timeline.ts';
 
 export async function timeline(invocation: Invocation): Promise<number> {
   const {world, paths, flags, operands} = invocation;
@@ -28,8 +29,7 @@ export async function timeline(invocation: Invocation): Promise<number> {
   const facts = await guardFacts(invocation, local, view);
   const config = asKnown(loaded.config, facts);
   const weak = new Set(weakWatchdogs(config, files.facts).map(({node}) => node));
-  const {callMs, isTimed = true} = view?.nodes.find(({fence}) => fence?.callMs)?.fence ?? {};
-  const line = timelineOf(config, weak, callMs === undefined ? {} : {callMs, isTimed});
+  const line = liveTimeline(config, weak, view);
   const [name] = operands;
   const grade = line.services.find((candidate) => candidate.service === name);
   if (name !== undefined && grade === undefined) {

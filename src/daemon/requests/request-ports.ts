@@ -8,7 +8,7 @@ import type {DriverRegistry} from '../../drivers/registry.ts';
 import type {RehearsedOrder, Rehearsal} from '../../engine/rehearse.ts';
 import type {Engine} from '../../state/state.ts';
 import type {Input} from '../../state/inputs.ts';
-import type {DrillOrder} from '../../base/common/drill.ts';
+import type {DrillNotice, DrillOrder} from '../../base/common/drill.ts';
 import type {NodeName, ServiceName} from '../../base/common/ids.ts';
 import type {Applier} from '../apply/applier.ts';
 import type {ActionNews} from '../log/action-news.ts';
@@ -64,7 +64,10 @@ export interface RequestPorts {
   patch(): {answer(request: PatchRequest, origin: Origin): Promise<Omit<End, 'kind'>>};
   rehearse(order: RehearsedOrder): Rehearsal;
   reload(actor: string): Promise<{readonly exit: number; readonly text: string}>;
-  drill(order: DrillOrder, actor: string): {readonly exit: number; readonly text: string};
+  drill(
+    order: DrillOrder | DrillNotice,
+    actor: string,
+  ): {readonly exit: number; readonly text: string};
 }
 
 /**

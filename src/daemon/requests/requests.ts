@@ -219,6 +219,7 @@ export class Requests {
       case 'hint':
         return exchange.reply(endOf(this.heed(request.hint)));
       case 'drill':
+      case 'drill-notice':
         return exchange.reply(endOf(this.#ports.drill(request, origin.actor)));
       case 'alert-notes':
         if (origin.peer === null) this.#alertNotes = request.notes ?? this.#alertNotes;

@@ -78,7 +78,7 @@ export function bestPreparedNodes(
  * owner is always kept, because it has the newest data. Nothing is filtered for a service's very
  * first start, because that start does not wait for the checks.
  */
-function readiest(
+export function readiest(
   engine: Engine,
   service: ServiceRuntime,
   able: readonly NodeName[],

@@ -44,6 +44,7 @@ import {judgeLeases} from '../../judge/leases.ts';
 import {switchOn} from './switch-on.ts';
 import {signOfLife} from '../../judge/signs-of-life.ts';
 import {rememberFences} from './fence-state.ts';
+import {takeDrillExemption} from '../../state/drill.ts';
 
 /** Handles `ha fence NODE`. The reply is sent when the attempt has finished. */
 export function onFenceCommand(engine: Engine, node: NodeName, asked: CommandSender): void {
@@ -243,7 +244,8 @@ function onFenceResult(
   fence.state = isBack ? 'none' : off ? 'confirmed' : 'failed';
   if (fence.state === 'confirmed') {
     fence.incarnation = peer.incarnation;
-    if (fence.automatic) fence.autoAtMs = engine.nowMs;
+    if (fence.automatic && !takeDrillExemption(engine, `fence ${peer.name}`))
+      fence.autoAtMs = engine.nowMs;
   }
   fence.sinceMs = engine.nowMs;
   fence.failures = off ? 0 : fence.failures + 1;

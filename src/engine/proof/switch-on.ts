@@ -9,6 +9,7 @@ import type {FenceConfig} from '../../config/types.ts';
 import {cause, notice, record} from '../../state/emit.ts';
 import type {PeerRuntime} from '../../state/peer.ts';
 import type {Engine} from '../../state/state.ts';
+import {takeDrillExemption} from '../../state/drill.ts';
 
 /** Failures count as consecutive if each occurs within this time of the previous one. */
 const streakWindowMs = 1_800_000;
@@ -32,8 +33,9 @@ export function switchOn(
   // one.
   const before =
     nowMs - fence.failureStreak.lastMs < streakWindowMs ? fence.failureStreak.count : 0;
-  const staysOff = hasFailed && before + 1 >= streakMax;
-  if (hasFailed) fence.failureStreak = {count: staysOff ? 0 : before + 1, lastMs: nowMs};
+  const counts = hasFailed && !takeDrillExemption(engine, `boot ${node}`);
+  const staysOff = counts && before + 1 >= streakMax;
+  if (counts) fence.failureStreak = {count: staysOff ? 0 : before + 1, lastMs: nowMs};
   fence.boot = {sinceMs: nowMs, staysOff, level: device.level};
   const why = cause('fenced', staysOff ? staysOffText(node) : `switching ${node} on again`);
   record(engine, {kind: 'peer', service: null, cause: why, data: {peer: node, on: !staysOff}});

@@ -51,6 +51,7 @@ import {
 } from './fence-turn.ts';
 import {noteExpectedPower, powerOnIfAwaited} from './awaited-node.ts';
 import type {Cause} from '../../base/common/words.ts';
+import {takeDrillExemption} from '../../state/drill.ts';
 
 /** The first and the longest pause after a failed fencing attempt, in ms. */
 const firstRetryMs = 30_000;
@@ -171,7 +172,7 @@ function powerOnAgain(engine: Engine, peer: PeerRuntime, device: FenceConfig): v
   if (!isFenceable(engine, peer) || engine.config.takeover === 'manual') return;
   if (peer.fence.expected === 'off') return;
   if (!engine.services.some((service) => reliesOnFencing(engine, service, peer))) return;
-  peer.fence.autoAtMs = engine.nowMs;
+  if (!takeDrillExemption(engine, `fence ${peer.name}`)) peer.fence.autoAtMs = engine.nowMs;
   switchOn(engine, peer, {device, hasFailed: true});
 }
 

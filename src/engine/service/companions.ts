@@ -26,6 +26,7 @@ import {isServiceInTransit, peerRunningService} from './whereabouts.ts';
 import {moveBudgetMs} from './commands-in-progress.ts';
 import {companionsOf} from '../placement/relations.ts';
 import type {ServiceRuntime} from '../../state/service.ts';
+import {endFenceCooldown} from '../../state/fences.ts';
 import {markDirty, type Engine, type GroupMove} from '../../state/state.ts';
 
 /**
@@ -112,6 +113,7 @@ function stopNextMembers(engine: Engine, move: GroupMove): void {
     // cleared that field, because an operator's move resets the limit. But `clients-elsewhere` is
     // an automatic move, made because clients cannot reach this node, so restore the field.
     if (move.why.reason === 'clients-elsewhere') service.takenOverAtMs = takenOverAtMs;
+    if (move.order !== null) endFenceCooldown(engine, move.to);
     if (config.name === move.first) move.isHanded = true;
     // A companion starts only after the main service, so it gets the time of the whole group.
     else service.handUntilMs = engine.nowMs + budgetMs;

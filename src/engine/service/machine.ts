@@ -28,6 +28,7 @@ import type {Permit} from '../../ownership/permit.ts';
 import {propose} from './permits.ts';
 import {followMachine} from '../../ownership/epoch.ts';
 import {noteState} from '../inventory/track-use.ts';
+import {takeDrillExemption} from '../../state/drill.ts';
 
 /** Creates and starts the state machine of one service. Its intents are collected in `intents`. */
 export function createServiceActor(input: ServiceInput, intents: ServiceIntent[]): ServiceActor {
@@ -200,7 +201,9 @@ function noteStartSucceeded(engine: Engine, service: ServiceRuntime): void {
   // To prevent flapping, this node waits for `dampingMs` after a takeover before it takes the
   // service over again. Record when that wait begins. A start with proof P4 (the peers are off or
   // report a stop) does not begin such a wait.
-  if (service.startGrounds.proof !== 'P4') service.takenOverAtMs = engine.nowMs;
+  if (service.startGrounds.proof === 'P4') return;
+  if (!takeDrillExemption(engine, `take ${service.config.name}`))
+    service.takenOverAtMs = engine.nowMs;
 }
 
 /**

@@ -10,7 +10,7 @@ import {alarmViews} from './alarms.ts';
 import {pingView} from '../proof/ping.ts';
 import type {ServiceName} from '../../base/common/ids.ts';
 import type {Engine} from '../../state/state.ts';
-import {takeoverView} from './takeover-view.ts';
+import {forecastsOf, forecastView, takeoverView} from './takeover-view.ts';
 import {fencesFailedStops} from '../service/automatic-fencing.ts';
 import {fencesOf} from '../../state/fences.ts';
 import type {EngineView} from '../../state/view.ts';
@@ -25,6 +25,7 @@ export function buildView(engine: Engine, about?: ServiceName): EngineView {
   const {nowMs} = engine;
   const asked = about === undefined ? engine.services : [engine.byName.get(about) ?? []].flat();
   const arbiter = arbiterView(engine);
+  const forecasts = forecastsOf(engine);
   return {
     cluster: engine.config.name,
     node: engine.node,
@@ -32,13 +33,16 @@ export function buildView(engine: Engine, about?: ServiceName): EngineView {
     incarnation: engine.incarnation,
     configDigest: engine.config.digest,
     ...proposalView(engine),
-    takeover: takeoverView(engine),
+    takeover: takeoverView(engine, forecasts),
     fencedIfStuck: engine.config.nodes.filter(
       (node) => fencesFailedStops(engine) && fencesOf(engine, node).length > 0,
     ),
     nodes: engine.config.nodes.map((name) => nodeView(engine, name)),
     media: engine.media.map((medium) => mediumView(engine, medium)),
-    services: asked.map((service) => serviceView(engine, service, about !== undefined)),
+    services: asked.map((service) => ({
+      ...serviceView(engine, service, about !== undefined),
+      ...forecastView(forecasts.get(service)),
+    })),
     alarms: [...alarmViews(engine), ...pendingAlarms(engine)],
     drops: {...engine.peerView.drops},
     stalls: {

@@ -79,6 +79,9 @@ export function applyNodeFlags(engine: Engine, peer: PeerRuntime, received: Rece
   }
   peer.peerPort = frame.peerPort;
   peer.load = frame.load;
+  // Only the heartbeats on network links carry forecasts, so one from a disk does not erase them.
+  if (engine.media.some(({kind, hash}) => kind === 'link' && hash === frame.medium))
+    peer.forecasts = frame.forecasts ?? [];
   if (flags.leaving && isCurrentFrame(received)) noteCleanShutdown(engine, peer);
   if (flags.keeping && peer.keepingUntilMs === null) {
     peer.keepingUntilMs = engine.nowMs + Math.min(frame.leaseMs, keepingMsMax);

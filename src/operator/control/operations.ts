@@ -184,6 +184,8 @@ export const operations = {
   'hint': {hint: object({source: choice(hintSources), words: texts(hintWordsMax, hintCharsMax)})},
   /** Injects a temporary fault on the node that receives the request (`DrillOrder`). */
   'drill': {fault: choice(drillFaults), medium: orNull(text(64)), forMs: count(0, drillMsMax)},
+  /** Says that a drill runs for at most `forMs`, or has ended (0). Its faults cause no damping. */
+  'drill-notice': {forMs: count(0, drillMsMax)},
   /**
    * Returns the notes that say which alerts a node has sent (`alerts/notes.ts`). `notes` replaces
    * them first: the alerts keep them in their daemon, where other nodes can read them.

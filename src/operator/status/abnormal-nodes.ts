@@ -11,7 +11,7 @@ import {unguardedInstance} from './guard.ts';
 import type {Item} from './item.ts';
 import {mediumText} from './medium-words.ts';
 import {peerStateNotes} from './links.ts';
-import {isPresent, isRunning, movesByItself} from './model.ts';
+import {formatWait, isPresent, isRunning, movesByItself} from './model.ts';
 import {unreadyNodes} from './readiness.ts';
 import {skewCommands, skewSentences} from './skew.ts';
 import {isProtected, unguarded} from './unguarded.ts';
@@ -77,6 +77,7 @@ function clusterItems(view: DaemonView): readonly Item[] {
       commands: ['ha check', 'ha timeline'],
     });
   }
+  if (unproven === null) items.push(...dampingItem(view));
   if (view.joining) {
     items.push({
       ...base('JOINING', view.node),
@@ -88,6 +89,25 @@ function clusterItems(view: DaemonView): readonly Item[] {
     });
   }
   return items;
+}
+
+/** Warns that damping would delay the takeover from a node on which a service runs now. */
+function dampingItem({takeover: {damping}, nodes}: DaemonView): readonly Item[] {
+  if (damping === undefined || !nodes.some((node) => !node.local && isPresent(node))) return [];
+  const {delays, of, leftMs} = damping;
+  const left = formatWait(leftMs);
+  const sentence =
+    delays === 'fencing'
+      ? `${of} was fenced recently. If it fails again within ${left}, its services stay down`
+      : `${of} was taken over recently. If its node fails within ${left}, it stays down`;
+  return [
+    {
+      ...base('UNPROTECTED', ''),
+      title: `damping would delay the ${delays} of ${of}`,
+      sentences: [`${sentence} until that time has passed. This warning ends by itself.`],
+      commands: ['ha events'],
+    },
+  ];
 }
 
 const whyUnprotected = {

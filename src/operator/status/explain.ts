@@ -45,6 +45,7 @@ import {table} from './table.ts';
 import {wrap} from './text.ts';
 import {watchdogText} from './watchdog.ts';
 import {instancesText} from './instances.ts';
+import {forecastText, unguarded} from './unguarded.ts';
 
 export interface Explanation {
   /** The cluster status as seen by the daemon that `ha explain` is connected to. */
@@ -97,10 +98,13 @@ export function explain(explanation: Explanation): readonly Line[] {
   const isFree = (service.flex?.max ?? 0) >= service.nodes.length;
   const isNeedShown =
     all === true || isFree || service.noTakeover === 'manual' || leasesMatter(explanation.view);
+  const isLeftDown = unguarded(view).names.includes(service.name);
+  const forecast = isLeftDown ? null : forecastText(service);
   const head: readonly Line[] = [
     [strong(service.name), ` ${whereItRuns(explanation)}; class ${service.serviceClass}${epoch}`],
     ...(instances === null ? [] : paragraph(instances, 0)),
     ...(isNeedShown ? paragraph(needsText(service), 0, 'dim') : []),
+    ...(forecast === null ? [] : paragraph(forecast, 0, 'dim')),
     ...(service.placement === undefined ? [] : paragraph(service.placement, 0)),
     ...orderLines(explanation),
     ...workItems({...view, services: [service]}).flatMap(({title}) => paragraph(`${title}.`, 0)),

@@ -114,6 +114,7 @@ function serviceJson(view: DaemonView, service: ServiceView) {
     avail: service.avail,
     serves: servingOf(view, service).word,
     epoch: service.epoch,
+    ...(service.forecast === undefined ? {} : {forecast: service.forecast}),
     orchestrate: service.orchestrate,
     nodes: service.nodes,
     ...(service.drpnodes === undefined ? {} : {drpnodes: service.drpnodes}),

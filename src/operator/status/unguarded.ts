@@ -4,7 +4,7 @@ import type {DaemonView} from '../control/daemon-view.ts';
 import type {ServiceView} from '../../state/view-services.ts';
 import type {TakeoverView} from '../../state/view.ts';
 import type {ServiceName} from '../../base/common/ids.ts';
-import {isFrozenInstance, isRunning, mainInstances, movesByItself} from './model.ts';
+import {formatWait, isFrozenInstance, isRunning, mainInstances, movesByItself} from './model.ts';
 import {ableNodes, isReadyThere, unreadyNodes} from './readiness.ts';
 
 /**
@@ -60,12 +60,22 @@ export function measuredTakeover(view: DaemonView): TakeoverView {
 }
 
 /**
- * True if every service would be taken over if its node failed now. Also true if the cluster has
- * only one node, or has no services that fail over automatically.
+ * True if every service would be taken over if its node failed now, without waiting for damping.
+ * Also true if the cluster has only one node, or has no services that fail over automatically.
  */
 export function isProtected(view: DaemonView): boolean {
   if (view.nodes.length < 2 || !view.services.some(movesByItself)) return true;
-  return view.takeover.possible && unguarded(view).names.length === 0;
+  const {possible, damping} = view.takeover;
+  return possible && damping === undefined && unguarded(view).names.length === 0;
+}
+
+/** Says how long the takeover of a running service would take. Null if there is no forecast. */
+export function forecastText({name, owner, forecast}: ServiceView): string | null {
+  if (forecast === undefined || owner === null) return null;
+  const {by, usualMs, worstMs, dampedMs} = forecast;
+  const damped = dampedMs > 0 ? `, because damping applies for ${formatWait(dampedMs)}` : '';
+  const times = `usually ${formatWait(usualMs)}, worst case ${formatWait(worstMs)}`;
+  return `If ${owner} fails, ${by} takes ${name} over (${times}${damped}).`;
 }
 
 /** True if all services are clones that go on without a takeover. */

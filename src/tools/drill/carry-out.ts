@@ -14,6 +14,7 @@ import {ask, explainFailure, viewOf} from '../../cli/ask-daemon/ask.ts';
 import type {Invocation} from '../../cli/command-line/invocation.ts';
 import {Poller} from './poller.ts';
 import type {DrillPlan} from './order.ts';
+import {drillMsMax} from '../../base/common/drill.ts';
 
 /** How long the cluster must be stable before the drill ends, in ms. */
 const calmMs = 5_000;
@@ -47,6 +48,35 @@ async function pause(forMs: number, signal?: AbortSignal): Promise<void> {
  * fault could not be injected, prints the reason and returns an exit code instead.
  */
 export async function carryOut(
+  invocation: Invocation,
+  setting: Setting,
+): Promise<readonly Tallied[] | number> {
+  const {plan, afterMs, signal} = setting;
+  await announce(invocation, setting, plan.dark === null ? plan.forMs + afterMs : powerMsMax);
+  const result = await causeAndWatch(invocation, setting);
+  // The fault of an interrupted drill continues, so its exemption is left to expire.
+  if (signal?.aborted !== true) await announce(invocation, setting, 0);
+  return result;
+}
+
+/**
+ * Tells all nodes for how long the drill runs at most, so that its fault causes no damping. Errors
+ * are ignored, because a node of release 0.5 refuses the request, and a fenced node is off.
+ */
+async function announce(
+  invocation: Invocation,
+  {view, nodes}: Setting,
+  longestMs: number,
+): Promise<void> {
+  const notice = {op: 'drill-notice', forMs: Math.min(longestMs, drillMsMax)} as const;
+  await Promise.all(
+    nodes.map((node) =>
+      ask(invocation, {...notice, node: node === view.node ? null : node}, {silenceMs}),
+    ),
+  );
+}
+
+async function causeAndWatch(
   invocation: Invocation,
   {view, nodes, plan, afterMs, signal}: Setting,
 ): Promise<readonly Tallied[] | number> {

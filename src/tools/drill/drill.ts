@@ -25,6 +25,7 @@ import type {Invocation} from '../../cli/command-line/invocation.ts';
 import {needDaemon} from '../../cli/ask-daemon/need-daemon.ts';
 import {misuse} from '../../cli/command-line/usage.ts';
 import {usableConfig} from '../../cli/config/usable-config.ts';
+import {forecastText} from '../../operator/status/unguarded.ts';
 
 /**
  * The longest time to watch the nodes after the end of the fault, in ms. The watch ends earlier if
@@ -61,6 +62,11 @@ export async function drill(invocation: Invocation): Promise<number> {
     const fate =
       on === undefined ? fateOf(one) : `no forecast, because the service failed to stop on ${on}`;
     world.stderr.write(`forecast: ${printable(one.service)}: ${fate}\n`);
+  }
+  const {option, id} = plan.value.fault;
+  for (const service of option === 'pause' ? view.services : []) {
+    const text = service.owner === id ? forecastText(service) : null;
+    if (text !== null) world.stderr.write(`forecast: ${printable(text)}\n`);
   }
   const late = forecastWithoutRestart(config, view, {plan: plan.value, afterMs});
   for (const one of late?.services ?? []) {

@@ -32,5 +32,15 @@ export function forecastDrill(
   {plan, afterMs}: Watched,
 ): Rehearsal {
   const faults = timedActions([plan.fault], config.nodes);
-  return rehearse({config, faults, runMs: plan.forMs + afterMs, standing: standingOf(view)});
+  const runMs = plan.forMs + afterMs;
+  const rehearsal = rehearse({config, faults, runMs, standing: standingOf(view)});
+  if (plan.fault.option !== 'panic') return rehearsal;
+  // After a panic, a service is down for the usual time of its takeover. The successor has measured
+  // the devices on which that time depends, whereas the simulation only assumes their speed.
+  const services = rehearsal.services.map((one) => {
+    const {owner, forecast} = view.services.find(({name}) => name === one.service) ?? {};
+    const isTakenOver = owner === plan.dark && one.after.length > 0;
+    return isTakenOver && forecast !== undefined ? {...one, downMs: forecast.usualMs} : one;
+  });
+  return {...rehearsal, services};
 }

@@ -119,6 +119,10 @@ export class Poller {
     if (view !== null) {
       this.#runs.set(node, runningOn(node, view));
       this.#alive.set(node, aliveBy(view));
+      // A fenced node can no longer report that its services have ended.
+      for (const {name, state, fence} of view.nodes) {
+        if (state === 'dead' && fence?.state === 'confirmed') this.#runs.set(name, new Map());
+      }
     } else if (node === this.#dark) this.#runs.set(node, new Map());
     for (const service of this.#services) this.#turn(service, atMs);
     if (!this.#isCalm()) this.#calmSinceMs = Infinity;

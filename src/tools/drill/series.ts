@@ -81,7 +81,8 @@ function trialsOf(config: ClusterConfig, view: DaemonView): readonly Trial[] {
  */
 function illness(view: DaemonView): string | null {
   const {level, text} = headline(view, null);
-  return level === 'OK' || level === 'UNPROTECTED' ? null : `${level} - ${text}`;
+  const isDamped = view.takeover.damping !== undefined;
+  return level === 'OK' || (level === 'UNPROTECTED' && !isDamped) ? null : `${level} - ${text}`;
 }
 
 interface Preview {

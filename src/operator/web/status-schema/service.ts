@@ -59,6 +59,17 @@ export const service = withKeysOf<StatusJson['services'][string]>()(
       'A number that increases with each start of the service, even on the same node, like ' +
         'a term in Raft.',
     ],
+    forecast: [
+      keys({
+        by: [text, 'The node that would take the service over, which has made this forecast.'],
+        source: [text, 'The mechanism that would permit the takeover, such as `fencing`.'],
+        usualMs: [ms, 'The typical time from a hang of the active node until the start begins.'],
+        worstMs: [ms, 'The longest time from the failure until the start begins.'],
+        dampedMs: [ms, 'The time for which `damping` still applies, or 0. Both times include it.'],
+      }).exactOptional(),
+      'How long a takeover would take. Absent if no node would take the service over, or if that ' +
+        'node has announced no forecast.',
+    ],
     orchestrate: [
       z.enum(['ha', 'start', 'no']),
       'The configured value of `orchestrate`. With `ha`, the service starts and fails over ' +

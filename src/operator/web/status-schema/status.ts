@@ -69,7 +69,7 @@ const takeover = of<TakeoverView>()(
         leftMs: [ms, 'The remaining delay, which is included in `worstMs`.'],
       }).exactOptional(),
       'Present only if `damping`, the minimum time between repeated takeovers or fencings, ' +
-        'would delay an action of this node.',
+        'would delay the node that takes over.',
     ],
   }),
 ).meta({id: 'Takeover'});
