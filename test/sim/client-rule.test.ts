@@ -1,4 +1,7 @@
-/** Rule L23 requires a takeover from a node that is entitled to it, and from no other. */
+/**
+ * Rule L23 requires a takeover from a node that is entitled to it, and from no other. Rule L24
+ * requires that the status agrees with the clients.
+ */
 
 import {expect, it} from 'vitest';
 import {step as engineStep} from '../../src/engine/index.ts';
@@ -82,4 +85,16 @@ it('counts the downtime before a takeover as judged', () => {
   const {judgedMs} = play(`cluster; service web; ${settled}; crash node1; run 90s`, engineStep);
   expect(judgedMs).toBeGreaterThanOrEqual(7_000);
   expect(judgedMs).toBeLessThanOrEqual(10_000);
+});
+
+/** An engine that keeps the last result of its probes once the service has started. */
+const blind: StepFunction = (engine, input, nowMs) => {
+  const isIgnored = input.type === 'probe-result' && nowMs > lossMs - 5_000;
+  return engineStep(engine, isIgnored ? {type: 'tick'} : input, nowMs);
+};
+
+it('notices a status that says OK although the service has crashed', () => {
+  const text = `cluster; service web monitor=2s; ${settled}; die node1 web; run 90s`;
+  expect(play(text, engineStep).broken).toBeNull();
+  expect(play(text, blind).broken).toBe('L24');
 });

@@ -46,4 +46,8 @@ export const duties: readonly Need[] = [
     exception: 'The node or the cluster is frozen',
     scenario: `${tracked}; ha node1 freeze --node; ${unreachable}`,
   },
+  {
+    exception: 'The service is not monitored',
+    scenario: `cluster; service web monitor=0ms; ${up}; die node1 web; run 60s`,
+  },
 ];

@@ -9,9 +9,7 @@
  */
 
 import type {ServiceConfig} from '../../../config/types.ts';
-import type {Machine} from '../machine.ts';
 import type {Observer} from '../observer.ts';
-import type {World} from '../world.ts';
 import {isAble, isWanted} from './ability.ts';
 import type {Contact} from './contact.ts';
 import {downtimeKinds, noteDowntime, type DowntimeKind} from './coverage.ts';
@@ -22,6 +20,7 @@ import type {History} from './history.ts';
 import type {Ledger} from './ledger.ts';
 import {limitOf} from './promise.ts';
 import {isExcused, type Excuse} from './rule.ts';
+import {servers} from './served.ts';
 
 export const unserved: readonly Excuse<Candidate>[] = [cloned, oldFiles];
 
@@ -51,7 +50,7 @@ export class Downtime implements Observer {
     this.#data.inspect();
     const limitsMs = new Map<string, number>();
     const open = world.config.services
-      .filter((service) => service.flex === undefined && !isServed(world, service))
+      .filter((service) => service.flex === undefined && servers(world, service).length === 0)
       .flatMap((service) => this.#dutiesFor(service, limitsMs));
     this.#limitsMs = limitsMs;
     return open;
@@ -88,23 +87,6 @@ export class Downtime implements Observer {
     const text = complaint(candidate, situation, limitMs);
     return {rule: 'L23', node, service: service.name, text, situation, limitMs};
   }
-}
-
-/** True if a machine has all resources of the service up that a client needs. */
-function isServed(world: World, service: ServiceConfig): boolean {
-  return world.machines.some((machine) => servesOn(machine, service));
-}
-
-function servesOn(machine: Machine, {name, resources}: ServiceConfig): boolean {
-  const actual = machine.resourcesOf(name);
-  const isNeeded = (index: number): boolean =>
-    resources[index]?.optional !== true && resources[index]?.disabled !== true;
-  return (
-    machine.isActive(name) &&
-    actual.every(
-      ({up, isFrozen, behaviour}, at) => (up && !isFrozen) || behaviour.isStandby || !isNeeded(at),
-    )
-  );
 }
 
 function complaint({ledger, node, service}: Candidate, situation: string, limitMs: number): string {

@@ -52,6 +52,7 @@ import {BySite, unordered} from './by-site.ts';
 import {SingleEffect, type Witnesses} from './single-effect.ts';
 import {StopOrder} from './stop-order.ts';
 import {unresolved} from './suspect.ts';
+import {unchecked, watchStatus} from './true-status.ts';
 import {checksOfCopies, untraced, unwritten} from './writes.ts';
 
 export {isSameDefect} from './rule.ts';
@@ -105,6 +106,7 @@ export const excusesOf: Readonly<Record<RuleId, readonly object[]>> = {
   L21: [],
   L22: [],
   L23: unserved,
+  L24: unchecked,
   X1: [],
   X2: [],
   X3: [],
@@ -148,8 +150,8 @@ export function createChecks(world: World, {hasAlerts = false} = {}): Checks {
   ];
   const history = new History(world, contact);
   const downtime = new Downtime(ledger, contact, history);
-  const open = () => [downtime, ...timed].flatMap((one) => one.duties());
-  watchDuties(world, open, report);
+  watchDuties(world, () => [downtime, ...timed].flatMap((one) => one.duties()), report);
+  watchStatus(ledger, report);
   return {
     observers: [
       ledger,

@@ -46,6 +46,7 @@ export type RuleId =
   | 'L21'
   | 'L22'
   | 'L23'
+  | 'L24'
   | 'X1'
   | 'X2'
   | 'X3';

@@ -28,6 +28,7 @@ import {checkRecovery} from './recovery.ts';
 import {Restless} from './restless.ts';
 import {isExcused, type Excuse, type Report} from './rule.ts';
 import {SingleEffect} from './single-effect.ts';
+import {watchStatus} from './true-status.ts';
 
 /** The longest pause before a start is repeated, and the damping of takeovers. */
 const patienceMs = 15 * 60_000;
@@ -89,6 +90,7 @@ export function checksOfCopies(world: World, replication: Replication, report: R
   const history = new History(world, contact);
   const downtime = new Downtime(ledger, contact, history);
   watchDuties(world, () => downtime.duties(), report);
+  watchStatus(ledger, report);
   const more = [contact, history, downtime, new Restless(world, report), new Media(world, report)];
   return {
     observers: [...Object.values(witnesses), once, ...more, orders, writes],

@@ -1,0 +1,120 @@
+/**
+ * Checks rule L24: the status does not contradict the clients for longer than the service's check
+ * interval and its timeout. A node may say that it does not know, because that contradicts nobody.
+ */
+
+import type {NodeName, ServiceName} from '../../../base/common/ids.ts';
+import type {ServiceConfig} from '../../../config/types.ts';
+import {view} from '../../../engine/index.ts';
+import {headline} from '../../../operator/status/headline.ts';
+import {isRunning} from '../../../operator/status/model.ts';
+import {servingOf} from '../../../operator/status/serving.ts';
+import type {DaemonView} from '../../../operator/control/daemon-view.ts';
+import type {Daemon} from '../daemon.ts';
+import type {Resource} from '../resource.ts';
+import type {World} from '../world.ts';
+import {noteJudged} from './coverage.ts';
+import {checkEveryMs, cloned} from './duties.ts';
+import type {Ledger} from './ledger.ts';
+import {isExcused, type Excuse, type Report} from './rule.ts';
+import {servers} from './served.ts';
+
+/**
+ * What the clients get. It is `unclear` while a start or stop script is running, and while the
+ * resources are up but the storage, the network or a health check is faulty.
+ */
+type Truth = 'served' | 'unserved' | 'unclear';
+
+/** A status that stays under inspection is read again at this interval, which saves time. */
+const rereadMs = 20_000;
+
+export const unchecked: readonly Excuse<{
+  readonly ledger: Ledger;
+  readonly service: ServiceConfig;
+}>[] = [
+  cloned,
+  {
+    when: 'The service is not monitored, or one of its resources has no probe.',
+    covers: ({service: {monitorMs, resources}}) =>
+      monitorMs === 0 || resources.some((one) => one.type === 'script' && one.probe === 'none'),
+  },
+];
+
+interface Period {
+  readonly truth: Truth;
+  /** The daemons that were running without a pause when the period began. */
+  readonly daemons: readonly (Daemon | null)[];
+  dueMs: number;
+}
+
+/** Compares each node's status with what the clients have got for at least the permitted lag. */
+export function watchStatus(ledger: Ledger, report: Report): void {
+  const {world} = ledger;
+  const periods = new Map<ServiceName, Period>();
+  const judge = (nodes: readonly NodeName[], service: ServiceName, truth: Truth): void => {
+    for (const node of nodes) {
+      noteJudged('L24');
+      const text = contradiction(world, node, service, truth);
+      if (text !== null) report({rule: 'L24', node, service, text});
+    }
+  };
+  const inspect = (): void => {
+    const nowMs = world.clock.nowMs();
+    const daemons = world.nodes
+      .map((node) => world.daemon(node))
+      .map((one) => (one?.paused === false ? one : null));
+    for (const service of world.config.services) {
+      const truth = truthOf(world, service);
+      const period = periods.get(service.name);
+      if (period?.truth !== truth || period.daemons.some((one, at) => one !== daemons[at])) {
+        periods.set(service.name, {truth, daemons, dueMs: nowMs + lagMs(world, service)});
+      } else if (nowMs >= period.dueMs && truth !== 'unclear') {
+        period.dueMs = nowMs + rereadMs;
+        const awake = world.nodes.filter((_, at) => daemons[at] !== null);
+        if (!isExcused(unchecked, {ledger, service})) judge(awake, service.name, truth);
+      }
+    }
+    world.clock.at(nowMs + checkEveryMs, inspect);
+  };
+  world.clock.at(checkEveryMs, inspect);
+}
+
+/** One check with its timeout, and the time in which a peer hears of its result or misses it. */
+function lagMs({config}: World, {monitorMs, resources}: ServiceConfig): number {
+  const timeoutMs = Math.max(...resources.map(({probeMs}) => probeMs));
+  return Math.max(monitorMs + timeoutMs + 2 * config.timing.beatMs, config.timing.deadMs);
+}
+
+function truthOf(world: World, service: ServiceConfig): Truth {
+  const serving = servers(world, service);
+  const isChanging = world.machines.some((machine) =>
+    machine.resourcesOf(service.name).some((one) => one.running('start') + one.running('stop') > 0),
+  );
+  if (isChanging) return 'unclear';
+  if (serving.length === 0) return 'unserved';
+  const isSound = (one: Resource): boolean => !one.isBlocked && one.behaviour.probe === 'ok';
+  const isClear = serving.every(
+    (one) => one.hasClients && one.hasPing && one.resourcesOf(service.name).every(isSound),
+  );
+  return isClear ? 'served' : 'unclear';
+}
+
+/** Returns how the node's status contradicts the clients, or null if it does not. */
+function contradiction(
+  world: World,
+  node: NodeName,
+  name: ServiceName,
+  truth: Truth,
+): string | null {
+  const {engine} = world.daemon(node)!;
+  // A later time would advance the engine's clock.
+  const status = view(engine, engine.nowMs) as DaemonView;
+  const service = status.services.find((one) => one.name === name);
+  if (service === undefined) return null;
+  const {word} = servingOf(status, service);
+  if (truth === 'served')
+    return word === 'no' ? 'the status says that the service is down, but it serves' : null;
+  if (word === 'yes') return 'the status says that the service serves, but it serves nowhere';
+  const isOk = service.instances.some(isRunning) && headline(status, null).level === 'OK';
+  return isOk ? 'the first line says OK, but the service serves nowhere' : null;
+}
