@@ -165,9 +165,8 @@ function dispatchInput(engine: Engine, input: Input): void {
     case 'fence-result':
       return onFenceReport(engine, input);
     case 'power':
-      return onPower(engine, input);
     case 'pinged':
-      return onPinged(engine, input);
+      return input.type === 'power' ? onPower(engine, input) : onPinged(engine, input);
     case 'interfaces':
     case 'load':
     case 'local-time':

@@ -33,9 +33,18 @@ test.each([
 test('a fenced node no longer counts as running its services', async () => {
   const viewOf = (instance: ReturnType<typeof own>): ReturnType<typeof healthy> =>
     healthy({services: [service('web', {instances: [instance]})]});
-  const fence = {state: 'confirmed', levels: 1, detail: '', lied: false, seenOn: true, ageMs: 0} as const;
+  const fence = {
+    state: 'confirmed',
+    levels: 1,
+    detail: '',
+    lied: false,
+    seenOn: true,
+    ageMs: 0,
+  } as const;
   const taken = viewOf(other('STARTED'));
-  const nodes = taken.nodes.map((one) => (one.name === node1 ? {...one, state: 'dead' as const, fence} : one));
+  const nodes = taken.nodes.map((one) =>
+    one.name === node1 ? {...one, state: 'dead' as const, fence} : one,
+  );
   let hasBegun = false;
   let latest: readonly string[] = [];
   const poller = new Poller(
