@@ -38,9 +38,7 @@ export function noteHealth(engine: Engine, service: ServiceRuntime, probe: Servi
   // new fault is only a note.
   const mayBeMoved = locateFrozenService(engine, service, probe);
   service.faults = probe.resources.flatMap((last) => {
-    const overdue = service.checks.get(last.rid)?.overdue;
-    const seen: ResourceProbe =
-      overdue === undefined ? last : {...last, state: 'unknown', detail: overdue};
+    const seen = withOverdueCheck(service, last);
     const kind = kindOf(service, seen) ?? strayKind(engine, service, seen);
     if (kind === null) return [];
     const {rid, removal} = seen;
@@ -68,6 +66,19 @@ export function onCheckOverdue(engine: Engine, {service: name, rid, detail}: Ove
   if (service?.probe == null || known === undefined || !isRunning(service)) return;
   service.checks.set(rid, {...known, overdue: detail});
   noteHealth(engine, service, service.probe);
+}
+
+/**
+ * Amends a resource's last result if its current check has timed out. Such a timeout counts as an
+ * outage if it would have reached `check_failures` on an idle machine, and is otherwise
+ * inconclusive.
+ */
+function withOverdueCheck(service: ServiceRuntime, last: ResourceProbe): ResourceProbe {
+  const {overdue, failures = 0} = service.checks.get(last.rid) ?? {};
+  if (overdue === undefined) return last;
+  if (failures + 1 < policyFor(service, last.rid).failures)
+    return {...last, state: 'unknown', detail: overdue};
+  return {...last, unserved: `${overdue}; the machine is busy, so the check is being repeated`};
 }
 
 /**

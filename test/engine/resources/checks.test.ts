@@ -317,6 +317,7 @@ describe('a timeout on a busy machine', () => {
       expect(isUnwell()).toBe(true);
       node.run(100);
     }
+    expect(node.desk.alarms()).toContain('NOT_SERVING');
     expect(node.done).toEqual([]);
 
     const starved = Object.assign(new Node(shape), {isBusy: true});
@@ -325,6 +326,7 @@ describe('a timeout on a busy machine', () => {
     starved.run(1_000);
     const [own] = view(starved.desk.engine, starved.desk.nowMs).services[0]!.instances;
     expect(own!.isUnwell).toBeUndefined();
+    expect(starved.desk.alarms()).not.toContain('NOT_SERVING');
   });
 });
 

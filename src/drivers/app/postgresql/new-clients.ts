@@ -22,7 +22,7 @@ import {knock} from './session.ts';
 /** The interval between connection tests, each of which makes the postmaster fork a process. */
 const testMs = 5_000;
 /** The interval between trials. The tests in between are knocks. */
-const trialMs = 10_000;
+const trialMs = {primary: 10_000, standby: 30_000} as const;
 /**
  * If the server does not admit the trial, it logs an error each time. Local logins then take its
  * place, and the trial is repeated after pauses that double up to `retryMsMax`.
@@ -50,7 +50,7 @@ export async function checkNewClients(
   const nowMs = performance.now();
   const test = (memory.connectionTest ??= {
     dueMs: nowMs + testMs,
-    loginDueMs: nowMs + trialMs,
+    loginDueMs: nowMs + trialMs.primary,
     trialFromMs: nowMs,
     failedTrials: 0,
     rules: own.rules,
@@ -97,7 +97,8 @@ async function testCheaply(
     test.trialFromMs = nowMs + backoff(localLoginMs, test.failedTrials, retryMsMax);
     test.failedTrials += 1;
   }
-  test.loginDueMs = nowMs + (nowMs >= test.trialFromMs ? trialMs : localLoginMs);
+  const pauseMs = own.writes ? trialMs.primary : trialMs.standby;
+  test.loginDueMs = nowMs + (nowMs >= test.trialFromMs ? pauseMs : localLoginMs);
 }
 
 /** Logs in as the superuser on a new connection, and records or throws the result. */

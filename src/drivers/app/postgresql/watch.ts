@@ -56,8 +56,6 @@ export function watchPrimary(server: Server, here: Postmaster): void {
  */
 async function pollOnce(server: Server, here: Postmaster): Promise<boolean> {
   const {run} = server.memory;
-  // The open connection keeps answering while the postmaster is stopped.
-  if ((await system.processes.factsOf(here.pid))?.state === 'T') requestProbe(server);
   const own = await localPgStatus(server, here);
   if (!own.writes) return false;
   const isFull = own.isFull === true;
@@ -96,6 +94,15 @@ function requestProbe({host, resource, context, memory}: Server): void {
 }
 
 /**
+ * Returns false if the postmaster has exited or a signal has stopped it, because the open
+ * connection shows neither. Only the instance's probe pays for reading the state of the process.
+ */
+async function isRunnable({resource}: Server, pid: number): Promise<boolean> {
+  if (!isThere(pid)) return false;
+  return resource.part === 'primary' || (await system.processes.factsOf(pid))?.state !== 'T';
+}
+
+/**
  * Runs `probe`, or reuses its last outcome if that was healthy and the polling has just seen the
  * same status.
  */
@@ -116,7 +123,8 @@ export async function probeOrReuse(
     // null, and the probe runs and measures that time.
     const none = Promise.resolve(null);
     const seen = isFresh ? await Promise.race([run.look!.seen, none]).catch(() => null) : null;
-    if (seen === last.look && run.watch && isThere(run.watch.pid)) return last.outcome;
+    const isSame = seen === last.look && run.watch && (await isRunnable(server, run.watch.pid));
+    if (isSame) return last.outcome;
   }
   outcomes.delete(resource.rid);
   // The empty key stands for the local server. The cache returns the same object for as long as the
