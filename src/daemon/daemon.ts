@@ -340,6 +340,12 @@ export class Daemon {
       registry: this.#services.registry,
       give: (input) => this.#loop.give(input),
       news: this.#services.news.copies,
+      readClocks: () => ({
+        ...this.#setup.clocks(),
+        incarnation: this.#setup.prepared.facts.incarnation,
+      }),
+      noteClock: (cause, data) => this.#note(cause, data, 'clock'),
+      journalSeq: () => this.#setup.prepared.journal.lastSeq,
       taskAlarms: () => this.#tasks.alarms(),
       recheck: (service) => this.#requests.probe(service, 'sync'),
       look: (service) => this.#services.runner.probe(this.#services.known.asStarted(service)),

@@ -21,6 +21,8 @@ export interface ReachRuntime {
    * as the connection returns, whereas `reported` can stay `unreachable` for some time after that.
    */
   isUnreachableNow: boolean;
+  /** When `isUnreachableNow` last became false. Undefined while it is true, or if it never was. */
+  endedMs?: number | undefined;
   /**
    * True if clients cannot reach this node specifically because a network interface has failed, as
    * opposed to unanswered pings, for example.

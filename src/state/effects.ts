@@ -264,6 +264,7 @@ export interface RecordEntry {
     | 'peer'
     | 'link'
     | 'stall'
+    | 'clock'
     | 'clients'
     | 'config'
     | 'daemon'

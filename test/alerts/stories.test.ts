@@ -127,6 +127,18 @@ test('a takeover is told once, in the sentence of the history', async () => {
   expect(await story.play(2, ...restart('node2'))).toEqual([]);
 });
 
+test('an outage that no node could report is told once afterwards', async () => {
+  const story = new Story();
+  await story.play(1, 'crash node1', 'crash node2');
+  expect(await story.play(1, 'boot node1', 'boot node2')).toEqual(['event OUTAGE web']);
+});
+
+test('a service that no takeover will start is told without waiting for one', async () => {
+  const story = new Story('db takeover=manual');
+  const told = await story.play(0.75, 'crash node1');
+  expect(told.filter((line) => /DOWN|NOT_KNOWN/.test(line))).toEqual(['problem DOWN db']);
+});
+
 test('a switch is not told, but the move after a failed resource is', async () => {
   const story = new Story();
   expect(await story.play(1, 'ha node1 switch web --to node2')).toEqual([]);

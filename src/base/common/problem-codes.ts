@@ -34,6 +34,7 @@ export const alarms = {
   ARBITER_FAILED: {severity: 'warning', reason: 'arbiter-lost', about: 'cluster', ends: 'arbiter'},
   CLAIMED_TWICE: {severity: 'critical', reason: 'claimed-twice', about: 'cluster'},
   CLIENTS_CUT_OFF: {severity: 'critical', reason: 'clients-cut-off', ends: 'run'},
+  CLOCKS_DIFFER: {severity: 'warning', level: 'OK', about: 'pair', ends: 'peer'},
   COMMITS_WAITING: {severity: 'critical', reason: 'commits-waiting', ends: 'run'},
   CONFIG_FORMER: {severity: 'warning'},
   CONFIG_PENDING: {severity: 'warning', about: 'cluster'},

@@ -128,6 +128,8 @@ export const reasons = {
   'clients-woken':
     'the clients that were connected to the former node were sent a packet that ends their wait',
   'clients-not-woken': 'some clients of the former node may wait until their own timeout',
+  'clock-stepped': "this node's wall clock was set to another time",
+  'clocks-compared': "this node has measured the offset of another node's clock, for the history",
   'drill': 'this fault is part of a drill',
   'config-proposed': 'a new configuration waits for the other nodes; the old one stays in force',
   'config-refused': 'the new configuration was refused; the daemon continues with the old one',

@@ -3,7 +3,8 @@
 import type {DaemonView} from '../../operator/control/daemon-view.ts';
 import {exitCodes} from '../../base/common/exit-codes.ts';
 import type {NodeName} from '../../base/common/ids.ts';
-import {byTime, isEventRecord, type EventRecord} from '../../operator/status/events.ts';
+import {isEventRecord, type EventRecord} from '../../operator/status/events.ts';
+import {onOneClock} from '../../operator/status/history/one-clock.ts';
 import {isPresent} from '../../operator/status/model.ts';
 import {ask, type AskOptions} from '../ask-daemon/ask.ts';
 import type {Invocation} from '../command-line/invocation.ts';
@@ -18,6 +19,7 @@ export class Journals {
   readonly #invocation: Invocation;
   readonly #signal: AbortSignal;
   readonly #records = new Map<string, readonly EventRecord[]>();
+  #merged: readonly EventRecord[] = [];
   #isOld = true;
   #readMs = -Infinity;
 
@@ -38,7 +40,7 @@ export class Journals {
    * All known records, ordered by time. If a node does not answer, its last known records are kept.
    */
   get records(): readonly EventRecord[] {
-    return byTime([...this.#records.values()].flat());
+    return this.#merged;
   }
 
   /**
@@ -55,7 +57,9 @@ export class Journals {
       present.map(async ({name}) => {
         const wish = {node: name === own ? null : name, limit: recordsMax};
         const found = await askJournal(this.#invocation, wish, {signal: this.#signal});
-        if (found !== null && found.length > 0) this.#records.set(name, found);
+        if (found === null || found.length === 0) return;
+        this.#records.set(name, found);
+        this.#merged = onOneClock([...this.#records.values()].flat(), own);
       }),
     );
   }

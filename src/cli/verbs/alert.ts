@@ -8,7 +8,7 @@ import {hostname} from 'node:os';
 import {bookPath, readBook} from '../../operator/alerts/io/book-file.ts';
 import {deliver} from '../../operator/alerts/io/deliver.ts';
 import {askForTest} from '../../operator/alerts/io/test-socket.ts';
-import {lastedMs, type Entry, type Telling} from '../../operator/alerts/book.ts';
+import {isEvent, lastedMs, type Entry, type Telling} from '../../operator/alerts/book.ts';
 import type {Message} from '../../operator/alerts/message.ts';
 import type {AlertConfig} from '../../config/options/alert.ts';
 import {formatAge} from '../../base/common/duration.ts';
@@ -137,7 +137,7 @@ function jsonOf({id, cause, sinceMs, goneMs, overMs, tellings}: Entry): unknown 
   const {severity, kind, service, node, sentence} = cause;
   const alerts = Object.entries(tellings).map(([name, telling]) => ({
     alert: name,
-    told: telling.said === 'nothing' ? null : kind === 'MOVED' ? 'event' : telling.said,
+    told: telling.said === 'nothing' ? null : isEvent({cause}) ? 'event' : telling.said,
     by: telling.by,
     at: telling.by === null ? null : time(telling.atMs),
     failedTries: telling.tries,
@@ -151,7 +151,7 @@ function linesOf(entry: Entry, nowMs: number): readonly string[] {
   const {cause, sinceMs, overMs, tellings} = entry;
   const end = overMs === null ? 'ongoing' : `over after ${formatAge(lastedMs(entry, overMs))}`;
   const told = Object.entries(tellings).map(([name, telling]) =>
-    tellingLine(name, telling, nowMs, cause.kind === 'MOVED'),
+    tellingLine(name, telling, nowMs, isEvent(entry)),
   );
   return [
     printable(`${time(sinceMs)} ${cause.severity}, ${end}: ${cause.sentence}`),

@@ -6,7 +6,8 @@
 import {exitCodes} from '../../base/common/exit-codes.ts';
 import type {ServiceName} from '../../base/common/ids.ts';
 import {limits} from '../../base/common/limit-table.ts';
-import {byTime, eventLine, isEventRecord, type EventRecord} from '../../operator/status/events.ts';
+import {onOneClock} from '../../operator/status/history/one-clock.ts';
+import {eventLine, isEventRecord, type EventRecord} from '../../operator/status/events.ts';
 import {presentOf} from '../../operator/status/history/lanes.ts';
 import {storyLines} from '../../operator/status/history/story.ts';
 import {isPresent} from '../../operator/status/model.ts';
@@ -83,7 +84,10 @@ async function tellStory(invocation: Invocation, service: string, limit: number)
     }),
   );
   const mute = view.nodes.filter((_, index) => journals[index] === null).map(({name}) => name);
-  const records = byTime(journals.flatMap((journal) => journal ?? []));
+  const records = onOneClock(
+    journals.flatMap((journal) => journal ?? []),
+    view.node,
+  );
   printLines(
     invocation.world,
     storyLines(service, {records, present: presentOf(view), mute}, limit),

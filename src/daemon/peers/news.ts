@@ -2,7 +2,8 @@
  * What the nodes tell each other over TCP, once a minute and after each change:
  * - the alarms about services, so that each appears in the status of every node;
  * - the orders at work, so that no node offers a command against one;
- * - the host id, which is checked before a ZFS pool is imported.
+ * - the host id, which is checked before a ZFS pool is imported;
+ * - the time, so that the history can correct for the offset between the clocks.
  */
 
 import {exitCodes} from '../../base/common/exit-codes.ts';
@@ -30,6 +31,7 @@ import type {Input} from '../../state/inputs.ts';
 import type {AlarmView} from '../../state/view.ts';
 import type {Work} from '../../state/work.ts';
 import {askPeer, dataOf, type PeerPorts} from './ask-peer.ts';
+import {PeerClocks, type ClockPorts, type ClockReading} from './clocks.ts';
 import type {KnownHostIds} from './host-ids.ts';
 import {Poller} from './poller.ts';
 
@@ -43,6 +45,8 @@ interface News {
   readonly sum: string;
   /** Undefined if the node has no ZFS pool. */
   readonly hostId: HostId | undefined;
+  /** Undefined from release 0.5. */
+  readonly clocks?: ClockReading | undefined;
   readonly alarms: readonly ToldAlarm[];
   readonly work: readonly (Omit<Work, 'ageMs' | 'node'> & {readonly sinceMs: number})[];
 }
@@ -53,9 +57,8 @@ export interface Reported {
   readonly work: readonly Work[];
 }
 
-export interface NewsPorts extends PeerPorts {
+export interface NewsPorts extends PeerPorts, ClockPorts {
   readonly config: () => ClusterConfig;
-  readonly wallMs: () => number;
   /** Returns the alarms of this node. */
   readonly alarms: () => readonly AlarmView[];
   readonly work: () => readonly Work[];
@@ -66,6 +69,8 @@ export interface NewsPorts extends PeerPorts {
 }
 
 const askMs = 5_000;
+/** How often the wall clock is checked for a step, ms. */
+const stepCheckMs = 5_000;
 /** Maximum number of alarms that a node sends or accepts. */
 const alarmsMax = 50;
 const textCharsMax = 1_000;
@@ -91,6 +96,7 @@ const order = object({
 const news = object({
   sum: or(anyText, ''),
   hostId: readHostId,
+  clocks: or(object({incarnation: number, nowMs: number, wallMs: number}), undefined),
   alarms: or(fitting(alarm, alarmsMax), []),
   work: or(fitting(order, alarmsMax), []),
 });
@@ -98,24 +104,32 @@ const news = object({
 export class PeerNews {
   readonly #ports: NewsPorts;
   readonly #poller = new Poller('asking the other nodes for news', () => this.#askAll());
-  /** The last answer of each node, also of a silent one. */
-  readonly #known = new Map<NodeName, News>();
+  /**
+   * The last answer of each node, also of a silent one. `aheadMs` is how far that node's wall clock
+   * was ahead of this daemon's monotonic clock.
+   */
+  readonly #known = new Map<NodeName, News & {readonly aheadMs: number}>();
   /** The nodes that have answered the last request. */
   readonly #answering = new Set<NodeName>();
+  readonly #clocks: PeerClocks;
+  #stepTimer: NodeJS.Timeout | undefined;
   #own: News | null = null;
   #isComparing = false;
 
   /** Does not ask yet. Call `poll` for the first round. */
   constructor(ports: NewsPorts) {
     this.#ports = ports;
+    this.#clocks = new PeerClocks(ports);
   }
 
   async own(): Promise<News> {
     const {config, node} = this.#ports;
     const hostId = poolsOn(config(), node).length > 0 ? await hostIdHere() : undefined;
     const now = this.#now();
-    const sum = digestText(JSON.stringify([hostId, printOf(now)]));
-    this.#own = {sum, hostId, ...now};
+    const clocks = this.#ports.readClocks();
+    const ofClocks = [clocks.incarnation, this.#clocks.steps];
+    const sum = digestText(JSON.stringify([hostId, ofClocks, printOf(now)]));
+    this.#own = {sum, hostId, clocks, ...now};
     return this.#own;
   }
 
@@ -126,6 +140,10 @@ export class PeerNews {
   }
 
   poll(): void {
+    const check = (): void => {
+      if (this.#clocks.checkForStep()) this.#poller.soon();
+    };
+    this.#stepTimer ??= setInterval(() => apart('checking the clock', check), stepCheckMs).unref();
     this.#poller.soon();
   }
 
@@ -154,27 +172,30 @@ export class PeerNews {
 
   /** A node that does not answer is left out, because its current alarms are unknown. */
   reported(): Reported {
-    const wallMs = this.#ports.wallMs();
+    const {nowMs} = this.#ports.readClocks();
     const known = [...this.#known].filter(([node]) => this.#answering.has(node));
     const aged = <One extends {readonly sinceMs: number}>(pick: (news: News) => readonly One[]) =>
       known.flatMap(([node, told]) =>
         pick(told).map(({sinceMs, ...one}) => ({
           ...one,
           node,
-          ageMs: Math.max(0, wallMs - sinceMs),
+          ageMs: Math.max(0, nowMs + told.aheadMs - sinceMs),
         })),
       );
     const work = [...this.#ports.work(), ...aged((told) => told.work)];
-    const alarms = aged((told) => told.alarms);
-    return {alarms: alarms.map((one) => ({...one, text: saidBy(one.node, one.text)})), work};
+    const alarms = aged((told) => told.alarms).map((one) => {
+      return {...one, text: saidBy(one.node, one.text)};
+    });
+    return {alarms: [...alarms, ...this.#clocks.alarms(this.#answering)], work};
   }
 
   close(): Promise<void> {
+    clearInterval(this.#stepTimer);
     return this.#poller.close();
   }
 
   #now(): Pick<News, 'alarms' | 'work'> {
-    const wallMs = this.#ports.wallMs();
+    const {wallMs} = this.#ports.readClocks();
     const dated = <One extends {readonly ageMs: number}>(all: readonly One[]) =>
       all.slice(0, alarmsMax).map(({ageMs, ...one}) => ({...one, sinceMs: wallMs - ageMs}));
     const isTold = ({service, code}: AlarmView) => service !== undefined && !derived.includes(code);
@@ -189,7 +210,8 @@ export class PeerNews {
     this.#ports.changed();
   }
 
-  async #ask(node: NodeName, sum: string): Promise<void> {
+  async #ask(node: NodeName, sum: string, isRepeated = false): Promise<void> {
+    const askedMs = this.#ports.readClocks().nowMs;
     // Read first, so that the answer of an old daemon is never held against its successor.
     const life = this.#ports.lifeOf(node);
     const question = {op: 'node-news', seen: sum} as const;
@@ -198,8 +220,13 @@ export class PeerNews {
     if (answer.exit === exitCodes.usage) this.#ports.give({type: 'too-old', node, life});
     const told = readOrNull(news, dataOf(answer));
     if (told === null) return void this.#answering.delete(node);
-    this.#known.set(node, told);
+    const {nowMs, wallMs} = this.#ports.readClocks();
+    this.#known.set(node, {...told, aheadMs: (told.clocks?.wallMs ?? wallMs) - nowMs});
     this.#answering.add(node);
+    const isTooSlow =
+      told.clocks !== undefined && !this.#clocks.compare(node, told.clocks, askedMs);
+    // The first request may have had to open the connection, so a second one is usually faster.
+    if (isTooSlow && !isRepeated) await this.#ask(node, sum, true);
   }
 }
 

@@ -57,7 +57,7 @@ export interface ReloadPorts {
   readonly note: (
     cause: Cause,
     data?: Readonly<Record<string, unknown>>,
-    kind?: 'config' | 'alarm',
+    kind?: 'config' | 'alarm' | 'clock',
   ) => void;
 }
 

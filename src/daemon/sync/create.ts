@@ -40,6 +40,9 @@ export interface CopiesSetup extends Pick<
   | 'proposed'
   | 'tree'
   | 'give'
+  | 'readClocks'
+  | 'noteClock'
+  | 'journalSeq'
 > {
   readonly options: DaemonOptions;
   readonly log: Log;

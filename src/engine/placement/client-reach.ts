@@ -154,6 +154,8 @@ function applyObservation(engine: Engine, reach: ReachRuntime, seen: Observation
   if (isInterfaceDown && !reach.isInterfaceDown) countInterfaceFailure(engine, reach);
   if (!isInterfaceDown && reach.isInterfaceDown) reach.backMs = nowMs;
   reach.isInterfaceDown = isInterfaceDown;
+  if (isUnreachable) reach.endedMs = undefined;
+  else if (reach.isUnreachableNow) reach.endedMs = nowMs;
   reach.isUnreachableNow = isUnreachable;
   const holdDownLeftMs = reach.backMs + holdDownMs(engine, reach) - nowMs;
   const isHeldDown = seen.word === 'reachable' && holdDownLeftMs > 0;

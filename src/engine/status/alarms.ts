@@ -110,7 +110,10 @@ function logAlarm(
   const faultDetails = raised &&
     isResourceFault &&
     about !== null && {severity, ...failingOf(engine, about)};
-  const data = {code, raised, ...outageDetails, ...faultDetails};
+  // This alarm outlasts the fault, because a recovered interface is not trusted at once.
+  const isHeldDown = !raised && code === 'CLIENTS_CUT_OFF' && about?.reach.endedMs !== undefined;
+  const endDetails = isHeldDown && {endedAgoMs: Math.round(engine.nowMs - about.reach.endedMs)};
+  const data = {code, raised, ...outageDetails, ...faultDetails, ...endDetails};
   record(engine, {kind: 'alarm', service: name ?? null, cause: why, data});
   const level = severity === 'critical' ? 'alarm' : 'warning';
   notice(engine, raised ? level : 'info', about, why);

@@ -135,7 +135,7 @@ export function withoutRefusals(entry: Entry): Entry {
 export const hasSaid = ({tellings}: Entry, word: Telling['said']): boolean =>
   Object.values(tellings).some(({said}) => said === word);
 
-const isTried = ({tellings}: Entry): boolean =>
+export const isTried = ({tellings}: Entry): boolean =>
   Object.values(tellings).some(({said, tries}) => said !== 'nothing' || tries > 0);
 
 /** For how long the fault was really there. */
@@ -150,7 +150,8 @@ export interface Happening {
   readonly endMs: number;
 }
 
-export const isEvent = ({cause}: Entry): boolean => cause.kind === 'MOVED';
+export const isEvent = ({cause}: Pick<Entry, 'cause'>): boolean =>
+  cause.kind === 'MOVED' || cause.kind === 'OUTAGE';
 
 /** Adds the events that the list does not have yet. */
 export function withEvents(

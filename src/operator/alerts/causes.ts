@@ -2,6 +2,8 @@
 
 import type {DaemonView} from '../control/daemon-view.ts';
 import type {FreezeInfo} from '../../state/saved-state.ts';
+import type {InstanceView} from '../../state/view-services.ts';
+import type {ReasonCode} from '../../base/common/reasons.ts';
 import {isHeard} from '../status/history/signs.ts';
 import type {Severity} from '../../base/common/problem-codes.ts';
 import {bySeverity} from '../status/item.ts';
@@ -26,7 +28,10 @@ export interface Cause {
   readonly proof: readonly string[];
   /** Commands that are safe to type, best first. */
   readonly commands: readonly string[];
-  /** The alert is delayed by this many ms, to give the cluster time to correct the fault. */
+  /**
+   * The alert is delayed by this many ms, to give the cluster time to correct the fault. The value
+   * is negative for an outage that may have begun before its first record.
+   */
   readonly graceMs: number;
   /** Set if it only follows from an order, such as a drain, a shutdown, a stop or a freeze. */
   readonly isPlanned?: true | undefined;
@@ -95,10 +100,47 @@ function takeableServices(view: DaemonView): ReadonlySet<string | null> {
   const able = ableNodes(view);
   const takeable = view.services.filter(({instances}) =>
     instances.some(
-      (one) => able.has(one.node) && !isRunning(one) && !isFrozenInstance(one) && !isFailed(one),
+      (one) => able.has(one.node) && !isRunning(one) && !isFrozenInstance(one) && mayStart(one),
     ),
   );
-  return new Set(takeable.map(({name}) => name));
+  const names = new Set(takeable.map(({name}) => name));
+  // A service that waits for a parent or for an affinity comes with the takeover of another one.
+  const followers = view.services.filter(({instances}) =>
+    instances.some(({local}) => /^(?:parent-down|affinity)$/.test(local?.waiting?.reason ?? '')),
+  );
+  const isAnyComing = takeable.some(({instances}) => !instances.some(isRunning));
+  return new Set([...names, ...(isAnyComing ? followers.map(({name}) => name) : [])]);
+}
+
+/** The reasons to wait that are steps of a normal takeover. Any other needs a repair. */
+const takeoverSteps: ReadonlySet<ReasonCode> = new Set([
+  'peer-alive',
+  'peer-runs-it',
+  'peer-silent-briefly',
+  'peer-state-unknown',
+  'fencing',
+  'disk-wait',
+  'arbiter-wait',
+  'quorum-wait',
+  'unacknowledged',
+  'listening',
+  'stalled',
+  'damping',
+  'watchdog-arming',
+  'waiting-for-probe',
+  'waiting-for-command',
+  'better-placed-peer',
+  'hand-over-pending',
+  'parent-first',
+] as const);
+
+/** False if the instance has failed, or waits for something that time alone does not bring. */
+function mayStart(instance: InstanceView): boolean {
+  const {local, readiness} = instance;
+  if (isFailed(instance)) return false;
+  // Another node does not report why it waits, but it reports whether it is ready.
+  if (local === null) return readiness?.word !== 'not-ready' && readiness?.word !== 'behind';
+  return local.waiting === null || takeoverSteps.has(local.waiting.reason);
 }
 
 /** The daemon also freezes by itself, after a fault. */

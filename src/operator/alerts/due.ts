@@ -3,7 +3,7 @@
 import {backoff} from '../../base/common/backoff.ts';
 import type {AlertConfig} from '../../config/options/alert.ts';
 import type {Answer} from './answer.ts';
-import {isEvent, lastedMs, untold, type Entry, type Telling} from './book.ts';
+import {isEvent, isTried, lastedMs, untold, type Entry, type Telling} from './book.ts';
 import {isAtLeast} from './causes.ts';
 
 /** An `event`, such as a move, is told once and has no all-clear. */
@@ -61,8 +61,19 @@ export function allDue(book: readonly Entry[], alert: AlertConfig, turn: Turn): 
   return book.flatMap((entry) => {
     const what = dueNow(entry, alert, turn);
     const leader = leaders.get(entry.cause.key) ?? entry;
-    return what === null || leader !== entry ? [] : [{entry, what}];
+    return what === null || leader !== entry || isToldAsFault(entry, book) ? [] : [{entry, what}];
   });
+}
+
+/** An outage needs no alert afterwards if its service had an alert while the outage lasted. */
+function isToldAsFault({cause, sinceMs, goneMs}: Entry, book: readonly Entry[]): boolean {
+  const overlaps = (fault: Entry): boolean =>
+    fault.sinceMs <= (goneMs ?? Infinity) && (fault.goneMs ?? Infinity) >= sinceMs;
+  const isOfService = (fault: Entry): boolean =>
+    fault.cause.service === cause.service && fault.cause.severity === 'critical';
+  return (
+    cause.kind === 'OUTAGE' && book.some((one) => isOfService(one) && isTried(one) && overlaps(one))
+  );
 }
 
 /**
@@ -99,10 +110,13 @@ function owed(entry: Entry, alert: AlertConfig, turn: Turn): What | null {
     return isLate && unseenMs === null ? 'reminder' : null;
   }
   if (!isWanted(entry, alert) || seenBy !== undefined) return null;
-  if (isEvent(entry)) return isTurnToEnd ? 'event' : null;
+  const neededMs = alert.afterMs + cause.graceMs;
+  if (isEvent(entry)) {
+    const isWorthIt = cause.kind === 'MOVED' || lastedMs(entry, nowMs) >= neededMs;
+    return isTurnToEnd && isWorthIt ? 'event' : null;
+  }
   // No alert is sent for a fault that is gone. If one was tried, the all-clear tells what was.
   if (goneMs !== null) return tries > 0 && isTurnToEnd ? 'clear' : null;
-  const neededMs = alert.afterMs + cause.graceMs;
   if (lastedMs(entry, hiddenMs ?? nowMs) < neededMs) return null;
   // Nobody waits for a node that does not see the fault, once that node had the time to find it.
   const forMs = lastedMs(entry, nowMs);
@@ -115,7 +129,7 @@ function isWanted({cause}: Entry, {severity, services, nodes}: AlertConfig): boo
   // The alert's `services` filter applies only to faults of a service, and its `nodes` filter only
   // to faults of a node. Any other fault passes the filter, and so does a move between nodes.
   const ofService = services === null || cause.service === null;
-  const ofNode = nodes === null || cause.kind === 'MOVED' || cause.node === null;
+  const ofNode = nodes === null || isEvent({cause}) || cause.node === null;
   return (
     (ofService || services.some((name) => name === cause.service)) &&
     (ofNode || nodes.some((name) => name === cause.node))

@@ -1,34 +1,59 @@
-/** Finds the moves that nobody has ordered, in the words of `ha history`. */
+/**
+ * Finds the unplanned outages that are over, in the words of `ha history`. An outage that ended on
+ * another node is an event of the kind MOVED, and any other is one of the kind OUTAGE.
+ */
 
-import {byTime, type EventRecord} from '../status/events.ts';
-import {incidentsOf} from '../status/history/incidents.ts';
+import type {EventRecord} from '../status/events.ts';
+import {incidentsOf, type Outage} from '../status/history/incidents.ts';
+import {onOneClock} from '../status/history/one-clock.ts';
 import type {FoundMoves} from './moves.ts';
 
-/** `journals` are those of the living nodes, with null for one that could not be read. */
+/** Outages of one service that are at most this many ms apart are one outage for its clients. */
+const adjacentMs = 1_000;
+/** An outage whose beginning no node has recorded is assumed to be up to this many ms longer. */
+const unrecordedMs = 86_400_000;
+
+/**
+ * `journals` are those of the living nodes, with null for one that could not be read. The first is
+ * this node's own.
+ */
 export function movesIn(journals: readonly (readonly EventRecord[] | null)[]): FoundMoves {
-  const records = byTime(journals.flatMap((one) => one ?? []));
-  return {moves: unordered(records), isWhole: !journals.includes(null)};
+  const all = journals.flatMap((one) => one ?? []);
+  const records = onOneClock(all, all[0]?.node ?? '');
+  return {moves: unplanned(records), isWhole: !journals.includes(null)};
 }
 
-function unordered(records: readonly EventRecord[]): FoundMoves['moves'] {
-  return incidentsOf(records).flatMap(({isPlanned, isOver, sentence, outages}) =>
-    outages.flatMap(({service, from, to, fromMs, toMs}) => {
-      if (isPlanned || to === null || to === from) return [];
-      // If the clocks of two nodes differ much, only the time of the stop is known.
-      const endMs = toMs ?? fromMs;
+function unplanned(records: readonly EventRecord[]): FoundMoves['moves'] {
+  const incidents = incidentsOf(records).filter(({isPlanned}) => !isPlanned);
+  const outages = incidents.flatMap((one) => one.outages);
+  const beginOf = ({service, fromMs}: Outage): number => {
+    const before = outages.find(
+      (one) => one.service === service && one.fromMs < fromMs && endOf(one) >= fromMs - adjacentMs,
+    );
+    return before === undefined ? fromMs : beginOf(before);
+  };
+  return incidents.flatMap(({isOver, sentence, outages: own}) =>
+    own.flatMap((outage) => {
+      const {service, from, to, fromMs, endedAt, isBeginUnknown} = outage;
+      if (to === null) return [];
+      const kind = to === from ? 'OUTAGE' : 'MOVED';
+      const endMs = endOf(outage);
       const cause = {
-        // The time is that of one record, so all nodes get the same key.
-        key: `MOVED ${service} ${endMs}`,
-        kind: 'MOVED',
+        // The time is the one that a record was written with, so all nodes get the same key.
+        key: `${kind} ${service} ${endedAt === undefined ? endMs : Date.parse(endedAt)}`,
+        kind,
         severity: 'warning' as const,
         node: to,
         service,
         sentence: sentence.replace(/\.$/, ''),
         proof: [],
         commands: [`ha history ${service}`],
-        graceMs: 0,
+        graceMs: isBeginUnknown === true ? -unrecordedMs : 0,
       };
-      return [{cause, sinceMs: fromMs, endMs, isOver}];
+      return [{cause, sinceMs: kind === 'MOVED' ? fromMs : beginOf(outage), endMs, isOver}];
     }),
   );
 }
+
+/** If the journals contradict each other, only the time of the stop is known. */
+const endOf = ({fromMs, toMs}: Outage): number => toMs ?? fromMs;

@@ -52,7 +52,7 @@ export function textOf(message: Message): string {
     isOver ? [] : cause.proof,
     others.length === 0
       ? []
-      : [`${what === 'event' ? 'Also moved:' : 'The same fault affects'} ${shown}.`],
+      : [`${cause.kind === 'MOVED' ? 'Also moved:' : 'The same fault affects'} ${shown}.`],
     [
       isOver
         ? `The fault is over. It lasted ${lasted}.`

@@ -1,5 +1,6 @@
 /** Decides when the journals are searched for moves, and which of these are news. */
 
+import {isOutage} from '../../base/common/outage.ts';
 import type {DaemonView} from '../control/daemon-view.ts';
 import type {Happening} from './book.ts';
 import {runningNodes} from '../status/model.ts';
@@ -22,12 +23,17 @@ export class Moves {
   #runs: ReadonlySet<string> = new Set();
   #wait: {readonly fromMs: number; readonly forMs: number} | null = null;
 
-  /** True if the journals must be read: a service was started since they were last read whole. */
-  isDue({services}: DaemonView, nowMs: number): boolean {
+  /**
+   * True if the journals must be read, because an outage may have ended since they were last read
+   * whole: a service was started or serves again, or this node was paused.
+   */
+  isDue({services, alarms, stalls}: DaemonView, nowMs: number): boolean {
+    const unserved = new Set(alarms.filter(isOutage).map(({service}) => service));
     const runs = services.flatMap((service) => {
       const {name, owner, epoch, flex} = service;
       const nodes = flex === undefined ? [owner ?? []].flat() : runningNodes(service);
-      return nodes.map((node) => `${name} ${node} ${epoch}`);
+      if (unserved.has(name) || runningNodes(service).length === 0) return [];
+      return nodes.map((node) => `${name} ${node} ${epoch} ${stalls.count}`);
     });
     if (runs.some((run) => !this.#runs.has(run)) && this.#wait?.forMs !== pauseMs) {
       this.#wait = {fromMs: nowMs, forMs: pauseMs};

@@ -15,6 +15,8 @@ const servicesShown = 3;
 /** The fields of a journal record that the output uses. The journal's own type has more. */
 export interface EventRecord {
   readonly at: string;
+  /** The time in the journal, if `at` was corrected for a clock offset. */
+  readonly writtenAt?: string;
   readonly node: string;
   readonly kind: string;
   readonly service: string | null;
@@ -44,7 +46,7 @@ const decisions: Readonly<Record<string, string>> = {
   yield: 'gives way to',
 };
 
-/** Merges the records of several nodes. Those of the same moment keep their order. */
+/** Sorts records that are on one clock. Those of the same moment keep their order. */
 export function byTime(records: readonly EventRecord[]): readonly EventRecord[] {
   return records.toSorted((a, b) => Number(a.at > b.at) - Number(a.at < b.at));
 }

@@ -31,7 +31,9 @@ function newsOf(node: NodeName, answer: Answer, ports: Partial<NewsPorts> = {}):
   const news = new PeerNews({
     node,
     config: () => config,
-    wallMs: () => 10_000,
+    readClocks: () => ({incarnation: 1, nowMs: 0, wallMs: 10_000}),
+    noteClock: () => undefined,
+    journalSeq: () => 0,
     alarms: () => [],
     work: () => [],
     changed: () => undefined,

@@ -6,6 +6,7 @@
 import {isOfAbsence, isOutage, mayBeOutage} from '../../../base/common/outage.ts';
 import {isDaemonStart, word, type EventRecord} from '../events.ts';
 import {Clones} from './clones.ts';
+import {Coverage} from './coverage.ts';
 import {isHeard, isRunning, lastHeardMs, renameIn} from './signs.ts';
 import {arrive, dateBack, end, forget, isBackUntold, open, timeOf, whileStarted} from './track.ts';
 import type {Absence, Episode, Track} from './track.ts';
@@ -24,6 +25,7 @@ export const plannedReasons: ReadonlySet<string> = new Set([
 ]);
 /** The reasons of the plans that bring a resource back while its service stays STARTED. */
 export const repairs: ReadonlySet<string> = new Set(['restarting-resource', 'address-removed']);
+const foundDown = new Set(['found-stopped', 'unverified-reboot']);
 const leaseEnds = ['lease-lost', 'guard-suspended'];
 /** These stop all services of a node, which is one incident. */
 const nodeWide = new Set(['node-drained', 'node-leaving', 'shutdown', ...leaseEnds]);
@@ -32,10 +34,12 @@ const healthyStops = new Set([...plannedReasons, ...leaseEnds, 'affinity', 'pare
 /** Records that are further apart do not have one cause. */
 const togetherMs = 60_000;
 const ordersMax = 20;
+/** The guard of a machine that was paused reports within this many ms after the daemon's stall. */
+const wakeMs = 1_000;
 
 /** `records` must be sorted by time. */
 export function episodesOf(records: readonly EventRecord[]): readonly Episode[] {
-  const reader = new Reader();
+  const reader = new Reader(new Coverage(records));
   for (const record of records) reader.take(record);
   return reader.close();
 }
@@ -56,6 +60,15 @@ class Reader {
   /** Readings of "off" that came just before the silence of their node. */
   readonly #early = new Map<string, EventRecord>();
   readonly #clones = new Clones();
+  /** The last stall of each node's daemon. */
+  readonly #stalls = new Map<string, EventRecord>();
+  /** When a guard last showed that its machine had been paused. */
+  #pausedMs = -Infinity;
+  readonly #coverage: Coverage;
+
+  constructor(coverage: Coverage) {
+    this.#coverage = coverage;
+  }
 
   take(record: EventRecord): void {
     const {kind, node, service, data} = record;
@@ -67,6 +80,10 @@ class Reader {
     const {verb} = (data['command'] ?? {}) as EventRecord['data'];
     if (kind === 'command' && verb !== 'probe') {
       this.#orders.set(node, [...(this.#orders.get(node) ?? []).slice(-ordersMax), record]);
+    }
+    if (kind === 'stall') {
+      this.#stalls.set(node, record);
+      this.#ofPause(this.#pausedMs);
     }
     if (service !== null) this.#ofService(record, this.#track(service));
     else if (kind === 'peer') {
@@ -207,6 +224,7 @@ class Reader {
 
   #ofService(record: EventRecord, track: Track): void {
     const {kind, node, cause, data} = record;
+    if (this.#coverage.mayHaveRunElsewhere(track.absences.at(-1), record)) forget(track);
     const before = track.absences.at(-1);
     if (kind === 'transition') this.#ofTransition(record, track);
     else if (kind === 'verdict') this.#ofVerdict(record, track);
@@ -217,7 +235,7 @@ class Reader {
     } else if (kind === 'plan-end') {
       const isOver = track.troubles.delete(`${node} restart`) && !isTroubled(track, node);
       if (isOver && isInPlace(before, node)) {
-        end(track, timeOf(record), data['kind'] === 'done' ? node : null);
+        end(track, record, data['kind'] === 'done' ? node : null);
         track.failedRestart = before.to === null ? before : undefined;
       }
     } else if (cause.reason === 'dual-active' && typeof data['keptAs'] === 'number') {
@@ -248,16 +266,47 @@ class Reader {
       if (track.absences.at(-1)?.state === 'doubted') forget(track);
       if (track.absences.length === 0) this.#away(record, track);
     } else if (!isTroubled(track, node) && isInPlace(track.absences.at(-1), node)) {
-      if (track.runsOn === node || this.#clones.isLast(record)) end(track, timeOf(record), node);
+      if (track.runsOn === node || this.#clones.isLast(record)) end(track, record, node);
     }
   }
 
   /** The guard has suspended the service while no daemon answered, so no transition says when. */
   #ofGuard(record: EventRecord, track: Track): void {
-    if (track.runsOn !== record.node || record.data['ageMs'] === undefined) return;
+    if (track.runsOn !== record.node) return;
+    if (record.data['ageMs'] === undefined) {
+      const stall = this.#stalls.get(record.node);
+      if (stall === undefined || timeOf(record) - timeOf(stall) > wakeMs) return;
+      this.#pausedMs = timeOf(stall);
+      return this.#ofPause(this.#pausedMs);
+    }
     if (track.absences.at(-1)?.state === 'doubted') forget(track);
     if (track.absences.length === 0) this.#away(record, track);
     dateBack(track, record, record.data['ageMs']);
+  }
+
+  /**
+   * A stall of the daemon alone does not affect clients. But if the guard, which is another
+   * process, acts only when the stall ends, then the whole machine was paused, with all services.
+   * So was any other machine whose stall ended at the same time.
+   */
+  #ofPause(endMs: number): void {
+    for (const stall of this.#stalls.values()) {
+      if (Math.abs(timeOf(stall) - endMs) <= wakeMs) this.#pause(stall);
+    }
+  }
+
+  #pause(stall: EventRecord): void {
+    const {node} = stall;
+    this.#stalls.delete(node);
+    const atMs = timeOf(stall) - Number(stall.data['lateMs']);
+    let episode: Episode | undefined;
+    for (const [service, track] of this.#tracks) {
+      if (track.runsOn !== node || track.absences.length > 0) continue;
+      episode ??= this.#begin(stall, {atMs, records: [stall]});
+      const fromMs = Math.max(atMs, track.backMs);
+      open(track, {service, episode, from: node, fromMs, state: 'open', bound: 'exact'});
+      end(track, stall, node);
+    }
   }
 
   /** Finds a takeover that the record of the silence has not announced, as before release 0.3. */
@@ -273,7 +322,8 @@ class Reader {
     if (track.absences.length === 0 && track.changedMs < episode.atMs) {
       const service = record.service!;
       const bound = silent === undefined ? 'least' : 'most';
-      open(track, {service, episode, from, fromMs: episode.atMs, state: 'doubted', bound});
+      const begin = {fromMs: episode.atMs, ...(bound === 'least' && {isBeginUnknown: true as const})};
+      open(track, {service, episode, from, ...begin, state: 'doubted', bound});
     }
     const absence = track.absences.at(-1);
     if (absence?.bound !== 'most' || absence.from !== from) return;
@@ -324,7 +374,7 @@ class Reader {
     if (goesOn) forget(track);
     if (isRunning(data['to'])) {
       if (known?.state === 'doubted' && known.from === node) forget(track);
-      end(track, timeOf(record), node);
+      end(track, record, node);
     } else if (isRunning(data['from'])) {
       if (!goesOn) this.#stop(record, track);
       else if (!healthyStops.has(cause.reason)) this.#begin(record, {records: [record]});
@@ -341,7 +391,7 @@ class Reader {
     if (wasAlive && isInPlace(track.absences.at(-1), node)) {
       // The stop is the repair of that fault, unless it has a cause of its own.
       if (!healthyStops.has(cause.reason)) return;
-      end(track, timeOf(record), node);
+      end(track, record, node);
     }
     const known = track.absences.at(-1);
     if (known?.from === node && (!wasAlive || leaseEnds.includes(cause.reason))) {
@@ -353,6 +403,7 @@ class Reader {
     }
     forget(track);
     const absence = this.#away(record, track);
+    if (data['from'] === 'UNKNOWN' && foundDown.has(cause.reason)) absence.isBeginUnknown = true;
     if (successor === null) return this.#joinRestart(absence, track);
     // The start came before the stop, so the clocks of the two nodes differ.
     absence.to = successor;

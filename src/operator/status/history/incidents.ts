@@ -76,15 +76,17 @@ function incidentOf(episode: Episode, isBack: (absence: Absence) => boolean): In
     return [{...one, state, bound: isOff && one.bound === 'most' ? 'exact' : one.bound}];
   });
   return {
-    id: [first.at, node, first.service ?? '-', why].join('/'),
+    id: [first.writtenAt ?? first.at, node, first.service ?? '-', why].join('/'),
     atMs,
     node,
     isPlanned: plannedReasons.has(why) || (isKept && absences.length === 0),
     isOver: absences.every(({state}) => state !== 'open' && state !== 'doubted'),
     sentence: sentenceOf({...episode, absences}),
-    outages: absences.map(({service, from, to, fromMs, toMs, state, bound}) => {
+    outages: absences.map((one) => {
+      const {service, from, to, fromMs, toMs, state, bound, endedAt, isBeginUnknown} = one;
       const awayMs = toMs === null ? null : toMs - fromMs;
-      return {service, from, to, fromMs, toMs, state, bound, awayMs};
+      const more = {...(endedAt !== undefined && {endedAt}), ...(isBeginUnknown && {isBeginUnknown})};
+      return {service, from, to, fromMs, toMs, state, bound, awayMs, ...more};
     }),
     steps: momentsOf(records),
   };

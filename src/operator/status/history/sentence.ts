@@ -84,6 +84,7 @@ const causes: Readonly<Record<string, string>> = {
   'guard-suspended': '{node} could not renew its lease and had to suspend {what}',
   'clients-elsewhere': 'Clients could not reach {what} on {node}',
   'clients-cut-off': 'Clients could not reach {what} on {node}',
+  'stalled': '{node} was paused while it ran {what}',
   'found-stopped': '{what} was found stopped on {node}',
   'unverified-reboot': '{node} was rebooted while it ran {what}',
   'resource-failed': '{what} failed on {node}',

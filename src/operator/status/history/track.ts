@@ -28,6 +28,10 @@ export interface Absence {
   to: string | null;
   fromMs: number;
   toMs: number | null;
+  /** The time that was written into the record of its end, which is the same for every reader. */
+  endedAt?: string;
+  /** A new daemon has found the service down, and no record says since when. */
+  isBeginUnknown?: true;
   /**
    * `doubted`: its node is silent, and may still run it. `void`: that doubt was not confirmed.
    * `untimed`: it has ended, but the records do not say when.
@@ -67,6 +71,7 @@ export const whileStarted: ReadonlySet<string> = new Set([
   'resource-unknown',
   'commits-waiting',
   'clients-cut-off',
+  'stalled',
 ]);
 
 export const timeOf = ({at}: EventRecord): number => Date.parse(at);
@@ -94,14 +99,20 @@ export function arrive(record: EventRecord, track: Track): void {
   const {runsOn} = track;
   if (known !== undefined && runsOn !== null && runsOn !== node) track.displaced.add(runsOn);
   track.runsOn = isRunning(data['to']) ? node : null;
-  if (track.runsOn !== null) end(track, timeOf(record), node);
+  if (track.runsOn !== null) end(track, record, node);
 }
 
-export function end(track: Track, toMs: number, to: string | null): void {
+/** The service serves again. A record with `endedAgoMs` was written that long afterwards. */
+export function end(track: Track, record: EventRecord, to: string | null): void {
   const last = track.absences.at(-1);
-  if (last !== undefined) Object.assign(last, {state: 'closed', toMs, to});
+  const {endedAgoMs} = record.data;
+  const toMs = timeOf(record) - (typeof endedAgoMs === 'number' ? endedAgoMs : 0);
+  if (last !== undefined) {
+    const state = toMs < last.fromMs ? 'void' : 'closed';
+    Object.assign(last, {state, toMs, to, endedAt: record.writtenAt ?? record.at});
+  }
   track.absences = [];
-  track.backMs = toMs;
+  track.backMs = Math.max(toMs, last?.fromMs ?? toMs);
 }
 
 /** The service has run again, or all the time, and no record says since when. */

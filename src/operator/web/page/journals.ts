@@ -1,7 +1,8 @@
 /** Keeps the newest records of each node's journal. After the first read it asks only for news. */
 
 import {limits} from '../../../base/common/limit-table.ts';
-import {byTime, isEventRecord, type EventRecord} from '../../status/events.ts';
+import {isEventRecord, type EventRecord} from '../../status/events.ts';
+import {onOneClock} from '../../status/history/one-clock.ts';
 import {isGone} from '../../status/history/signs.ts';
 import {ask} from './ask.ts';
 import type {NodeStatus, Status} from './status.ts';
@@ -54,7 +55,9 @@ export class Journals {
       if (isGone(node.state) || !(await this.#readOne(name, node))) mute.push(name);
     }
     this.#readMs = performance.now();
-    return {mute, records: byTime([...this.#journals.values()].flatMap(({records}) => records))};
+    const all = [...this.#journals.values()].flatMap(({records}) => records);
+    const [own = ''] = Object.entries(nodes).find(([, {local}]) => local) ?? [];
+    return {mute, records: onOneClock(all, own)};
   }
 
   async #readOne(name: string, {local, incarnation}: NodeStatus): Promise<boolean> {
