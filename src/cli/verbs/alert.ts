@@ -159,12 +159,12 @@ function linesOf(entry: Entry, nowMs: number): readonly string[] {
   ];
 }
 
-function tellingLine(name: string, telling: Telling, nowMs: number, isEvent: boolean): string {
+function tellingLine(name: string, telling: Telling, nowMs: number, isOnce: boolean): string {
   const {said, by, atMs, tries, nextMs, fault, refused} = telling;
   const words = {
     nothing: 'not sent yet',
     problem: 'sent',
-    clear: isEvent ? 'sent' : 'reported as over',
+    clear: isOnce ? 'sent' : 'reported as over',
   }[said];
   const who = by === null ? '' : ` by ${by}, ${formatAge(Math.max(0, nowMs - atMs))} ago`;
   const next = formatAge(Math.max(0, nextMs - nowMs));
