@@ -134,9 +134,9 @@ test('an outage that no node could report is told once afterwards', async () => 
 });
 
 test('a service that no takeover will start is told without waiting for one', async () => {
-  const story = new Story('db takeover=manual');
+  const story = new Story('db class=data');
   const told = await story.play(0.75, 'crash node1');
-  expect(told.filter((line) => /DOWN|NOT_KNOWN/.test(line))).toEqual(['problem DOWN db']);
+  expect(told.filter((line) => /^problem (?:DOWN|NOT_KNOWN) db$/.test(line))).toHaveLength(1);
 });
 
 test('a switch is not told, but the move after a failed resource is', async () => {

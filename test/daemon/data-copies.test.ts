@@ -116,7 +116,9 @@ function pair(
       skewed: () => [],
       work: () => [],
       lifeOf: () => 1,
- readClocks: () => ({incarnation: 1, nowMs: 0, wallMs: 0}), noteClock: () => undefined, journalSeq: () => 0,
+      readClocks: () => ({incarnation: 1, nowMs: 0, wallMs: 0}),
+      noteClock: () => undefined,
+      journalSeq: () => 0,
       changed: () => undefined,
       alarms: () => [],
     };

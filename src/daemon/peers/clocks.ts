@@ -63,8 +63,8 @@ export class PeerClocks {
     if (Math.abs(stepMs) <= clockAccuracyMs) return false;
     this.#baseMs += stepMs;
     this.#steps += 1;
-    const way = stepMs > 0 ? 'forward' : 'back';
-    const detail = `the clock of ${this.#ports.node} was set ${way} by ${formatAge(Math.abs(stepMs))}`;
+    const how = `${stepMs > 0 ? 'forward' : 'back'} by ${formatAge(Math.abs(stepMs))}`;
+    const detail = `the clock of ${this.#ports.node} was set ${how}`;
     this.#ports.noteClock({reason: 'clock-stepped', detail}, {stepMs});
     return true;
   }

@@ -32,12 +32,16 @@ function unplanned(records: readonly EventRecord[]): FoundMoves['moves'] {
     );
     return before === undefined ? fromMs : beginOf(before);
   };
+  const wholes = Map.groupBy(outages, (one) => `${one.service} ${beginOf(one)}`);
   return incidents.flatMap(({isOver, sentence, outages: own}) =>
     own.flatMap((outage) => {
       const {service, from, to, fromMs, endedAt, isBeginUnknown} = outage;
       if (to === null) return [];
       const kind = to === from ? 'OUTAGE' : 'MOVED';
-      const endMs = endOf(outage);
+      const parts = kind === 'MOVED' ? [outage] : wholes.get(`${service} ${beginOf(outage)}`)!;
+      // Adjacent outages share one alert, which describes the longest of them.
+      if (parts.some((one) => (one.awayMs ?? 0) > (outage.awayMs ?? 0))) return [];
+      const endMs = Math.max(...parts.map(endOf));
       const cause = {
         // The time is the one that a record was written with, so all nodes get the same key.
         key: `${kind} ${service} ${endedAt === undefined ? endMs : Date.parse(endedAt)}`,

@@ -41,7 +41,14 @@ class Daemon {
     const {incarnation, nowMs: atMs, wallMs} = this.read(atS);
     const stamp = {at: new Date(wallMs).toISOString(), atMs, incarnation};
     const service = kind === 'transition' ? 'web' : null;
-    this.journal.push({...stamp, node: this.node, kind, service, cause: {reason, detail: ''}, data});
+    this.journal.push({
+      ...stamp,
+      node: this.node,
+      kind,
+      service,
+      cause: {reason, detail: ''},
+      data,
+    });
   }
 
   compare(atS: number, peer: Daemon, tookMs = 0): boolean {
@@ -59,8 +66,12 @@ class Daemon {
 }
 
 const downtimes = (reader: string, ...daemons: readonly Daemon[]) =>
-  incidentsOf(onOneClock(daemons.flatMap(({journal}) => journal), reader))
-    .flatMap(({outages}) => outages.map(({awayMs}) => awayMs));
+  incidentsOf(
+    onOneClock(
+      daemons.flatMap(({journal}) => journal),
+      reader,
+    ),
+  ).flatMap(({outages}) => outages.map(({awayMs}) => awayMs));
 
 test.each([90, -90, 86_400])('an offset of %i s is no outage, on either node', (aheadS) => {
   const [one, two] = [new Daemon('node1', 0), new Daemon('node2', 7, aheadS)];
@@ -125,8 +136,10 @@ test('a large offset is an alarm until the clock is set, and only changes are re
 
 const story = (lines: string, cluster = 'disks=1'): readonly EventRecord[] =>
   play(
-    `cluster ${cluster};service web class=exclusive;boot node1;boot node2;run 20s;${lines}`
-      .replaceAll(';', '\n'),
+    `cluster ${cluster};service web class=exclusive;boot node1;boot node2;run 20s;${lines}`.replaceAll(
+      ';',
+      '\n',
+    ),
   ).records;
 
 test.each([

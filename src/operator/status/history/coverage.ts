@@ -56,7 +56,7 @@ export class Coverage {
     return isAtRest && !isProven && timeOf(record) - timeOf(last) > promptMs;
   }
 
-  /** True if a node was up at some time since the absence began, but has no records of that time. */
+  /** True if a node was up at some time during the absence, but has no records of that time. */
   #isBlind({fromMs: beginMs, from}: Absence, nowMs: number): boolean {
     return this.#heard.some(({peer, fromMs, toMs}) => {
       const firstMs = this.#firstMs.get(peer) ?? Infinity;

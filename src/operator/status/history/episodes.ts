@@ -322,7 +322,10 @@ class Reader {
     if (track.absences.length === 0 && track.changedMs < episode.atMs) {
       const service = record.service!;
       const bound = silent === undefined ? 'least' : 'most';
-      const begin = {fromMs: episode.atMs, ...(bound === 'least' && {isBeginUnknown: true as const})};
+      const begin = {
+        fromMs: episode.atMs,
+        ...(bound === 'least' && {isBeginUnknown: true as const}),
+      };
       open(track, {service, episode, from, ...begin, state: 'doubted', bound});
     }
     const absence = track.absences.at(-1);

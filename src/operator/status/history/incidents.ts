@@ -85,7 +85,10 @@ function incidentOf(episode: Episode, isBack: (absence: Absence) => boolean): In
     outages: absences.map((one) => {
       const {service, from, to, fromMs, toMs, state, bound, endedAt, isBeginUnknown} = one;
       const awayMs = toMs === null ? null : toMs - fromMs;
-      const more = {...(endedAt !== undefined && {endedAt}), ...(isBeginUnknown && {isBeginUnknown})};
+      const more = {
+        ...(endedAt !== undefined && {endedAt}),
+        ...(isBeginUnknown && {isBeginUnknown}),
+      };
       return {service, from, to, fromMs, toMs, state, bound, awayMs, ...more};
     }),
     steps: momentsOf(records),

@@ -41,7 +41,8 @@ export function sentenceOf(episode: Episode): string {
     const who = done === '' ? what : what.replace(/^They /, 'they ');
     parts.push(`${who} again after ${formatAge(backMs - atMs)}`);
   }
-  const rest = parts.filter((part) => part !== '').join('; ');
+  const joined = parts.filter((part) => part !== '').join('; ');
+  const rest = joined.replace(/^they /, 'They ');
   const cause = why === 'silent' ? silenceText(episode) : causeText(episode);
   return rest === '' ? `${cause}.` : `${cause}. ${rest}.`;
 }
