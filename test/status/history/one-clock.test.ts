@@ -134,13 +134,9 @@ test('a large offset is an alarm until the clock is set, and only changes are re
   expect([codes(), one.journal.length]).toEqual([[], 2]);
 });
 
-const story = (lines: string, cluster = 'disks=1'): readonly EventRecord[] =>
-  play(
-    `cluster ${cluster};service web class=exclusive;boot node1;boot node2;run 20s;${lines}`.replaceAll(
-      ';',
-      '\n',
-    ),
-  ).records;
+const head = 'cluster disks=1;service web class=exclusive;boot node1;boot node2;run 20s';
+const story = (lines: string): readonly EventRecord[] =>
+  play(`${head};${lines}`.replaceAll(';', '\n')).records;
 
 test.each([
   ['a switchover', 'ha node2 switch web --to node1'],
