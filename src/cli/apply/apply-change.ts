@@ -68,7 +68,8 @@ export async function applyChange(invocation: Invocation, change: Change): Promi
 
 /** Lets all nodes check the change, without making it. Prints only why there is no answer. */
 export function tryChange(invocation: Invocation, change: Change): Promise<Answer | number> {
-  return send({...invocation, flags: {...invocation.flags, 'dry-run': true}}, change, null);
+  const flags = {...invocation.flags, 'dry-run': true};
+  return send({...invocation, flags}, change, invocation.flags['yes'] === true ? 'yes' : null);
 }
 
 async function send(

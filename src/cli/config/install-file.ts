@@ -5,6 +5,7 @@
  */
 
 import {messageOf} from '../../base/common/result.ts';
+import {nearMissRemedy, newNearMisses} from '../../config/findings/near-misses.ts';
 import {reparse} from '../../config/io/read-directory.ts';
 import {newErrors, newFindings} from '../../config/edit/service-values.ts';
 import {exitCodes} from '../../base/common/exit-codes.ts';
@@ -24,20 +25,25 @@ const newFileMode = 0o644;
 
 /**
  * Checks a new text for the service file, and returns true if it adds no errors to the
- * configuration. Prints the new errors or, if there are none, the new warnings and notes.
+ * configuration. A new misspelt key counts as an error unless `--yes` is given. Prints the new
+ * errors or, if there are none, the new warnings and notes.
  */
 export async function accepts(
   invocation: Invocation,
   opened: ServiceFile,
   text: string,
 ): Promise<boolean> {
-  const {world} = invocation;
+  const {world, flags} = invocation;
   const after = await reparse(opened.loaded.files, new Map([[opened.file, text]]));
-  const errors = newErrors(opened.loaded, after);
+  const invalid = newErrors(opened.loaded, after);
+  const isChecked = invalid.length === 0 && flags['yes'] !== true;
+  const nearMisses = isChecked ? newNearMisses(opened.loaded.findings, after.findings) : [];
+  const errors = [...invalid, ...nearMisses];
   const shown = errors.length > 0 ? errors : newFindings(opened.loaded, after);
   if (shown.length > 0) {
     printLines({...world, stdout: world.stderr}, findingLines(opened.path, shown));
   }
+  if (nearMisses.length > 0) world.stderr.write(`${nearMissRemedy}\n`);
   return errors.length === 0;
 }
 

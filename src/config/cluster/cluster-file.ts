@@ -4,7 +4,7 @@ import {quote, type Report} from '../findings/findings.ts';
 import {readIni, type IniSection} from '../read/ini.ts';
 import {withHeartbeatNames} from '../language/aliases.ts';
 import {leftSections} from '../language/generations.ts';
-import {didYouMean} from '../read/nearest.ts';
+import {didYouMean, nearest} from '../read/nearest.ts';
 import type {Place} from '../findings/place.ts';
 import {clusterFile} from '../service/service-names.ts';
 
@@ -44,6 +44,19 @@ const sectionNames = [
   'alert#1',
 ];
 
+/**
+ * Returns the hint for an unknown section. Only the first word is compared, because what follows
+ * the `#` is chosen by the operator.
+ */
+function sectionHint(name: string): string {
+  const familyOf = (text: string): string => /^[a-z]*/i.exec(text)![0];
+  const near = nearest(familyOf(name), sectionNames.map(familyOf));
+  const meant = sectionNames.find((one) => familyOf(one) === near);
+  return meant === undefined
+    ? didYouMean(name, sectionNames, `Write one of: ${sectionNames.join(', ')}.`)
+    : `Did you mean "${meant}"?`;
+}
+
 export function readClusterFile(text: string | undefined, report: Report): ClusterSections {
   const sections = text === undefined ? [] : readIni(clusterFile, text, report).sections;
   const heartbeats: IniSection[] = [];
@@ -73,7 +86,7 @@ export function readClusterFile(text: string | undefined, report: Report): Clust
       const message = `[${name}] is not used by this version`;
       report('HA_CONF_NOT_USED', section, message, leftSections[family]);
     } else {
-      const hint = didYouMean(name, sectionNames, `Write one of: ${sectionNames.join(', ')}.`);
+      const hint = sectionHint(name);
       report('HA_CONF_UNKNOWN_SECTION', section, `unknown section ${quote(`[${name}]`)}`, hint);
     }
   }

@@ -11,7 +11,7 @@ import {quote, type Report} from '../findings/findings.ts';
 import {unquote, type IniEntry, type IniSection} from '../read/ini.ts';
 import {key} from '../read/key.ts';
 import {fenceLevelsMax} from '../findings/limits.ts';
-import {nearest} from '../read/nearest.ts';
+import {didYouMean, nearest} from '../read/nearest.ts';
 import type {Place} from '../findings/place.ts';
 import {readSection, type Section} from '../section/section.ts';
 import type {FenceConfig, FenceMethod} from '../types.ts';
@@ -247,12 +247,12 @@ function commandOf(
   report: Report,
 ): FenceMethod | null {
   refuseKeys(values, ['action', 'password_file'], report);
-  const [extra] = entries;
-  if (extra !== undefined) {
-    const known = Object.keys(fenceKeys).join(', ');
+  for (const extra of entries) {
+    const known = Object.keys(fenceKeys);
     const rule = 'only a section with "agent" takes extra parameters';
     const message = `unknown key ${quote(extra.key)}: ${rule}`;
-    report('HA_CONF_UNKNOWN_KEY', extra, message, `Valid keys in this section: ${known}.`);
+    const hint = didYouMean(extra.key, known, `Valid keys in this section: ${known.join(', ')}.`);
+    report('HA_CONF_UNKNOWN_KEY', extra, message, hint);
   }
   const off = values.get('command');
   const status = values.get('status');

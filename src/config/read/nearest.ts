@@ -25,6 +25,11 @@ export function didYouMean(word: string, candidates: Iterable<string>, fallback:
   return found === null ? fallback : `Did you mean "${found}"?`;
 }
 
+/** True if the hint of a finding names a similar known word, as `didYouMean` writes it. */
+export function hasSuggestion(hint: string): boolean {
+  return hint.startsWith('Did you mean "');
+}
+
 /** The number of wrong, missing and additional letters. Two swapped letters count as one. */
 function editDistance(left: string, right: string): number {
   let before: readonly number[] = [];

@@ -184,9 +184,11 @@ function refuse(section: IniSection, family: string, report: Report): boolean {
     report('HA_CONF_RESOURCE_UNSUPPORTED', section, message);
     return true;
   }
+  const number = /\d+$/.exec(section.name)?.[0] ?? '1';
   const names = section.name.includes('#')
     ? [...new Set(['app', ...ours, ...known, 'track'])]
-    : ['DEFAULT', ...plainSections];
+    : // A resource section may have lost its `#`, as in `[app1]`.
+      ['DEFAULT', ...plainSections, ...['app', ...ours].map((one) => `${one}#${number}`)];
   const hint = didYouMean(section.name.split('#')[0]!, names, 'Write [DEFAULT] or [app#N].');
   const message = `unknown section ${quote(`[${section.name}]`)}`;
   if (!section.name.includes('#')) {

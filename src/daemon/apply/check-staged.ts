@@ -2,6 +2,7 @@
 
 import {lstat, readdir} from 'node:fs/promises';
 import {setImmediate as nextTurn} from 'node:timers/promises';
+import {newNearMisses} from '../../config/findings/near-misses.ts';
 import {newDoubleClaims} from '../../config/service/claims.ts';
 import {renamesBetween} from '../../config/service/renames.ts';
 import {lostProtection} from '../../config/times/protection.ts';
@@ -25,6 +26,8 @@ export interface Checked {
   readonly warnings: readonly string[];
   /** The protection that the services of this node lose. */
   readonly losses: readonly string[];
+  /** The misspelt keys and section names that the active configuration does not have. */
+  readonly nearMisses: readonly string[];
   readonly moves: readonly Move[];
 }
 
@@ -79,7 +82,10 @@ async function checkWith(
   const known = new Set(ports.inForce().findings.map(({message}) => message));
   const fresh = findings.filter(({message}) => !known.has(message));
   const losses = await lostProtection(ports.config(), config, nextTurn);
+  const renames = renamesBetween(ports.config(), config);
+  const nearMisses = newNearMisses(ports.inForce().findings, findings, renames);
   return ok({
+    nearMisses: nearMisses.slice(0, errorsShown).map(findingLine).map(plain),
     config,
     facts: read.value.files.facts,
     moves,

@@ -7,6 +7,7 @@
 
 import {setTimeout as sleep} from 'node:timers/promises';
 import {someOf} from '../../base/common/plural.ts';
+import {nearMissRemedy} from '../../config/findings/near-misses.ts';
 import type {
   ApplyReport,
   ApplyRequest,
@@ -141,6 +142,9 @@ async function leadLocked(run: Lead, states: States, start: ApplyReport): Promis
   }
   const report = described(run, base, staging, start);
   if (staging.refusals.size > 0) return refused(report, staging.refusals);
+  const misspelt = order.agreed === 'yes' ? null : nearMissRefusal(staging);
+  if (misspelt !== null)
+    return refused({...report, services: [], warnings: []}, new Map([misspelt]));
   const nodes = [...staging.accepted.keys()];
   const generation = headOf(staging.offer.history)!.number;
   const end = (result: ApplyReport['result'], exit: number, failed: Refusals = new Map()) => {
@@ -166,6 +170,18 @@ async function leadLocked(run: Lead, states: States, start: ApplyReport): Promis
   return failed.size === 0
     ? end('applied', exitCodes.done)
     : end('incomplete', exitCodes.failed, failed);
+}
+
+/**
+ * Returns the refusal of the first node for which the files have a new misspelt name. Every node
+ * counts, because a reload may already have activated the files on the node that leads the change.
+ */
+function nearMissRefusal({accepted}: Staging): readonly [NodeName, Refusal] | null {
+  for (const [node, {nearMisses = []}] of accepted) {
+    if (nearMisses.length > 0)
+      return [node, refusal('HA_APPLY_INVALID', ...nearMisses, nearMissRemedy)];
+  }
+  return null;
 }
 
 interface Base extends Offer {

@@ -21,6 +21,8 @@ export interface StepValues {
     readonly digest: string;
     readonly warnings: readonly string[];
     readonly losses?: readonly string[];
+    /** Absent from a node of release 0.5 or older. */
+    readonly nearMisses?: readonly string[];
     /** peer 0.4: it warns of a node that does not say this. Release 0.3 does not. */
     readonly takesOwners?: true;
     readonly failing?: readonly ServiceChange[];
@@ -72,6 +74,7 @@ async function stepHere(
         const {config, warnings, losses, isDone, gone, failing, reloads, older} = staged.value;
         const {digest} = config;
         return ok({
+          nearMisses: staged.value.nearMisses,
           digest,
           warnings,
           losses,
