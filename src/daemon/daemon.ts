@@ -273,7 +273,15 @@ export class Daemon {
       engine: () => this.#engine,
       copies: () => this.#copies,
       peer: (node) => this.#peers.get(node),
-      give: (input) => this.#loop.give(input),
+      give: (input) => {
+        // The other nodes must learn when the rebuild of a standby begins and ends.
+        const isNews =
+          input.type === 'plan-result' ||
+          (input.type === 'plan-progress' && input.progress.phase === 'working');
+        const isTaken = this.#loop.give(input);
+        if (isNews) setImmediate(() => this.#copies.heard());
+        return isTaken;
+      },
       record: (entry) => this.#executor.submit([{type: 'record', entry}]),
       guard: {
         setup: {run: options.run, state: options.state, version: life.version},
@@ -424,7 +432,9 @@ export class Daemon {
         }
         const note = (detail: string): void => this.#note({reason: 'drill', detail});
         if (order.fault === 'pause') this.#setup.manager.allowPause(order.forMs);
-        return this.#media.drill(order, actor, note);
+        const begun = this.#media.drill(order, actor, note);
+        if (begun.exit === 0) this.#orders.noteDrill(this.#node, actor, order.forMs);
+        return begun;
       },
     };
   }
@@ -467,6 +477,7 @@ export class Daemon {
       resources: this.#services.labels(),
       tasks: [...this.#tasks.views(), ...this.#copies.schedules()],
       patch: this.#patch.view(),
+      applying: this.#applier.work(),
       knownConnections: this.#services.wake.counts(),
       faultCount: this.#setup.boundary.faultCount,
       ...this.#copies.shown(about),

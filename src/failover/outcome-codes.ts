@@ -22,6 +22,8 @@ export type OutcomeCode =
   | 'held-elsewhere'
   /** Nothing proves that another node which may have it is off, or that its work has ended. */
   | 'no-proof'
+  /** A standby cannot be set up until another node has become the primary. That is no fault. */
+  | 'awaits-primary'
   /** The data here is older than that of another node, or may be. */
   | 'outdated'
   /** Two copies of the data were both written. */

@@ -12,6 +12,11 @@ export interface StepEnd {
   readonly outcome: StepOutcome | null;
 }
 
+/** True if every step that has failed is a standby that has to wait for its primary. */
+export function awaitsPrimary(ends: readonly StepEnd[]): boolean {
+  return ends.every(({outcome}) => outcome?.kind === 'done' || outcome?.code === 'awaits-primary');
+}
+
 /**
  * Adds `refusedBy` to the result of an unsuccessful start if the start was only refused. A start
  * counts as refused if every unsuccessful step left its resource untouched, and the earlier steps

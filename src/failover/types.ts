@@ -166,6 +166,8 @@ export interface PlanOutcome {
   readonly refusedBy?: readonly ResourceId[];
   /** True for a failed start that changed nothing. Absent if it may have changed something. */
   readonly untouched?: true;
+  /** Set if the start has failed only because a standby has to wait for its primary. */
+  readonly awaitsPrimary?: true;
 }
 
 /** The current step of a running action, for `ha status` and `ha events -f`. */

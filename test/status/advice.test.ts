@@ -152,3 +152,62 @@ run 20s`);
   stage.run(5_000);
   expect(offered()).toEqual(['ha restart db']);
 });
+
+describe('an operation in progress', () => {
+  const idle = seen(pair());
+  const [{name: web}, {name: node2}] = [idle.services[0]!, idle.nodes[1]!];
+  const commands = {
+    look: 'ha explain web',
+    start: 'ha start web',
+    restart: 'ha restart web',
+    apply: 'ha apply --force',
+    dead1: 'ha confirm-dead node1 --i-have-checked',
+    dead2: 'ha confirm-dead node2 --i-have-checked',
+    undrain: 'ha undrain node2',
+  };
+  const work = (verb: string, service: typeof web | null): Partial<DaemonView> => ({
+    work: [{service, verb, by: 'root', node: node2, ageMs: 0}],
+  });
+  const patch = (isStopped: boolean) => ({patch: {node: node2, text: '', isStopped, ageMs: 0}});
+
+  it.each([
+    ['a drill', work('drill', null), 'look'],
+    ['ha apply', work('apply', null), 'look start dead1 dead2 undrain'],
+    ['a rebuild', work('rebuild', web), 'look start apply dead1 dead2 undrain'],
+    ['a patch', patch(false), 'look start apply dead1'],
+    ['a patch that has stopped', patch(true), 'look start restart apply dead1 dead2'],
+  ])('leaves only the commands that do not conflict with it: %s', (_name, more, expected) => {
+    const left = advised({...idle, ...more}, Object.values(commands));
+    const names = Object.entries(commands).filter(([, command]) => left.includes(command));
+    expect(names.map(([name]) => name).join(' ')).toBe(expected);
+  });
+});
+
+describe('a forced start', () => {
+  const view = seen(pair());
+  const force = ['ha start web --force'];
+  const offered = (node: object, instance: object = {}): readonly string[] => {
+    const [service] = view.services;
+    const instances = [service!.instances[0]!, {...service!.instances[1]!, ...instance}];
+    const nodes = [view.nodes[0]!, {...view.nodes[1]!, ...node}];
+    return advised({...view, nodes, services: [{...service!, instances}]}, force);
+  };
+  const unknown = {role: {word: 'unknown'}};
+
+  it.each([
+    ['is off', {state: 'dead'}, {copy: {word: 'complete'}}],
+    ['lacks data too', {}, {copy: {word: 'incomplete'}}],
+    ['has not reported for a long time', {stateAgeMs: 600_000}, unknown],
+  ])('is offered if the other node %s', (_name, node, instance) => {
+    expect(offered(node, instance)).toEqual(force);
+  });
+
+  it.each([
+    ['is booting', {state: 'dead', fence: {isBooting: true}}, {}],
+    ['restarts its daemon', {state: 'silent', keeping: true}, {}],
+    ['has just come back', {stateAgeMs: 1_000}, unknown],
+    ['has all the data', {}, {copy: {word: 'complete'}}],
+  ])('is withdrawn if the other node %s', (_name, node, instance) => {
+    expect(offered(node, instance)).toEqual([]);
+  });
+});

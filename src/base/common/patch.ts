@@ -66,6 +66,8 @@ export interface Patch {
 
 /** What the status may tell every reader. */
 export interface PatchView {
+  /** The node whose turn it is. Absent if the daemon is of release 0.5. */
+  readonly node?: NodeName;
   readonly text: string;
   readonly isStopped: boolean;
   readonly ageMs: number;

@@ -87,6 +87,10 @@ export class Applier {
     return alarms.length === 0 || isRefused ? view : {...view, alarms: [...view.alarms, ...alarms]};
   }
 
+  work(): ReturnType<Member['work']> {
+    return this.#parts.member.work();
+  }
+
   /** `peer` is the node that has sent the request, or null for a local client. */
   async answer(
     request: ApplyRequest,

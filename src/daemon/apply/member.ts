@@ -11,6 +11,7 @@ import {err, messageOf, ok, type Result} from '../../base/common/result.ts';
 import {settled} from '../../base/host/faults.ts';
 import {exitCodes} from '../../base/common/exit-codes.ts';
 import type {NodeName} from '../../base/common/ids.ts';
+import type {Work} from '../../state/work.ts';
 import type {End} from '../sync/ports.ts';
 import {headOf} from '../files/history.ts';
 import {pathsOf, type Change, type Marks} from '../files/marks.ts';
@@ -39,7 +40,7 @@ const stageCode = lazy('the code that checks a change', () => import('./stage-of
 export class Member {
   readonly #ports: ApplyPorts;
   readonly #files: OwnFiles;
-  #lock: (Claim & {readonly untilMs: number}) | null = null;
+  #lock: (Claim & {readonly sinceMs: number; readonly untilMs: number}) | null = null;
   #staged: Staged | null = null;
   #installed: {
     readonly change: string;
@@ -60,6 +61,14 @@ export class Member {
     return this.#lock;
   }
 
+  /** Returns the change for which this node is locked, as an operation for the status. */
+  work(): readonly Work[] {
+    const [lock, nowMs] = [this.#lock, performance.now()];
+    if (lock === null || nowMs > lock.untilMs) return [];
+    const {author: by, node, sinceMs} = lock;
+    return [{service: null, verb: 'apply', by, node, ageMs: nowMs - sinceMs}];
+  }
+
   /** Whatever changes the files or the history takes its turn here. */
   inTurn<Value>(work: () => Promise<Value>): Promise<Value> {
     const turn = this.#queue.then(work);
@@ -76,7 +85,8 @@ export class Member {
       const text = `${author} on ${node} is applying another change. Try again in a moment`;
       return refusal('HA_APPLY_BUSY', text);
     }
-    this.#lock = {...claim, untilMs: performance.now() + lockMs};
+    const sinceMs = performance.now();
+    this.#lock = {...claim, sinceMs, untilMs: sinceMs + lockMs};
     return null;
   }
 

@@ -2,6 +2,7 @@
  * Maps command ids to the clients that wait for them. The engine knows a command only by its id.
  */
 
+import {setTimeout as sleep} from 'node:timers/promises';
 import type {Answer} from '../../state/commands.ts';
 import type {Work} from '../../state/work.ts';
 import {ordersMax} from '../../base/common/limits.ts';
@@ -18,10 +19,13 @@ export interface Waiter {
  */
 const waitersMax = 2 * ordersMax;
 
+/** A drill counts for this long after its fault, so that a killed daemon has time to restart. */
+const drillRecoveryMs = 5_000;
+
 export class Orders {
   readonly #waiters = new Map<number, Waiter>();
   #nextId = 1;
-  /** Called when an order or a round has ended, whether a client waits or not. */
+  /** Called when an order or a round has ended, whether a client waits or not, or a drill begins. */
   onEnd = (): void => undefined;
   readonly #rounds = new Map<Omit<Work, 'ageMs'>, number>();
 
@@ -32,6 +36,14 @@ export class Orders {
       this.#rounds.delete(round);
       this.onEnd();
     });
+  }
+
+  /** Notes a drill whose fault lasts for `faultMs`, and tells the other nodes at once. */
+  noteDrill(node: Work['node'], by: string, faultMs: number): void {
+    const forMs = faultMs + drillRecoveryMs;
+    const wait = () => sleep(forMs, undefined, {ref: false});
+    void this.during({service: null, verb: 'drill', by, node, forMs}, wait);
+    this.onEnd();
   }
 
   rounds(): readonly Work[] {

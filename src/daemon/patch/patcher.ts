@@ -74,7 +74,8 @@ export class Patcher {
     const patch = this.#patch;
     if (patch === null || !isOpen(patch)) return null;
     const ageMs = this.#ports.clocks().nowMs - this.#sinceMs;
-    return {text: patchText(patch, this.#waiting), isStopped: patch.stop !== null, ageMs};
+    const text = patchText(patch, this.#waiting);
+    return {node: holderOf(patch), text, isStopped: patch.stop !== null, ageMs};
   }
 
   /** One exchange and one decision. Returns true if the next turn should follow at once. */

@@ -1,7 +1,7 @@
 /**
  * What the nodes tell each other over TCP, once a minute and after each change:
  * - the alarms about services, so that each appears in the status of every node;
- * - the orders at work, so that no node offers a command against one;
+ * - the operations in progress, so that no node suggests a command that conflicts with one;
  * - the host id, which is checked before a ZFS pool is imported;
  * - the time, so that the history can correct for the offset between the clocks.
  */
@@ -15,7 +15,9 @@ import {
   number,
   object,
   only,
+  optional,
   or,
+  orNull,
   readOrNull,
 } from '../../base/common/fields.ts';
 import {digestText} from '../../base/common/hash.ts';
@@ -48,7 +50,11 @@ interface News {
   /** Undefined from release 0.5. */
   readonly clocks?: ClockReading | undefined;
   readonly alarms: readonly ToldAlarm[];
-  readonly work: readonly (Omit<Work, 'ageMs' | 'node'> & {readonly sinceMs: number})[];
+  readonly work: readonly (Omit<Work, 'ageMs' | 'node'> & {
+    readonly sinceMs: number;
+    /** Set with `forMs`. Unlike `sinceMs`, it does not depend on the sender's clock. */
+    readonly elapsedMs?: number;
+  })[];
 }
 
 /** The alarms of the other nodes, and the orders at work on all. */
@@ -87,8 +93,11 @@ const alarm = object({
   sinceMs: number,
   remedies: mapped(or(fitting(cutText), []), (all) => all.slice(0, remediesMax)),
 });
+// peer 0.5: that release skips an entry without a service.
 const order = object({
-  service: mapped(anyText, serviceName),
+  service: orNull(mapped(anyText, serviceName)),
+  forMs: optional(number),
+  elapsedMs: optional(number),
   verb: cutText,
   by: cutText,
   sinceMs: number,
@@ -113,6 +122,8 @@ export class PeerNews {
   readonly #answering = new Set<NodeName>();
   readonly #clocks: PeerClocks;
   #stepTimer: NodeJS.Timeout | undefined;
+  /** The operations of known duration on other nodes, with their beginning in monotonic time. */
+  readonly #timed = new Map<NodeName, readonly (Work & {readonly beganMs: number})[]>();
   #own: News | null = null;
   #isComparing = false;
 
@@ -182,7 +193,12 @@ export class PeerNews {
           ageMs: Math.max(0, nowMs + told.aheadMs - sinceMs),
         })),
       );
-    const work = [...this.#ports.work(), ...aged((told) => told.work)];
+    const timed = [...this.#timed.values()]
+      .flat()
+      .map(({beganMs, ...one}) => ({...one, ageMs: performance.now() - beganMs}))
+      .filter(({ageMs, forMs = 0}) => ageMs < forMs);
+    const open = aged((told) => told.work.filter(({forMs}) => forMs === undefined));
+    const work = [...this.#ports.work(), ...open, ...timed];
     const alarms = aged((told) => told.alarms).map((one) => {
       return {...one, text: saidBy(one.node, one.text)};
     });
@@ -198,8 +214,11 @@ export class PeerNews {
     const {wallMs} = this.#ports.readClocks();
     const dated = <One extends {readonly ageMs: number}>(all: readonly One[]) =>
       all.slice(0, alarmsMax).map(({ageMs, ...one}) => ({...one, sinceMs: wallMs - ageMs}));
+    const work = this.#ports
+      .work()
+      .map((one) => (one.forMs === undefined ? one : {...one, elapsedMs: one.ageMs}));
     const isTold = ({service, code}: AlarmView) => service !== undefined && !derived.includes(code);
-    return {alarms: dated(this.#ports.alarms().filter(isTold)), work: dated(this.#ports.work())};
+    return {alarms: dated(this.#ports.alarms().filter(isTold)), work: dated(work)};
   }
 
   async #askAll(): Promise<void> {
@@ -223,6 +242,12 @@ export class PeerNews {
     const {nowMs, wallMs} = this.#ports.readClocks();
     this.#known.set(node, {...told, aheadMs: (told.clocks?.wallMs ?? wallMs) - nowMs});
     this.#answering.add(node);
+    const timed = told.work.flatMap(({service, verb, by, forMs, elapsedMs: ageMs = 0}) =>
+      forMs === undefined
+        ? []
+        : {service, verb, by, node, forMs, ageMs, beganMs: performance.now() - ageMs},
+    );
+    this.#timed.set(node, timed);
     const isTooSlow =
       told.clocks !== undefined && !this.#clocks.compare(node, told.clocks, askedMs);
     // The first request may have had to open the connection, so a second one is usually faster.
@@ -232,7 +257,7 @@ export class PeerNews {
 
 /** Advice that has changed is news, because an operator types it on any node. */
 function printOf({alarms, work}: Pick<News, 'alarms' | 'work'>): string {
-  const orders = new Set(work.map(({service}) => service));
+  const orders = new Set(work.map(({service, verb}) => `${service} ${verb}`));
   return [sumOfAlarms(alarms), alarms.map(({remedies}) => remedies), [...orders]].join('\n');
 }
 

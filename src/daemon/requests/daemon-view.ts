@@ -10,6 +10,7 @@ import {isPresent} from '../../operator/status/running.ts';
 import type {LoopLag} from '../loop/lag.ts';
 import type {ResourceLabels} from '../node/resource-labels.ts';
 import {hostIdAlarms, type KnownHostIds} from '../peers/host-ids.ts';
+import type {Work} from '../../state/work.ts';
 import type {Reported} from '../peers/news.ts';
 import {lateCopies} from '../sync/late-copies.ts';
 import type {CopyView} from '../../base/common/copy-view.ts';
@@ -49,6 +50,8 @@ export function daemonView(
     readonly copies: readonly CopyView[];
     readonly differences: Readonly<Record<string, readonly string[]>>;
     readonly news?: Reported;
+    /** The `ha apply` for which this node is locked, if any. */
+    readonly applying?: readonly Work[];
     /** Alarms about TCP connections, side processes and tasks. Default: none. */
     readonly alarms?: readonly AlarmView[];
     /** The known host ids of the nodes. If absent, there are no alarms about host ids. */
@@ -58,7 +61,7 @@ export function daemonView(
   },
 ): DaemonView {
   const {life, config, wallMs, loopLag, mediaPids, resources, tasks} = shell;
-  const {copies, differences, faultCount, hostIds = noHostIds, news} = shell;
+  const {copies, differences, faultCount, hostIds = noHostIds, news, applying = []} = shell;
   // What a node said before it fell silent is no longer known to be true.
   const isHeard = ({node}: {readonly node?: string}): boolean =>
     view.nodes.some((one) => one.name === node && isPresent(one));
@@ -83,7 +86,9 @@ export function daemonView(
       ...(news?.alarms ?? []).filter(isHeard),
       ...patchAlarms(shell.patch ?? null),
     ],
-    ...(news && {work: news.work.filter(isHeard)}),
+    ...(news && {
+      work: [...news.work.filter((one) => one.forMs !== undefined || isHeard(one)), ...applying],
+    }),
     ...(shell.patch && {patch: shell.patch}),
     ...(shell.knownConnections && {knownConnections: shell.knownConnections}),
     differences,

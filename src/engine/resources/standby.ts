@@ -207,7 +207,8 @@ export function forceStandby(engine: Engine, service: ServiceRuntime): void {
 
 /**
  * Handles the result of a start or stop of standby resources. A failure is logged as a warning, or
- * as an alarm once no restarts are left.
+ * as an alarm once no restarts are left. A standby that waits for its primary has not failed, and
+ * is started again when the primary runs (`resetAttemptsOnNewStart`).
  */
 export function standbyEnded(
   engine: Engine,
@@ -218,6 +219,7 @@ export function standbyEnded(
   const why = cause(isDone ? 'standby-started' : 'standby-failed', outcome.detail);
   endSidePlan(engine, service, {side, outcome, why});
   if (isDone || side.aborted) return;
+  if (outcome.awaitsPrimary === true) return notice(engine, 'info', service, why);
   const isOver = side.rids.every((rid) => restartsOf(engine, service, rid).left === 0);
   const rids = side.rids.join(',');
   const hint =

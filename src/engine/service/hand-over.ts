@@ -40,7 +40,7 @@ import {removed} from '../../ownership/own-conditions.ts';
 import type {ReadyWord} from '../../base/common/readiness.ts';
 import {plainStates} from '../../base/common/words.ts';
 import {checkPeersAllowStart} from '../../ownership/instance.ts';
-import {byScore, unreadyText} from '../placement/ready-nodes.ts';
+import {unreadyOn, byScore, unreadyText} from '../placement/ready-nodes.ts';
 import {refuseIfResourceHeld} from '../../ownership/held-resources.ts';
 
 /** The time that a switchover gets in addition to its resources' stop and start times, in ms. */
@@ -106,9 +106,14 @@ export function chooseTarget(
     );
   }
   if (lacksCurrentReplica(service, to)) {
+    const replicas = targetsOf(engine, service, to).filter(isAlive);
+    const isStuck = ({name: node}: PeerRuntime): boolean =>
+      unreadyOn(engine, service, node)?.word === 'not-ready';
     const way =
-      'To move the service anyway, you must accept ' +
-      `the loss of data: ha stop ${name}; ha start ${name} --node NODE --force`;
+      replicas.length > 0 && replicas.every(isStuck)
+        ? 'To move the service anyway, you must accept ' +
+          `the loss of data: ha stop ${name}; ha start ${name} --node NODE --force`
+        : 'Try again when a replica has caught up';
     const status = `ha status ${name}`;
     const what = `no other node has all of the data of ${name}. To see the replicas: ${status}`;
     return answer(exitCodes.unsafe, `${what}. ${way}`);
@@ -122,7 +127,9 @@ export function chooseTarget(
     const unready = whyGroupUnready(engine, group, {node: peer.name, worst});
     const obstacle = firstObstacle(engine, group, peer);
     if (obstacle === null && unready === null) return nodes.indexOf(peer.name);
-    if (obstacle === null)
+    // A replica that is only behind catches up by itself, so `--force` is not suggested for it.
+    const words = group.map((one) => unreadyOn(engine, one, peer.name)?.word);
+    if (obstacle === null && (words.includes('not-ready') || !words.includes('behind')))
       forceHint ||= `. To move it anyway: ha switch ${name} --to ${peer.name} --force`;
     reasons.push(obstacle ?? unready!);
   }

@@ -1,13 +1,15 @@
-/** Returns the operator commands that this node is carrying out or preparing, for the status. */
+/** Returns the operations that this node is carrying out or preparing, for the status. */
 
+import {hasRoles} from '../../base/common/roles.ts';
 import type {Engine} from '../../state/state.ts';
-import type {Work} from '../../state/work.ts';
+import {rebuildVerb, type Work} from '../../state/work.ts';
 
 /**
  * Lists the running commands (`commandsInProgress`), then the switchovers that are still waiting
- * for their target (`preparing`).
+ * for their target (`preparing`), and then the standbys that are being cloned or rewound.
  */
-export function workOf({commandsInProgress, preparing, node, nowMs}: Engine): readonly Work[] {
+export function workOf(engine: Engine): readonly Work[] {
+  const {commandsInProgress, preparing, services, node, nowMs} = engine;
   // If a command acts on only some resources, `typed` is the verb that the operator has used.
   const running = [...commandsInProgress.values()].map(
     ({service, verb, typed = verb, actor, startedMs}) => ({
@@ -24,5 +26,11 @@ export function workOf({commandsInProgress, preparing, node, nowMs}: Engine): re
       ? {service: command.service, verb: command.verb, by: actor, node, ageMs: nowMs - sinceMs}
       : [],
   );
-  return [...running, ...waiting];
+  // The start of a standby reports the phase `working` only while it does lengthy work on its data.
+  const rebuilds = services.flatMap(({config, sidePlan, progress}) =>
+    sidePlan?.kind === 'start' && progress?.phase === 'working' && hasRoles(config)
+      ? {service: config.name, verb: rebuildVerb, by: 'ha', node, ageMs: nowMs - sidePlan.startedMs}
+      : [],
+  );
+  return [...running, ...waiting, ...rebuilds];
 }

@@ -8,7 +8,7 @@ import type {ResourceId} from '../../base/common/ids.ts';
 import {plural} from '../../base/common/plural.ts';
 import {all, caught, type Work} from '../../base/common/work.ts';
 import {unmetText} from '../conditions.ts';
-import {withRefusal, type StepEnd} from '../refused-start.ts';
+import {awaitsPrimary, withRefusal, type StepEnd} from '../refused-start.ts';
 import {byStage, type Placed} from '../stages.ts';
 import type {DriverContext, PlanOutcome, PlanStep, ProbeOutcome, StepOutcome} from '../types.ts';
 import {look, startOnce, stopTwice, type StopLimits, type Actor} from './act.ts';
@@ -85,7 +85,9 @@ class PlanRun {
       const failed = ends.flatMap(({step, outcome}) => this.#faultOf(step, outcome) ?? []);
       const [details, briefs] = [failed.map((one) => one.detail), failed.map((one) => one.brief)];
       if (failed.length === 0) continue;
-      return withRefusal(yield* this.#undo(details.join('; '), briefs.join('; ')), ends);
+      const isEarly = this.#execution.plan.within && awaitsPrimary(ends);
+      const undone = yield* this.#undo(details.join('; '), isEarly ? null : briefs.join('; '));
+      return withRefusal(isEarly ? {...undone, awaitsPrimary: true} : undone, ends);
     }
     const fault = yield* this.#around('post');
     if (fault !== null) return yield* this.#undo(fault);
@@ -384,7 +386,7 @@ class PlanRun {
     return stage === this.#execution.plan.steps[0]?.stage ? this.#beforeMs : 0;
   }
 
-  #undo(reason: string, brief = reason): Work<Ended> {
+  #undo(reason: string, brief: string | null = reason): Work<Ended> {
     const [execution, reports, touched] = [this.#execution, this.#reports, this.#touched];
     const start = {execution, reports, touched, notes: this.#notes, stuck: this.#stuck};
     return new Undo(start).run(reason, brief);

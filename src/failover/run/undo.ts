@@ -58,15 +58,17 @@ export class Undo {
    * service over. A start of individual resources (`plan.within`) differs in two ways:
    * - Resources that were already up stay up.
    * - If it was cancelled, nothing is stopped, because an action on the whole service follows.
+   *
+   * `brief` is the error to log, or null if the start has only come too early.
    */
-  *run(reason: string, brief: string): Work<Ended> {
+  *run(reason: string, brief: string | null): Work<Ended> {
     const {notes, stuck} = this.#start;
     const {runtime, log} = this.#start.execution;
     const {steps, others, within} = this.#start.execution.plan;
     const isLeft = within && this.#start.execution.signal.aborted;
     const rids = steps.map(({rid}) => rid).join(', ');
     if (isLeft) log({rid: null, line: `the start of ${rids} was cancelled`});
-    else this.#logFailure(brief);
+    else if (brief !== null) this.#logFailure(brief);
     const every = [...steps, ...others].toSorted((one, other) => one.stage - other.stage);
     const standing = new Standing(this.#start.execution);
     const undone: string[] = [];

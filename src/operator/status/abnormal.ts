@@ -27,7 +27,7 @@ export function abnormal(view: DaemonView): readonly Shown[] {
       : [];
   const shown = [
     ...patchItems(view).map((item) => problemOf(item, null)),
-    ...workItems(view).map((item) => problemOf(item, item.subject)),
+    ...workItems(view).map((item) => problemOf(item, item.subject || null)),
     ...problems.filter(({isImplied}) => isImplied !== true),
     ...coming.map((item) => problemOf(item, item.subject)),
   ].map((one) => ({...one, ids: [one, ...impliedBy(one)].map(({id}) => id)}));

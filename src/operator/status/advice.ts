@@ -5,10 +5,11 @@
 
 import {someOf} from '../../base/common/plural.ts';
 import type {InstanceView, ServiceView} from '../../state/view-services.ts';
-import type {Work} from '../../state/work.ts';
+import {rebuildVerb, type Work} from '../../state/work.ts';
 import type {DaemonView} from '../control/daemon-view.ts';
 import type {Item} from './item.ts';
 import {isFrozenInstance, runningNodes} from './model.ts';
+import {conflictsWithOperation, whyWaitingHelps} from './operations.ts';
 
 const acting = /^ha (start|stop|restart|switch|takeover|clear|freeze-stop) (\S+)/;
 
@@ -32,9 +33,10 @@ const ridsIn = (command: string): readonly string[] =>
 export function advised(view: DaemonView, commands: readonly string[]): readonly string[] {
   return commands.flatMap((command) => {
     const act = actOf(view, command);
+    if (conflictsWithOperation(view, command, act?.service ?? null)) return [];
     if (act === null) return command;
     const {verb, service, nodes} = act;
-    if (isAtWork(view, service) || heldSentence(act, command) !== null) return [];
+    if ((heldSentence(act, command) ?? whyNotForced(view, command)) !== null) return [];
     // Its answer would be that nothing could be saved.
     if (verb === 'clear' && view.alarms.some(({code}) => code === 'PERSIST_FAILED')) return [];
     const there = service.instances.filter(({node}) => nodes.includes(node));
@@ -43,6 +45,13 @@ export function advised(view: DaemonView, commands: readonly string[]): readonly
     const isAll = command === `ha restart ${service.name}` && nodes.length === 1;
     return isAll && sparesStandbys(view, service) ? `${command} --node ${nodes[0]}` : command;
   });
+}
+
+/** If the command is a forced start and waiting can still help, returns what to wait for. */
+export function whyNotForced(view: DaemonView, command: string): string | null {
+  const act = actOf(view, command);
+  const isForced = act?.verb === 'start' && command.includes(' --force');
+  return isForced ? whyWaitingHelps(view, act.service) : null;
 }
 
 /**
@@ -87,16 +96,10 @@ export function withAdvice<One extends Item<string>>(view: DaemonView, item: One
     if (act === null) return [];
     const node = act.verb === 'restart' ? trialElsewhere(view, act, command) : null;
     const trial = node === null ? [] : `First see to it that the change works on ${node}.`;
-    return heldSentence(act, command) ?? trial;
+    return heldSentence(act, command) ?? whyNotForced(view, command) ?? trial;
   });
   const sentences = [...item.sentences, ...waits.slice(0, 1)];
   return {...item, sentences, commands: advised(view, item.commands)};
-}
-
-/** A start that waits for its turn may wait for ever, so START_READY is no work. */
-function isAtWork({work = []}: DaemonView, {name, instances}: ServiceView): boolean {
-  const isActing = instances.some(({state}) => state === 'STARTING' || state === 'STOPPING');
-  return isActing || work.some(({service}) => service === name);
 }
 
 /** Without a node, `ha restart SVC` begins with the standbys, as a database needs it. */
@@ -138,18 +141,26 @@ function afterUnfreeze(view: DaemonView, thawed: string): string | null {
   return `A node is silent, so this may stop ${someOf(running)}, and interrupt clients.`;
 }
 
-/** One note for each service with an order at work. Its steps are in the other items. */
+/**
+ * Returns one note for the cluster, and one for each service, that has an operation in progress.
+ * The steps of the operation are in the other items.
+ */
 export function workItems({work = [], services}: DaemonView): readonly Item[] {
-  const oldest = new Map<string, Work>(
+  const oldest = new Map<string | null, Work>(
     work.toSorted((one, other) => one.ageMs - other.ageMs).map((one) => [one.service, one]),
   );
-  return services.flatMap(({name}): readonly Item[] => {
+  return [null, ...services.map(({name}) => name)].flatMap((name): readonly Item[] => {
     const order = oldest.get(name);
     if (order === undefined) return [];
-    const {verb, by, node, ageMs} = order;
-    const who = by.replace(/^peer (\S+) \((.*)\)$/, '$2 on $1');
-    const title = `${node} is at work on the ${verb} of ${name}, ordered by ${who}`;
-    const sentences = ['Wait for its end.'];
-    return [{code: 'AT_WORK', node, subject: name, title, ageMs, sentences, commands: []}];
+    const {node, ageMs} = order;
+    const said = {title: workTitle(order), sentences: ['Wait for its end.'], commands: []};
+    return [{code: 'AT_WORK', node, subject: name ?? '', ageMs, ...said}];
   });
+}
+
+function workTitle({service, verb, by, node}: Work): string {
+  const who = by.replace(/^peer (\S+) \((.*)\)$/, '$2 on $1');
+  if (service === null) return `ha ${verb} is in progress on ${node}, started by ${who}`;
+  if (verb === rebuildVerb) return `${node} is rebuilding its standby of ${service}`;
+  return `${node} is at work on the ${verb} of ${service}, ordered by ${who}`;
 }

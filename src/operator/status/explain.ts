@@ -15,7 +15,7 @@ import {weakestOf} from '../../base/common/readiness.ts';
 import {reasons} from '../../base/common/reasons.ts';
 import {promotedBy} from '../../base/common/roles.ts';
 import {peerOf} from './abnormal-services.ts';
-import {advised, interruptionBy, workItems} from './advice.ts';
+import {advised, interruptionBy, whyNotForced, workItems} from './advice.ts';
 import {readinessTexts} from './checks.ts';
 import {remarkOn} from './condition.ts';
 import {copyText} from './copy-states.ts';
@@ -408,7 +408,9 @@ function remedies(
 /** `seat` is the view of the node on which they are typed. */
 function tryLines(seat: DaemonView, commands: readonly string[]): readonly Line[] {
   const withRemark = (one: string) => [remarkOn(one, interruptionBy(seat, one)) ?? [], one].flat();
-  return field('try', advised(seat, [...new Set(commands)]).flatMap(withRemark));
+  const unique = [...new Set(commands)];
+  const waits = unique.flatMap((one) => whyNotForced(seat, one) ?? []);
+  return field('try', [...waits, ...advised(seat, unique).flatMap(withRemark)]);
 }
 
 const labelWidth = 10;

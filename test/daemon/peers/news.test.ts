@@ -109,6 +109,20 @@ test('an order is reported while it is at work', async () => {
   await eventually(() => expect(two.reported().work).toEqual([]));
 });
 
+test('a drill is reported until it ends, even if its node no longer answers', async () => {
+  const drill = {service: null, verb: 'drill', by: 'root', sinceMs: 0, forMs: 600_000};
+  const restart = {service: 'web', verb: 'restart', by: 'root', sinceMs: 0};
+  const work = [restart, {...drill, elapsedMs: 0}, {...drill, verb: 'over', elapsedMs: 600_000}];
+  let answer: ReturnType<Answer> = Promise.resolve({hostId: {kind: 'none'}, work});
+  const news = newsOf(node1, () => answer);
+  const verbs = (): readonly string[] => news.reported().work.map(({verb}) => verb);
+  news.poll();
+  await eventually(() => expect(verbs()).toEqual(['restart', 'drill']));
+  answer = exitCodes.unreachable;
+  news.poll();
+  await eventually(() => expect(verbs()).toEqual(['drill']));
+});
+
 test('of a node that no longer answers, the host id stays and the alarms go', async () => {
   const {ageMs: _, ...told} = broken;
   const alarms = [{...told, sinceMs: 4_000}, {code: 'x'}, null, 7, {...told, sinceMs: 'now'}];

@@ -3,6 +3,7 @@
 import {expect, test} from 'vitest';
 import {
   adoptionObstacle,
+  expectedPrimary,
   type DataDirectoryState,
 } from '../../../src/drivers/app/postgresql/rules/original.ts';
 
@@ -69,4 +70,16 @@ test.each<readonly [string, DataDirectoryState, Other, string]>([
 
 test('never where another node wrote last', () => {
   expect(verdicts(primary, standby, 'other')).toEqual(['no', 'no', 'no']);
+});
+
+test.each<readonly [string, DataDirectoryState | null, string | null]>([
+  ['the database of a package', empty, 'other'],
+  ['data that ha has used', {...empty, kind: 'marked'}, 'other'],
+  ['no data', null, null],
+  ['only a standby', standby, null],
+  ['an earlier timeline of this database', {...primary, timeline: 1}, null],
+])('the second node may wait for a first node that has %s', (_name, stored, expected) => {
+  const others = new Map([['other', {stored}]]);
+  const claim = {node: 'own', firstNode: 'other', lastPrimary: null, own: primary, others};
+  expect(expectedPrimary(claim)).toBe(expected);
 });

@@ -123,7 +123,9 @@ describe('a copy of the data', () => {
     const {one, two} = running(true);
     one.command({verb: 'switch', service: web, to: null, force: true});
     const [refused] = one.take().filter((line) => line.startsWith('reply'));
-    expect(refused).toEqual(naming(/^reply 107: /, 'ha status web', 'ha stop web; '));
+    expect(refused).toEqual(naming(/^reply 107: /, 'ha status web'));
+    // The replica is catching up, so waiting helps.
+    expect(refused).not.toContain('--force');
     one.command({verb: 'switch', service: web, to: null});
     talk(one, two, 3_000);
     expect(one.state()).toBe('STARTED');

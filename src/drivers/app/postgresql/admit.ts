@@ -32,6 +32,11 @@ export interface Admitted {
   readonly leader: string | null;
 }
 
+/** True if the service has never run, and another node is expected to start it. */
+function awaitsFirstPrimary({context: {service, roles}, node, lastRun}: Server): boolean {
+  return lastRun === null && !roles?.primary && (service.current ?? service).nodes[0] !== node;
+}
+
 /**
  * Classifies the data directory, and throws if the server must not be started on it. `isStart` is
  * true for a real start, which may wait for the other nodes' reports on their data, and false for a
@@ -52,7 +57,7 @@ export async function admit(server: Server, isStart = false): Promise<Admitted> 
   if (stored === null) {
     if (primary instanceof PgFailure)
       throw new PgFailure(
-        'absent',
+        awaitsFirstPrimary(server) ? 'awaits-primary' : 'absent',
         `${data} has no database, and none can be fetched: ${primary.message}`,
       );
     if (primary.major === major) return {data: 'none', leader};
@@ -81,7 +86,7 @@ export async function admit(server: Server, isStart = false): Promise<Admitted> 
   if (!(primary instanceof PgFailure)) {
     const mismatch = identityMismatch({system, major}, primary, leader!);
     if (mismatch !== null) throw new PgFailure('mismatch', `${data} ${mismatch}; ${remedy}`);
-  } else if (isNew) await requireAuthoritativeData(server, isStart);
+  } else if (isNew) await requireAuthoritativeData(server, isStart, primary);
   if (leader === null && (await awaitsRecovery(server))) {
     const why = 'ha would replay past its target: finish that recovery first, or remove the file';
     throw new PgFailure('mismatch', `${data} has recovery.signal, and ${why}`);

@@ -18,6 +18,7 @@ import {primaryMarkerFile} from './rules/primary-marker.ts';
 import {
   adoptionObstacle,
   dataDirectoryReportField,
+  expectedPrimary,
   type Objection,
   type DataDirectoryState,
   type DataDirectoryReport,
@@ -82,9 +83,14 @@ async function inspectDataDirectory(server: Server): Promise<DataDirectoryState>
 
 /**
  * Throws unless the local data, which ha has never managed, is known to be the service's
- * authoritative database (see rules/original.ts). A forced start skips this check.
+ * authoritative database (see rules/original.ts). A forced start skips this check. `noPrimary` says
+ * why no primary could be queried.
  */
-export async function requireAuthoritativeData(server: Server, isStart: boolean): Promise<void> {
+export async function requireAuthoritativeData(
+  server: Server,
+  isStart: boolean,
+  noPrimary: PgFailure,
+): Promise<void> {
   const {host, context, resource, node, others, lastRun} = server;
   if (others.length === 0 || context.forced === true) return;
   const own = await inspectDataDirectory(server);
@@ -95,20 +101,30 @@ export async function requireAuthoritativeData(server: Server, isStart: boolean)
       readOrNull(dataDirectoryReportField, await host.dataOn?.(other, name, resource.rid)),
     ] as const;
   let objection = null as Objection | null;
+  let expected = null as string | null;
   // A start waits for a transient objection to go away, whereas a readiness check asks only once.
   await server.until(isStart ? Math.min(transientWaitMs, server.remainingMs / 2) : 0, async () => {
     const answers = new Map(await Promise.all(others.map(ask)));
-    objection = adoptionObstacle({
+    const claim = {
       node,
       firstNode: nodes[0]!,
       lastPrimary: lastRun?.node ?? null,
       own,
       others: answers,
-    });
+    };
+    objection = adoptionObstacle(claim);
+    expected = expectedPrimary(claim);
     return objection?.isTransient !== true || host.dataOn === undefined;
   });
   if (objection === null) return;
   if (objection.isTransient === true) throw new PgFailure('busy', objection.detail);
+  // `--force` is not suggested while another node is the primary, or is about to become it.
+  if (server.remotePrimary !== null && context.roles?.primary) throw noPrimary;
+  expected = server.remotePrimary ?? expected;
+  if (expected !== null) {
+    const why = `${node} can become a standby only after ${expected} has started as the primary`;
+    throw new PgFailure('awaits-primary', why);
+  }
   const force = `if it is the original: ha start ${name} --node ${node} --force`;
   const remedy = `${force}; if it is not needed, move it away, and a copy is fetched`;
   const what = `${resource.data} is not known to be this database`;

@@ -69,6 +69,20 @@ export interface Objection {
 /** An upper bound on the size of a shutdown checkpoint record, which is the last one in the WAL. */
 const lastRecordBytes = 256;
 
+/**
+ * Returns the other node that is about to become the primary without an operator's help, or null.
+ * That is the last primary, or the first of `nodes` before the first start, provided that it has
+ * reported a database against which the local data has no claim.
+ */
+export function expectedPrimary({node, firstNode, lastPrimary, own, others}: Claim): string | null {
+  const expected = lastPrimary ?? firstNode;
+  const stored = others.get(expected)?.stored;
+  if (expected === node || !stored) return null;
+  if (stored.kind === 'marked') return expected;
+  const isOriginal = stored.kind === 'primary' && lastPrimary === null;
+  return isOriginal && competingClaim(stored, own, true) === null ? expected : null;
+}
+
 /** Returns the reason why the local data cannot be taken as the original, or null if it can. */
 export function adoptionObstacle(claim: Claim): Objection | null {
   const {node, firstNode, lastPrimary, own, others} = claim;
