@@ -278,9 +278,7 @@ export class Daemon {
         const isNews =
           input.type === 'plan-result' ||
           (input.type === 'plan-progress' && input.progress.phase === 'working');
-        const isTaken = this.#loop.give(input);
-        if (isNews) setImmediate(() => this.#copies.heard());
-        return isTaken;
+        return this.#loop.give(input, isNews ? () => this.#copies.heard() : undefined);
       },
       record: (entry) => this.#executor.submit([{type: 'record', entry}]),
       guard: {

@@ -198,9 +198,11 @@ describe('ha config set and unset', () => {
     expect(read()).toBe(broken.replace('perhaps', 'no'));
   });
 
-  test('say a new warning, and change', async () => {
+  test('say a new warning, and change, but a misspelt key needs --yes', async () => {
     const {ha, read} = await scene();
-    const {exit, stderr} = await ha('set', 'web', '--kw', 'app#1.optinal=yes');
+    expect((await ha('set', 'web', '--kw', 'app#1.optinal=yes')).exit).toBe(78);
+    expect(read()).not.toContain('optinal');
+    const {exit, stderr} = await ha('set', 'web', '--kw', 'app#1.optinal=yes', '--yes');
     expect(exit).toBe(0);
     expect(stderr).toContain('unknown key "optinal" (HA_CONF_UNKNOWN_KEY)');
     expect(stderr).toContain('Did you mean "optional"?');

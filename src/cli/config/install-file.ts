@@ -5,7 +5,7 @@
  */
 
 import {messageOf} from '../../base/common/result.ts';
-import {nearMissRemedy, newNearMisses} from '../../config/findings/near-misses.ts';
+import {nearMissRemedy, newNearMisses} from '../../config/edit/near-misses.ts';
 import {reparse} from '../../config/io/read-directory.ts';
 import {newErrors, newFindings} from '../../config/edit/service-values.ts';
 import {exitCodes} from '../../base/common/exit-codes.ts';

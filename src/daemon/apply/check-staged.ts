@@ -2,7 +2,7 @@
 
 import {lstat, readdir} from 'node:fs/promises';
 import {setImmediate as nextTurn} from 'node:timers/promises';
-import {newNearMisses} from '../../config/findings/near-misses.ts';
+import {newNearMisses} from '../../config/edit/near-misses.ts';
 import {newDoubleClaims} from '../../config/service/claims.ts';
 import {renamesBetween} from '../../config/service/renames.ts';
 import {lostProtection} from '../../config/times/protection.ts';

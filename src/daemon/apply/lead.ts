@@ -7,7 +7,7 @@
 
 import {setTimeout as sleep} from 'node:timers/promises';
 import {someOf} from '../../base/common/plural.ts';
-import {nearMissRemedy} from '../../config/findings/near-misses.ts';
+import {nearMissRemedy} from '../../config/edit/near-misses.ts';
 import type {
   ApplyReport,
   ApplyRequest,

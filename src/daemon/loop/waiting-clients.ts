@@ -25,7 +25,7 @@ const drillRecoveryMs = 5_000;
 export class Orders {
   readonly #waiters = new Map<number, Waiter>();
   #nextId = 1;
-  /** Called when an order or a round has ended, whether a client waits or not, or a drill begins. */
+  /** Called when an order or a round ends, whether a client waits or not, or a drill begins. */
   onEnd = (): void => undefined;
   readonly #rounds = new Map<Omit<Work, 'ageMs'>, number>();
 

@@ -126,7 +126,21 @@ export class Requests {
     if (peer && isTooOld(peer) && isAlive(peer)) {
       return exchange.reply(endOf({exit: exitCodes.unsafe, text: tooOldText(peer.name)}));
     }
-    return this.#others.forward(request.node, request, exchange);
+    const answered = request.op === 'drill' ? this.#notingDrill(request, exchange) : exchange;
+    return this.#others.forward(request.node, request, answered);
+  }
+
+  /** A daemon that a drill pauses or kills has no time to announce that, so this node does it. */
+  #notingDrill({actor, forMs}: Request & {readonly op: 'drill'}, exchange: Exchange): Exchange {
+    const {orders, node} = this.#ports;
+    return {
+      onGone: (listener) => exchange.onGone(listener),
+      reply(line) {
+        if (line.kind === 'end' && line.exit === exitCodes.done)
+          orders.noteDrill(node, actor, forMs);
+        exchange.reply(line);
+      },
+    };
   }
 
   /**

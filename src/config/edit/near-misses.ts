@@ -7,8 +7,8 @@
  */
 
 import {hasSuggestion} from '../read/nearest.ts';
-import type {ConfigCode} from './codes.ts';
-import type {Finding} from './place.ts';
+import type {ConfigCode} from '../findings/codes.ts';
+import type {Finding} from '../findings/place.ts';
 
 const codes: readonly string[] = [
   'HA_CONF_UNKNOWN_KEY',
@@ -18,8 +18,8 @@ const codes: readonly string[] = [
 ] satisfies readonly ConfigCode[];
 
 export const nearMissRemedy =
-  'A misspelt name has no effect, which can leave a service unprotected. Correct it, or add --yes ' +
-  'if it is intended.';
+  'A misspelt name has no effect, which can leave a service unprotected. Correct it, or add ' +
+  '--yes if it is intended.';
 
 const isNearMiss = ({code, hint}: Finding): boolean => codes.includes(code) && hasSuggestion(hint);
 
