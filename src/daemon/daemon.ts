@@ -15,6 +15,7 @@ import {admit, newNames, nextDueMs, step, view} from '../engine/index.ts';
 import {hasStalled} from '../engine/turn/stall.ts';
 import {proposalView} from '../engine/status/change-view.ts';
 import type {Effect, Engine, Input} from '../engine/index.ts';
+import {mayChangeRebuild} from '../engine/status/work-view.ts';
 import type {GuardReport} from '../guard/types.ts';
 import {HmacAuthenticator} from '../heartbeat/io/hmac-auth.ts';
 import type {ClusterKey} from '../heartbeat/io/key-file.ts';
@@ -273,13 +274,8 @@ export class Daemon {
       engine: () => this.#engine,
       copies: () => this.#copies,
       peer: (node) => this.#peers.get(node),
-      give: (input) => {
-        // The other nodes must learn when the rebuild of a standby begins and ends.
-        const isNews =
-          input.type === 'plan-result' ||
-          (input.type === 'plan-progress' && input.progress.phase === 'working');
-        return this.#loop.give(input, isNews ? () => this.#copies.heard() : undefined);
-      },
+      give: (input) =>
+        this.#loop.give(input, mayChangeRebuild(input) ? () => this.#copies.heard() : undefined),
       record: (entry) => this.#executor.submit([{type: 'record', entry}]),
       guard: {
         setup: {run: options.run, state: options.state, version: life.version},

@@ -1,6 +1,7 @@
 /** Returns the operations that this node is carrying out or preparing, for the status. */
 
 import {hasRoles} from '../../base/common/roles.ts';
+import type {Input} from '../../state/inputs.ts';
 import type {Engine} from '../../state/state.ts';
 import {rebuildVerb, type Work} from '../../state/work.ts';
 
@@ -33,4 +34,10 @@ export function workOf(engine: Engine): readonly Work[] {
       : [],
   );
   return [...running, ...waiting, ...rebuilds];
+}
+
+/** True if the input may begin or end the rebuild of a standby, which the peers must learn. */
+export function mayChangeRebuild(input: Input): boolean {
+  if (input.type === 'plan-progress') return input.progress.phase === 'working';
+  return input.type === 'plan-result';
 }
