@@ -28,7 +28,7 @@ import type {ServiceRuntime} from '../../state/service.ts';
 import type {SidePlan} from '../../state/running-plans.ts';
 import {countRestart, restartsOf} from './restart-limits.ts';
 import {beginSidePlan, closeOrder, endSidePlan, standbyOf} from './resource-plans.ts';
-import type {Engine} from '../../state/state.ts';
+import {markDirty, type Engine} from '../../state/state.ts';
 import {isAlive} from '../../state/peer.ts';
 import {isDead, isFailureTolerated, isWanted, policyFor} from './dead-resources.ts';
 import {forbidden} from '../../ownership/own-conditions.ts';
@@ -61,7 +61,10 @@ export function startStandbyResources(engine: Engine, service: ServiceRuntime): 
     if (dueMs <= engine.nowMs) due.push(one.rid);
     else service.probes.planBy(dueMs);
   }
-  if (due.length > 0) startStandby(engine, service, due);
+  if (due.length === 0) return;
+  startStandby(engine, service, due);
+  // This node's bid in the election of a primary is not final while its instance is being started.
+  if (service.ready.election !== undefined) markDirty(engine, service);
 }
 
 /** Returns true if a check has found the resource up since it was last stopped or restarted. */
