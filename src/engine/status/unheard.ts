@@ -13,7 +13,10 @@ import {claimOf, heardAgeMs, type Engine} from '../../state/state.ts';
 /** Returns true if the peer is unreachable, but is known not to run the service. */
 export function isOut(engine: Engine, service: ServiceRuntime, peer: PeerRuntime): boolean {
   if (peer.state !== 'silent') return false;
-  const {name, serviceClass, flex} = service.config;
+  const {name, serviceClass, flex, drpnodes} = service.config;
+  // While this node was down, an operator may have started the service at the disaster recovery
+  // site, where it then runs without a lease.
+  if (drpnodes.includes(peer.name) && !peer.wasEverConnected) return false;
   const owner = flex === undefined ? lastOwner(engine, service) : null;
   // The peer cannot have taken the service over in two cases. In the first, the start failed here
   // and the peer has not learned of that failure.
