@@ -119,6 +119,7 @@ export function addService(
     stoppedByOperator: new Set(facts.held),
     planCount: 0,
     startGrounds: {},
+    startTimes: {ownMs: facts.startsMs ?? [], peersMs: new Map()},
     progress: null,
     probes: new ProbeSchedule(),
     reprobe: new Reprobe(engine, facts.unlooked === true),

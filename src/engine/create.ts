@@ -223,7 +223,7 @@ const notLeaving = {
   keepSequence: 0,
   isPatching: false,
   drill: {untilMs: -Infinity, exempted: new Set<string>()},
-  forecasts: {madeMs: -Infinity, reports: []},
+  forecasts: {madeMs: -Infinity, round: 0, fields: {}},
 } as const;
 
 /**

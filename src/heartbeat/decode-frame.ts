@@ -28,6 +28,7 @@ import {readHeld} from './held-report.ts';
 import {readReceipts} from './receipts.ts';
 import {readCopies} from './copy-reports.ts';
 import {readForecasts} from './forecasts.ts';
+import {readStarts} from './start-times.ts';
 
 /**
  * The fields that can be read without a key. They can not be trusted until the signature was
@@ -296,9 +297,9 @@ function readReach(view: DataView, start: number, index: number): Reach {
 }
 
 type OfNode = {
-  -readonly [Field in 'proposal' | 'off' | 'forecasts' | 'held' | 'receipts']?: NonNullable<
-    Frame[Field]
-  >;
+  -readonly [
+    Field in 'proposal' | 'off' | 'forecasts' | 'starts' | 'held' | 'receipts'
+  ]?: NonNullable<Frame[Field]>;
 } & {
   load: NodeLoad | null;
 };
@@ -342,6 +343,7 @@ function readExtensions(
     else if (type === layout.extensionOff) ofNode.off = readOff(view, valueAt, bytes);
     else if (type === layout.extensionForecasts)
       ofNode.forecasts = readForecasts(view, valueAt, bytes);
+    else if (type === layout.extensionStarts) ofNode.starts = readStarts(view, valueAt, bytes);
     else if (type === layout.extensionReceipts)
       ofNode.receipts = readReceipts(view, valueAt, bytes);
     else if (type === layout.extensionHeld && bytes >= layout.heldHeadBytes)

@@ -150,6 +150,11 @@ export const extensionForecasts = 0x8012;
 export const forecastBytes = 18;
 export const forecastsMax = 6;
 
+/** Extension `starts`: for each `StartReport` the service (4 bytes) and the median (4). */
+export const extensionStarts = 0x8015;
+export const startBytes = 8;
+export const startsMax = 4;
+
 /** Maximum number of entries in the list of heard nodes: every other node on every link or disk. */
 export const heardMax = nodesMax * mediaMax;
 

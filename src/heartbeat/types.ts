@@ -232,6 +232,8 @@ export interface Frame {
   readonly off?: readonly OffReport[];
   /** How long the sender would need to take services over. Absent if it would take none over. */
   readonly forecasts?: readonly ForecastReport[];
+  /** How long some of the services take to start on the sender. Absent if it has started none. */
+  readonly starts?: readonly StartReport[];
   /** Absent if the sender holds no thing for the wrong service, and has no doubt. */
   readonly held?: HeldReport;
   /**
@@ -273,6 +275,12 @@ export interface HeldReport {
   readonly asks?: number;
   /** hashName of the service that waits for a thing, and of the one that has it. */
   readonly words: readonly {readonly successor: number; readonly holder: number}[];
+}
+
+/** The median duration of the last starts of a service, which is given by its name hash. */
+export interface StartReport {
+  readonly service: number;
+  readonly medianMs: number;
 }
 
 /** A node's forecast of its own takeover of a service, or of a group of similar services. */

@@ -30,6 +30,7 @@ export function factsOf(service: ServiceRuntime, bootId: string): ServiceFacts {
     ...service.holders.saved,
     ...unlooked,
     ...triesOf(service),
+    ...(service.startTimes.ownMs.length > 0 && {startsMs: service.startTimes.ownMs}),
     ...failbackFacts(service.failback),
     // The service has failed here, and the readiness checks have not detected the cause.
     ...(service.retry.failureMark?.isDetectedByChecks === false && {marked: true as const}),

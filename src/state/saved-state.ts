@@ -98,6 +98,8 @@ export interface ServiceFacts {
    * is missing, so that a restarted daemon repeats the request. Absent otherwise.
    */
   readonly unlooked?: true;
+  /** The durations of the last successful starts here, oldest first. Absent if there are none. */
+  readonly startsMs?: readonly number[];
   /** How many starts in a row have failed here. Absent if none. */
   readonly tries?: TriesFacts;
   /** True if the service has failed here, and nothing has shown since that the cause is gone. */

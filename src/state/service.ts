@@ -240,6 +240,8 @@ export interface ServiceRuntime {
   relativesDueMs?: number;
   /** When this node last took the service over. The key `damping` delays the next takeover. */
   takenOverAtMs: number | null;
+  /** The durations of the last starts here, oldest first, and the median of each peer. */
+  readonly startTimes: {ownMs: readonly number[]; readonly peersMs: Map<NodeName, number>};
   /** When a takeover was last exempted from `damping`, because the service was given back. */
   forgivenMs?: number;
   /** True while another node is known to run the service too (split brain). */

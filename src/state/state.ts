@@ -39,7 +39,7 @@ import type {Standing} from './standing.ts';
 import type {Stall} from './stall.ts';
 import type {MediumTrust} from './medium-trust.ts';
 import type {Hold} from './inventory.ts';
-import type {ForecastReport} from '../heartbeat/types.ts';
+import type {Frame} from '../heartbeat/types.ts';
 
 /** After a change, the new state is sent three times: at once, after 5 ms and after 20 ms. */
 export const announceCopies = 3;
@@ -173,8 +173,12 @@ export interface Engine {
   isPatching: boolean;
   /** When the current `ha drill` ends, and which actions it has exempted from damping. */
   drill: {readonly untilMs: number; readonly exempted: Set<string>};
-  /** The forecasts that this node announces, and when it computed them. */
-  forecasts: {readonly madeMs: number; readonly reports: readonly ForecastReport[]};
+  /** What this node announces for the forecasts, and when and how often it has computed that. */
+  forecasts: {
+    readonly madeMs: number;
+    readonly round: number;
+    readonly fields: Pick<Frame, 'forecasts' | 'starts'>;
+  };
   readonly startedMs: number;
   nowMs: number;
   /**

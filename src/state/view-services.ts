@@ -202,4 +202,6 @@ export interface ServiceForecastView {
   readonly worstMs: number;
   /** The time for which damping still applies, or 0. */
   readonly dampedMs: number;
+  /** The median duration of the start itself, which follows these times. 0 if it is unknown. */
+  readonly startMs: number;
 }

@@ -6,7 +6,7 @@ import {describe, expect, test} from 'vitest';
 import {forecastDrill} from '../../src/tools/drill/forecast.ts';
 import {Poller} from '../../src/tools/drill/poller.ts';
 import {planDrill} from '../../src/tools/drill/order.ts';
-import {fateOf, judgeDrill} from '../../src/tools/drill/verdict.ts';
+import {expectedFateOf, fateOf, judgeDrill} from '../../src/tools/drill/verdict.ts';
 import type {Fault} from '../../src/tools/drill/fault-options.ts';
 import {nodeName, serviceName} from '../../src/base/common/ids.ts';
 import type {Tallied} from '../../src/tools/sim/tally.ts';
@@ -71,6 +71,21 @@ describe('the forecast begins where the cluster stands now', () => {
   };
   const on = (here: ServiceState, there: ServiceState): Partial<DaemonView> => ({
     services: [service('web', {instances: [own(here), other(there)]})],
+  });
+
+  test('a pause has the time that the cluster forecasts, and no simulated one', () => {
+    const config = accept({'cluster.conf': withDisk, 'web.conf': webService});
+    const plan = planDrill([fault('pause', 'node2', {forMs: 60_000})], place);
+    if (!plan.ok) throw new Error(plan.error);
+    const times = {usualMs: 25_000, worstMs: 40_000, dampedMs: 0, startMs: 5_000};
+    const running = service('web', {
+      instances: [own('STOPPED'), other('STARTED')],
+      owner: node2,
+      forecast: {by: node1, source: 'disk lease', ...times},
+    });
+    const about = {plan: plan.value, afterMs: 60_000};
+    const {services} = forecastDrill(config, healthy({services: [running]}), about);
+    expect(services.map(expectedFateOf)).toEqual(['node2 -> node1 after 30s']);
   });
 
   test.each<[string, ServiceState, ServiceState, RegExp]>([

@@ -221,6 +221,15 @@ describe('the usual time of a panic is within a fifth of what simulated clusters
   });
 });
 
+it('never gives a usual time below the earliest possible start', () => {
+  const base = configOf({...defaultShape, disks: 1});
+  // With this dead time the links decide, and not the lease on the disk.
+  const config = {...base, links: base.links.map((link) => ({...link, deadMs: 60_000}))};
+  const {faults} = forecastService(config, config.services[0]!, new Set());
+  const {start} = faults.find(({fault}) => fault === 'panic')!;
+  expect(takeoverOf(config, 'exclusive').usualMs).toBeGreaterThanOrEqual(start!.fromMs);
+});
+
 describe('the forecast of the deadline holds if the stop hangs', () => {
   const media = [{disks: 1}, {disks: 0, etcd: true as const}, {disks: 1, etcd: true as const}];
   const cases = media.flatMap((one) =>

@@ -26,12 +26,12 @@ export function liveTimeline(
 
 function withForecast(grade: ServiceGrade, forecast?: ServiceForecastView): ServiceGrade {
   if (forecast === undefined || grade.worstMs === null) return grade;
-  const {by, source, usualMs, worstMs, dampedMs} = forecast;
+  const {by, source, usualMs, worstMs, dampedMs, startMs} = forecast;
   // The steps must add up to the worst case, which they do not if the successor lacks a device.
   const waits =
     Math.round(grade.worstMs) === Math.round(worstMs - dampedMs)
       ? grade.parts
       : [{what: `wait for the proof, as forecast by ${by}`, durationMs: worstMs - dampedMs}];
   const damping = dampedMs > 0 ? [{what: 'wait until damping ends', durationMs: dampedMs}] : [];
-  return {...grade, source, usualMs, worstMs, parts: [...damping, ...waits]};
+  return {...grade, source, usualMs, worstMs, startMs, parts: [...damping, ...waits]};
 }

@@ -22,7 +22,8 @@ interface Fate {
 
 const down = (why: string): Fate => ({text: `stays down: ${why}`, isDown: true});
 
-function fateOfClass(config: Config, {serviceClass, source, worstMs, usualMs = 0}: Takeover): Fate {
+function fateOfClass(config: Config, takeover: Takeover & {readonly startMs?: number}): Fate {
+  const {serviceClass, source, worstMs, usualMs = 0, startMs = 0} = takeover;
   if (config.nodes.length < 2) return down('there is no other node');
   if (worstMs === null) {
     if (config.takeover === 'manual') return down('takeover = manual');
@@ -32,8 +33,8 @@ function fateOfClass(config: Config, {serviceClass, source, worstMs, usualMs = 0
     return down(lacks ? 'its lease is not enough' : `needs ${classNeeds[serviceClass]}`);
   }
   const by = sourceWords(source, diskName(config).replace('shared ', ''));
-  const how = `${by}, usually ${formatWait(usualMs)}`;
-  return {text: `moves within ${formatWait(worstMs)} (${how})`, isDown: false};
+  const how = `${by}, usually ${formatWait(usualMs + startMs)}`;
+  return {text: `moves within ${formatWait(worstMs + startMs)} (${how})`, isDown: false};
 }
 
 /** What becomes of a service if the node that runs it loses power. */

@@ -41,8 +41,9 @@ function offerText(config: ClusterConfig, weak: ReadonlySet<NodeName>): string |
   const pause = formatWait(promiseMs(config) - config.timing.beatMs);
   const who = isLeasedByMajority(config) ? 'whose machine or daemon' : 'whose machine';
   return (
-    `With lease = short in [cluster], ${now[best]!.service} would usually move in ${fast} ` +
-    `instead of ${slow}. The price: a node ${who} stands still for more than ${pause} ` +
+    `With lease = short in [cluster], ${now[best]!.service} would usually begin to start elsewhere ` +
+    `after ${fast} instead of ${slow}. ` +
+    `The price: a node ${who} stands still for more than ${pause} ` +
     'may lose its services. To keep the present times, write lease = long.'
   );
 }

@@ -17,6 +17,8 @@ export interface ServiceGrade extends Takeover {
   readonly service: ServiceName;
   readonly nodes: readonly NodeName[];
   readonly grade: Grade;
+  /** The median duration of the service's start, if a running cluster has measured it. */
+  readonly startMs?: number;
 }
 
 export interface Timeline {

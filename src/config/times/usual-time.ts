@@ -9,7 +9,7 @@ import type {ProofClass} from '../../base/common/proof.ts';
 import type {ClusterConfig, FenceConfig} from '../types.ts';
 import {probeCount, searchTimes} from './address-search.ts';
 import {biasMs, lateBeats, powerDeviceOf, promptMs, secondLookMs} from './fence-time.ts';
-import {leasesOf, markEveryMs, watchedWaitMs} from './inequalities.ts';
+import {leasesOf, markEveryMs, ownerEndsMs, watchedWaitMs} from './inequalities.ts';
 import {expiryMs} from './silence.ts';
 
 /** What is known of the fencing of `node` by `by`. */
@@ -52,8 +52,13 @@ export function usualLeaseMs(config: ClusterConfig, proof: ProofClass): number {
   const watchdogMs = Math.max(0, ...[...watchdogs.values()].map((one) => one.timeoutMs));
   const watchedMs = (leaseMs: number): number =>
     proof === 'P3' ? watchedWaitMs(leaseMs, watchdogMs, timing.clockErrorRatio) : 0;
-  const promisedMs = usualSilenceMs({...config, disks: []}) + (arbiter?.ttlMs ?? 0) / 2;
+  // After the dead time of the links, the silent node still gets the time to stop its services.
+  const linksMs = usualSilenceMs({...config, disks: []});
+  const promisedMs = linksMs + (arbiter?.ttlMs ?? 0) / 2;
+  const {clockErrorRatio} = timing;
+  const owner = {leaseMs: 0, watchdogMs: proof === 'P3' ? watchdogMs : 0, clockErrorRatio};
   return Math.max(
+    ...disks.map(({leaseMs}) => linksMs + ownerEndsMs(owner, leaseMs)),
     ...disks.map(({waitMs, leaseMs}) => Math.max(waitMs, watchedMs(leaseMs))),
     arbiter === null ? 0 : Math.max(markMs(config) + watchedMs(0), promisedMs),
   );

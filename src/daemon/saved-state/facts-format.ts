@@ -167,6 +167,7 @@ const serviceFacts = object({
   marked: isSet,
   unseen: isSet,
   of03: isSet,
+  startsMs: ifFits(fitting(count())),
   tries: ifFits(object({count: count(), pauses: count(), latched: isSet})),
   failback: ifFits(object({tries: count(), isChosen: or(flag, false)})),
   inventory: ifFits(anyText),

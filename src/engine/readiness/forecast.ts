@@ -14,7 +14,7 @@ import {isDisasterNode, mainNodes} from '../../config/times/sites.ts';
 import type {FenceTimes, Means, Takeover} from '../../config/times/takeover.ts';
 import {usualSilenceMs} from '../../config/times/usual-time.ts';
 import {forecastsMax} from '../../heartbeat/layout.ts';
-import type {ForecastReport, Frame} from '../../heartbeat/types.ts';
+import type {ForecastReport} from '../../heartbeat/types.ts';
 import {lastOwner} from '../../ownership/epoch.ts';
 import {claimsToRun} from '../../state/claims.ts';
 import {fenceCooldownMs} from '../../state/fences.ts';
@@ -29,8 +29,12 @@ import {turnsOf} from '../service/fence-turn.ts';
 import {isDamped} from '../service/propose-start.ts';
 import {forecastTakeover, isUnguarded, meansAgainst} from './proofs.ts';
 import {isActiveHere, isOnlyTakeoverHindered} from './report.ts';
+import {startReports} from './start-times.ts';
 
-/** The times of a takeover. They include `dampedMs`, the time for which damping still applies. */
+/**
+ * The times from a failure until the start begins. They include `dampedMs`, the time for which
+ * damping still applies. The start itself is measured separately (start-times.ts).
+ */
 export type Forecast = Omit<ForecastReport, 'subject'>;
 
 /** What this node has measured about a peer. The forecasts of all services share it. */
@@ -155,12 +159,9 @@ export function refreshForecasts(engine: Engine): void {
   }
   // If there is no room for all forecasts, the slowest ones matter most.
   const slowest = [...reports.values()].sort((left, right) => right.usualMs - left.usualMs);
-  engine.forecasts = {madeMs: engine.nowMs, reports: slowest.slice(0, forecastsMax)};
-}
-
-/** Returns the heartbeat field with this node's forecasts. */
-export function forecastReports({forecasts: {reports}}: Engine): Pick<Frame, 'forecasts'> {
-  return reports.length === 0 ? {} : {forecasts: reports};
+  const {round} = engine.forecasts;
+  const fields = {forecasts: slowest.slice(0, forecastsMax), starts: startReports(engine, round)};
+  engine.forecasts = {madeMs: engine.nowMs, round: round + 1, fields};
 }
 
 /**

@@ -28,6 +28,7 @@ import type {Permit} from '../../ownership/permit.ts';
 import {propose} from './permits.ts';
 import {followMachine} from '../../ownership/epoch.ts';
 import {noteState} from '../inventory/track-use.ts';
+import {noteStartTime} from '../readiness/start-times.ts';
 import {takeDrillExemption} from '../../state/drill.ts';
 
 /** Creates and starts the state machine of one service. Its intents are collected in `intents`. */
@@ -110,6 +111,7 @@ interface Transition {
  */
 function applyTransition(engine: Engine, service: ServiceRuntime, change: Transition): void {
   const {from, to} = change;
+  if (to === 'STARTED' && from === 'STARTING') noteStartTime(engine, service);
   enterState(engine, service, change);
   updateUncertainState(engine, service, change);
   if (to === 'STARTED') {

@@ -22,6 +22,7 @@ import {
 } from '../readiness/forecast.ts';
 import type {Forecast, Measured} from '../readiness/forecast.ts';
 import {isActiveHere} from '../readiness/report.ts';
+import {usualStartMs} from '../readiness/start-times.ts';
 import {claimsToRun} from '../../state/claims.ts';
 import {isAlive, acceptsNoServices, type PeerRuntime} from '../../state/peer.ts';
 import type {ServiceRuntime} from '../../state/service.ts';
@@ -83,10 +84,15 @@ export function takeoverView(engine: Engine, forecasts = forecastsOf(engine)): T
 }
 
 /** Returns the successor's forecast for one service, or `{}` if there is none. */
-export function forecastView(shown: Shown | null | undefined): Pick<ServiceView, 'forecast'> {
+export function forecastView(
+  engine: Engine,
+  service: ServiceRuntime,
+  shown: Shown | null | undefined,
+): Pick<ServiceView, 'forecast'> {
   if (shown?.by === undefined) return {};
   const {by, source, usualMs, worstMs, dampedMs} = shown;
-  return {forecast: {by, source, usualMs, worstMs, dampedMs}};
+  const startMs = usualStartMs(engine, service, [by, lastOwner(engine, service)]);
+  return {forecast: {by, source, usualMs, worstMs, dampedMs, startMs}};
 }
 
 /**

@@ -41,7 +41,7 @@ export function buildView(engine: Engine, about?: ServiceName): EngineView {
     media: engine.media.map((medium) => mediumView(engine, medium)),
     services: asked.map((service) => ({
       ...serviceView(engine, service, about !== undefined),
-      ...forecastView(forecasts.get(service)),
+      ...forecastView(engine, service, forecasts.get(service)),
     })),
     alarms: [...alarmViews(engine), ...pendingAlarms(engine)],
     drops: {...engine.peerView.drops},

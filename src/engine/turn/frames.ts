@@ -44,7 +44,6 @@ import {nextPiece, notePieceSent, parcelDue} from '../orders/exchange.ts';
 import {disqualifiedMedia, takeReceipts} from '../media/receipts.ts';
 import {refreshWitnessReceipt} from '../media/witness-access.ts';
 import {heldReport} from '../inventory/hold-reports.ts';
-import {forecastReports} from '../readiness/forecast.ts';
 
 /**
  * After a change, the heartbeat is repeated at these offsets (in ms). If the first packet is lost,
@@ -211,7 +210,7 @@ function sendRound(
   for (const medium of engine.media) {
     if (medium.kind !== 'link') continue;
     const frame = nextFrame(engine, medium, claims);
-    Object.assign(frame, extras, offReports(engine), forecastReports(engine));
+    Object.assign(frame, extras, offReports(engine), engine.forecasts.fields);
     const encoded = encodeFrame(frame, {budgetBytes: frameBytesMax, auth: engine.auth});
     fitted = encoded;
     engine.isPartial ||= encoded.claimsWritten < engine.services.length;

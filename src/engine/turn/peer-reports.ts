@@ -41,6 +41,7 @@ import {markDirty, type Engine} from '../../state/state.ts';
 import {cedeOwnership} from '../../ownership/epoch.ts';
 import {noteCleanShutdown} from '../../ownership/endings.ts';
 import {hearConfig} from '../change/change.ts';
+import {hearStarts} from '../readiness/start-times.ts';
 import {hearReady} from '../readiness/report.ts';
 import {storePeerBid} from '../readiness/bid.ts';
 import {type ReceivedFrame, isCurrentFrame} from './received-frame.ts';
@@ -82,6 +83,7 @@ export function applyNodeFlags(engine: Engine, peer: PeerRuntime, received: Rece
   // Only the heartbeats on network links carry forecasts, so one from a disk does not erase them.
   if (engine.media.some(({kind, hash}) => kind === 'link' && hash === frame.medium))
     peer.forecasts = frame.forecasts ?? [];
+  hearStarts(engine, peer.name, frame.starts ?? []);
   if (flags.leaving && isCurrentFrame(received)) noteCleanShutdown(engine, peer);
   if (flags.keeping && peer.keepingUntilMs === null) {
     peer.keepingUntilMs = engine.nowMs + Math.min(frame.leaseMs, keepingMsMax);

@@ -28,7 +28,7 @@ import type {Stale} from './model.ts';
 import {problemsOf, type Problem} from './problems.ts';
 import {firstClauses, unreadyNodes, weakestText} from './readiness.ts';
 import {servingOf} from './serving.ts';
-import {isProtected, needsNoTakeover, unguarded} from './unguarded.ts';
+import {slowestText, isProtected, needsNoTakeover, unguarded} from './unguarded.ts';
 
 export {levels, type Level} from '../../base/common/levels.ts';
 
@@ -124,9 +124,8 @@ function takeoverText(view: DaemonView): string {
     return 'no other node is known to be ready';
   }
   if (!takeover.possible || isAll) return 'no automatic takeover';
-  const usual = takeover.usualMs === undefined ? '' : `, usually ${formatWait(takeover.usualMs)}`;
-  const worst =
-    takeover.worstMs === null ? '' : `${usual}, worst case ${formatWait(takeover.worstMs)}`;
+  const times = slowestText(view);
+  const worst = times === null ? '' : `, ${times}`;
   const except = names.length === 0 ? '' : `, except for ${someOf(names)}`;
   const by = sourceWords(takeover.source, diskWord(view.media)).replace(' lease', '');
   return `takeover possible (by ${by}${worst})${except}${dampingText(view)}`;

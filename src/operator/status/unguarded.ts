@@ -69,12 +69,27 @@ export function isProtected(view: DaemonView): boolean {
   return possible && damping === undefined && unguarded(view).names.length === 0;
 }
 
+function timesText(usualMs: number | undefined, worstMs: number): string {
+  const usual = usualMs === undefined ? '' : `usually ${formatWait(usualMs)}, `;
+  return `${usual}worst case ${formatWait(worstMs)}`;
+}
+
+/** Says how long it would take until the slowest service has started on another node. */
+export function slowestText({takeover, services}: DaemonView): string | null {
+  const forecasts = services.flatMap(({forecast}) => forecast ?? []);
+  const longest = (key: 'usualMs' | 'worstMs', leastMs: number): number =>
+    Math.max(leastMs, ...forecasts.map((one) => one[key] + one.startMs));
+  const {usualMs, worstMs} = takeover;
+  if (worstMs === null) return null;
+  return timesText(usualMs && longest('usualMs', usualMs), longest('worstMs', worstMs));
+}
+
 /** Says how long the takeover of a running service would take. Null if there is no forecast. */
 export function forecastText({name, owner, forecast}: ServiceView): string | null {
   if (forecast === undefined || owner === null) return null;
-  const {by, usualMs, worstMs, dampedMs} = forecast;
+  const {by, usualMs, worstMs, dampedMs, startMs} = forecast;
   const damped = dampedMs > 0 ? `, because damping applies for ${formatWait(dampedMs)}` : '';
-  const times = `usually ${formatWait(usualMs)}, worst case ${formatWait(worstMs)}`;
+  const times = timesText(usualMs + startMs, worstMs + startMs);
   return `If ${owner} fails, ${by} takes ${name} over (${times}${damped}).`;
 }
 

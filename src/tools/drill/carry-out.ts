@@ -7,7 +7,7 @@ import {formatDuration} from '../../base/common/duration.ts';
 import {exitCodes} from '../../base/common/exit-codes.ts';
 import {habitsOf} from '../../base/os/habits.ts';
 import {platform} from '../../base/os/platform.ts';
-import type {NodeName} from '../../base/common/ids.ts';
+import type {NodeName, ServiceName} from '../../base/common/ids.ts';
 import type {Tallied} from '../sim/tally.ts';
 import {printable} from '../../operator/status/text.ts';
 import {ask, explainFailure, viewOf} from '../../cli/ask-daemon/ask.ts';
@@ -78,8 +78,9 @@ async function announce(
 
 async function causeAndWatch(
   invocation: Invocation,
-  {view, nodes, plan, afterMs, signal}: Setting,
+  setting: Setting,
 ): Promise<readonly Tallied[] | number> {
+  const {view, nodes, plan} = setting;
   const {world} = invocation;
   const beganMs = world.wallMs();
   const say = (text: string): void => {
@@ -91,12 +92,15 @@ async function causeAndWatch(
   const services = view.services
     .filter(({owner, flex, frozen}) => (owner !== null || (flex?.up ?? 0) > 0) && !frozen)
     .map(({name}) => name);
+  const arrivedMs = new Map<ServiceName, number>();
+  const onChange = (service: ServiceName, on: readonly NodeName[]): void => {
+    say(`${service} runs on ${on.join(' and ') || 'no node'}`);
+    if (on.some((node) => node !== plan.fault.id) && !arrivedMs.has(service))
+      arrivedMs.set(service, performance.now());
+  };
   const poller = new Poller(
     {services, clones: view.services.filter(({flex}) => flex), dark: plan.dark},
-    {
-      look: (node) => look(invocation, {node, local: view.node}),
-      onChange: (service, on) => say(`${service} runs on ${on.join(' and ') || 'no node'}`),
-    },
+    {look: (node) => look(invocation, {node, local: view.node}), onChange},
   );
   await poller.begin(nodes);
   for (const {node, ...order} of plan.orders) {
@@ -113,6 +117,7 @@ async function causeAndWatch(
     }
     say(`${node}: ${answer.value.text}`);
   }
+  const faultMs = performance.now();
   if (plan.dark !== null) say(byHand(plan.fault.option, plan.dark));
   if (plan.dark !== null && !(await fallsSilent(poller, plan.dark))) {
     poller.end();
@@ -121,13 +126,23 @@ async function causeAndWatch(
     );
     return exitCodes.failed;
   }
+  await watch(poller, setting);
+  return poller.end().map((one) => {
+    const atMs = arrivedMs.get(one.service);
+    const wasPaused = plan.fault.option === 'pause' && String(one.before) === plan.fault.id;
+    const hasMoved = atMs !== undefined && one.after.some((node) => node !== plan.fault.id);
+    return wasPaused && hasMoved ? {...one, movedMs: atMs - faultMs} : one;
+  });
+}
+
+/** Waits until the fault has ended and the cluster is stable. */
+async function watch(poller: Poller, {plan, afterMs, signal}: Setting): Promise<void> {
   await pause(plan.forMs, signal);
   const limitMs = performance.now() + afterMs;
   while (poller.calmMs() < calmMs && performance.now() < limitMs) {
     await pause(calmMs / 10, signal);
     if (signal?.aborted === true) break;
   }
-  return poller.end();
 }
 
 function byHand(option: string, node: NodeName): string {

@@ -19,7 +19,7 @@ import {forecastDrill, forecastWithoutRestart} from './forecast.ts';
 import {planDrill} from './order.ts';
 import {stuckIn} from './standing.ts';
 import {drillAll} from './series.ts';
-import {fateOf, isWell} from './verdict.ts';
+import {expectedFateOf, fateOf, isWell} from './verdict.ts';
 import {readDuring, readFaults} from './fault-options.ts';
 import type {Invocation} from '../../cli/command-line/invocation.ts';
 import {needDaemon} from '../../cli/ask-daemon/need-daemon.ts';
@@ -60,12 +60,15 @@ export async function drill(invocation: Invocation): Promise<number> {
   for (const one of forecast.services) {
     const on = stuck.get(one.service);
     const fate =
-      on === undefined ? fateOf(one) : `no forecast, because the service failed to stop on ${on}`;
+      on === undefined
+        ? expectedFateOf(one)
+        : `no forecast, because the service failed to stop on ${on}`;
     world.stderr.write(`forecast: ${printable(one.service)}: ${fate}\n`);
   }
   const {option, id} = plan.value.fault;
   for (const service of option === 'pause' ? view.services : []) {
-    const text = service.owner === id ? forecastText(service) : null;
+    const isTimed = forecast.services.some((one) => one.service === service.name && one.movedMs);
+    const text = service.owner === id && !isTimed ? forecastText(service) : null;
     if (text !== null) world.stderr.write(`forecast: ${printable(text)}\n`);
   }
   const late = forecastWithoutRestart(config, view, {plan: plan.value, afterMs});

@@ -34,13 +34,17 @@ export function forecastDrill(
   const faults = timedActions([plan.fault], config.nodes);
   const runMs = plan.forMs + afterMs;
   const rehearsal = rehearse({config, faults, runMs, standing: standingOf(view)});
-  if (plan.fault.option !== 'panic') return rehearsal;
-  // After a panic, a service is down for the usual time of its takeover. The successor has measured
-  // the devices on which that time depends, whereas the simulation only assumes their speed.
+  // The cluster has measured the fence devices and the starts of the services, whereas the
+  // simulation only assumes their speed.
+  const {option, id} = plan.fault;
   const services = rehearsal.services.map((one) => {
     const {owner, forecast} = view.services.find(({name}) => name === one.service) ?? {};
-    const isTakenOver = owner === plan.dark && one.after.length > 0;
-    return isTakenOver && forecast !== undefined ? {...one, downMs: forecast.usualMs} : one;
+    if (forecast === undefined || !one.after.some((node) => node !== owner)) return one;
+    const usualMs = forecast.usualMs + forecast.startMs;
+    // The services of a paused daemon keep running for a while, so their downtime is shorter.
+    if (option === 'pause' && owner === id) return {...one, movedMs: usualMs};
+    const isPanic = option === 'panic' && owner === id;
+    return {...one, downMs: isPanic ? usualMs : one.downMs + forecast.startMs};
   });
   return {...rehearsal, services};
 }

@@ -28,7 +28,7 @@ import {planDrill, type DrillPlan} from './order.ts';
 import {printJson} from '../../cli/terminal/print.ts';
 import {isPassed, reportHtml, reportText, type DrillReport, type Entry} from './series-report.ts';
 import {standingOf} from './standing.ts';
-import {fateOf, isWell, judgeDrill} from './verdict.ts';
+import {expectedFateOf, fateOf, isWell, judgeDrill} from './verdict.ts';
 
 /**
  * The timeout in ms for the cluster to recover from a fault. A takeover normally takes less time.
@@ -103,7 +103,7 @@ function preview(config: ClusterConfig, view: DaemonView, {title, plan}: Trial):
   const forecast = mayBegin ? asPlanned : worst;
   const expected = forecast.services
     .filter(({before}) => before.length > 0)
-    .map((one) => `${one.service}: ${fateOf(one)}`);
+    .map((one) => `${one.service}: ${expectedFateOf(one)}`);
   const result = mayBegin ? 'not made' : 'left out';
   const late = isKill ? ' if the killed daemon is not restarted in time' : '';
   const seen = mayBegin ? [] : [`left out, because a service would stay down or run twice${late}`];

@@ -15,7 +15,7 @@ export interface Judged {
 
 /**
  * Compares what happened to each service with the forecast. Times are shown, but do not change the
- * result, because the forecast does not know how long the scripts of a service take.
+ * result, because they vary with the load of the nodes.
  */
 export function judgeDrill(
   forecast: readonly Tallied[],
@@ -39,13 +39,21 @@ export function judgeDrill(
           ? String(one.after) === String(wanted.after)
           : one.after.length === wanted.after.length;
       const asForecast = isSame && (one.twiceMs === 0 || wanted.twiceMs > 0);
-      const text = `${service}: ${fateOf(one)}; forecast: ${fateOf(wanted)}`;
+      const text = `${service}: ${fateOf(one)}; forecast: ${expectedFateOf(wanted)}`;
       return {service, asForecast, text};
     });
 }
 
+/**
+ * Returns what is expected to happen to a service. If the cluster has forecast the time of the
+ * takeover, the simulated downtime is omitted, because it does not rest on measurements.
+ */
+export function expectedFateOf(one: Tallied): string {
+  return fateOf(one.movedMs === undefined ? one : {...one, downMs: 0});
+}
+
 /** Returns what happened to a service, such as `node1 -> node2, down for 12s`. */
-export function fateOf({before, after, downMs, twiceMs, flex}: Tallied): string {
+export function fateOf({before, after, downMs, movedMs, twiceMs, flex}: Tallied): string {
   if (before.length === 0 && after.length === 0) return 'runs nowhere';
   const from = before.join(' and ') || 'nowhere';
   const to = after.join(' and ') || 'nowhere';
@@ -54,7 +62,9 @@ export function fateOf({before, after, downMs, twiceMs, flex}: Tallied): string 
   const many = flex === undefined ? 'on two nodes' : 'above flex_max';
   const count = flex === undefined ? '' : `, ${after.length} of ${plural(flex.target, 'instance')}`;
   const twice = twiceMs > 0 ? `, ${many} for ${formatDuration(Math.round(twiceMs))}` : '';
-  return `${where}${count}${down}${twice}`;
+  const moved =
+    movedMs === undefined ? '' : ` after ${formatDuration(Math.round(movedMs / 100) * 100)}`;
+  return `${where}${moved}${count}${down}${twice}`;
 }
 
 /**

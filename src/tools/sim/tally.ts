@@ -17,6 +17,8 @@ export interface Tallied {
    */
   readonly downMs: number;
   readonly twiceMs: number;
+  /** In a drill that pauses a node, the time from the fault until the service ran on another one. */
+  readonly movedMs?: number;
   /** Absent unless the service is a clone. */
   readonly flex?: Flex;
 }

@@ -4,6 +4,8 @@ import {expect, it} from 'vitest';
 import {liveTimeline} from '../../../src/cli/config/live-timeline.ts';
 import type {DaemonView} from '../../../src/operator/control/daemon-view.ts';
 import {headline} from '../../../src/operator/status/headline.ts';
+import {formatWait} from '../../../src/operator/status/model.ts';
+import {slowestText} from '../../../src/operator/status/unguarded.ts';
 import {Stage} from '../../sim/stage.ts';
 
 /** node1 runs the service. */
@@ -37,6 +39,31 @@ it('shows the forecast of the successor on the active node and on a third one', 
   expect(others).toEqual([first, first]);
   play(stage, 'ha node2 drain\nrun 5s');
   expect(nodes.map((node) => forecastOn(stage, node)?.by)).toEqual(['node3', 'node3', 'node3']);
+});
+
+it('adds the starts of the successor, or else those of the active node, on every node', () => {
+  const stage = calm('disks=1 fence=off', 'class=exclusive');
+  const startsOn = (): unknown => ['node1', 'node2'].map((one) => forecastOn(stage, one)?.startMs);
+  const webOn = (node: string) => stage.engine(node).services[0]!;
+  expect([webOn('node1').startTimes.ownMs.length, webOn('node2').startTimes.ownMs.length]).toEqual([
+    1, 0,
+  ]);
+  webOn('node1').startTimes.ownMs = [5_000, 90_000, 4_000];
+  stage.run(3_000);
+  expect(startsOn()).toEqual([5_000, 5_000]);
+  webOn('node2').startTimes.ownMs = [70_000];
+  stage.run(3_000);
+  expect(startsOn()).toEqual([70_000, 70_000]);
+  const view = stage.view('node1') as DaemonView;
+  expect(slowestText(view)).toContain(formatWait(view.takeover.usualMs! + 70_000));
+});
+
+it('remembers the measured starts after a restart of the daemon', () => {
+  const stage = calm('disks=1 fence=off', 'class=exclusive');
+  const startsMs = stage.engine('node1').services[0]!.startTimes.ownMs;
+  play(stage, 'ha node1 switch web\nrun 10s\ncrash node1\nrun 5s\nboot node1\nrun 30s');
+  expect(startsMs).toHaveLength(1);
+  expect(stage.engine('node1').services[0]!.startTimes.ownMs).toEqual(startsMs);
 });
 
 it('is not OK on any node while damping would delay the fencing', () => {

@@ -66,6 +66,11 @@ export const service = withKeysOf<StatusJson['services'][string]>()(
         usualMs: [ms, 'The typical time from a hang of the active node until the start begins.'],
         worstMs: [ms, 'The longest time from the failure until the start begins.'],
         dampedMs: [ms, 'The time for which `damping` still applies, or 0. Both times include it.'],
+        startMs: [
+          ms,
+          'The median duration of the start itself, which follows these times. It is measured on ' +
+            'the node `by`, or else on the active node. 0 if neither has started the service.',
+        ],
       }).exactOptional(),
       'How long a takeover would take. Absent if no node would take the service over, or if that ' +
         'node has announced no forecast.',
