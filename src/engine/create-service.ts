@@ -35,6 +35,7 @@ import {emptyInventory} from './inventory/items.ts';
 /** Initial values for the fields of a service that track a switchover or a wait in progress. */
 const nothingPending = {
   takenOverAtMs: null,
+  announceLeft: 0,
   handTo: 0,
   handUntilMs: null,
   deferredMs: null,
@@ -136,7 +137,6 @@ export function addService(
     persisted: '',
     lastReport: null,
     dueMs: engine.nowMs,
-    announceLeft: 0,
     autostarted: false,
     ...nothingExceptional,
     ...nothingSeen,
