@@ -1,4 +1,4 @@
-/** Writes and reads the extension `starts`: how long services usually take to start on the sender. */
+/** Writes and reads the extension `starts`: how long services take to start on the sender. */
 
 import * as layout from './layout.ts';
 import type {Frame, StartReport} from './types.ts';

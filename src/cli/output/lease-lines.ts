@@ -41,7 +41,7 @@ function offerText(config: ClusterConfig, weak: ReadonlySet<NodeName>): string |
   const pause = formatWait(promiseMs(config) - config.timing.beatMs);
   const who = isLeasedByMajority(config) ? 'whose machine or daemon' : 'whose machine';
   return (
-    `With lease = short in [cluster], ${now[best]!.service} would usually begin to start elsewhere ` +
+    `With lease = short in [cluster], ${now[best]!.service} would usually begin to start ` +
     `after ${fast} instead of ${slow}. ` +
     `The price: a node ${who} stands still for more than ${pause} ` +
     'may lose its services. To keep the present times, write lease = long.'

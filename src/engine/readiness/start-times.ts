@@ -1,5 +1,5 @@
 /**
- * Measures how long each service takes to start, for the forecast of its takeover (forecast.ts).
+ * Shares how long each service takes to start, for the forecast of its takeover (forecast.ts).
  * Every node announces the median of its own measurements, so that all nodes show the same time.
  */
 
@@ -8,15 +8,6 @@ import {startsMax} from '../../heartbeat/layout.ts';
 import type {StartReport} from '../../heartbeat/types.ts';
 import type {ServiceRuntime} from '../../state/service.ts';
 import type {Engine} from '../../state/state.ts';
-
-/** The number of starts that are remembered for each service. */
-const samplesMax = 5;
-
-/** Records a successful start. Must be called while `sinceMs` is still the start's beginning. */
-export function noteStartTime({nowMs}: Engine, service: ServiceRuntime): void {
-  const {startTimes, sinceMs} = service;
-  startTimes.ownMs = [...startTimes.ownMs, Math.round(nowMs - sinceMs)].slice(-samplesMax);
-}
 
 function medianMs({startTimes: {ownMs}}: ServiceRuntime): number | undefined {
   return ownMs.toSorted((left, right) => left - right)[(ownMs.length - 1) >> 1];

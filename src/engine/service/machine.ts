@@ -28,7 +28,7 @@ import type {Permit} from '../../ownership/permit.ts';
 import {propose} from './permits.ts';
 import {followMachine} from '../../ownership/epoch.ts';
 import {noteState} from '../inventory/track-use.ts';
-import {noteStartTime} from '../readiness/start-times.ts';
+import {noteStartTime} from '../../state/start-times.ts';
 import {takeDrillExemption} from '../../state/drill.ts';
 
 /** Creates and starts the state machine of one service. Its intents are collected in `intents`. */

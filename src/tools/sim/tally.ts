@@ -17,7 +17,7 @@ export interface Tallied {
    */
   readonly downMs: number;
   readonly twiceMs: number;
-  /** In a drill that pauses a node, the time from the fault until the service ran on another one. */
+  /** In a drill with a pause, the time from the fault until the service ran on another node. */
   readonly movedMs?: number;
   /** Absent unless the service is a clone. */
   readonly flex?: Flex;
