@@ -4,6 +4,7 @@
  */
 
 import {proofRank} from '../../base/common/proof.ts';
+import {isFrozenThere} from '../../ownership/directives-rule.ts';
 import {lastOwner} from '../../ownership/epoch.ts';
 import {TurnEvidence} from '../../ownership/evidence.ts';
 import type {PeerRuntime} from '../../state/peer.ts';
@@ -17,6 +18,9 @@ export function isOut(engine: Engine, service: ServiceRuntime, peer: PeerRuntime
   // While this node was down, an operator may have started the service at the disaster recovery
   // site, where it then runs without a lease.
   if (drpnodes.includes(peer.name) && !peer.wasEverConnected) return false;
+  // A frozen service keeps running after its lease has expired.
+  const isFrozen = claimOf(service, peer)?.state === 'FROZEN_START';
+  if (isFrozen || isFrozenThere(engine, peer, service)) return false;
   const owner = flex === undefined ? lastOwner(engine, service) : null;
   // The peer cannot have taken the service over in two cases. In the first, the start failed here
   // and the peer has not learned of that failure.

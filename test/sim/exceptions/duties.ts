@@ -50,4 +50,10 @@ export const duties: readonly Need[] = [
     exception: 'The service is not monitored',
     scenario: `cluster; service web monitor=0ms; ${up}; die node1 web; run 60s`,
   },
+  {
+    exception: 'has since booted and started the service',
+    scenario:
+      'cluster nodes=3 disks=0 fence=off; service web class=data nodes=1+3; boot node3; ' +
+      `${up}; crash node1; crash node3; run 20s; cut * node1>*; cut * *>node1; boot node1; run 60s`,
+  },
 ];

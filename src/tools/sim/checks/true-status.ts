@@ -14,7 +14,7 @@ import type {Daemon} from '../daemon.ts';
 import type {Resource} from '../resource.ts';
 import type {World} from '../world.ts';
 import {noteJudged} from './coverage.ts';
-import {checkEveryMs, cloned} from './duties.ts';
+import {checkEveryMs, cloned, type AtService} from './duties.ts';
 import type {Ledger} from './ledger.ts';
 import {isExcused, type Excuse, type Report} from './rule.ts';
 import {servers} from './served.ts';
@@ -28,15 +28,21 @@ type Truth = 'served' | 'unserved' | 'unclear';
 /** A status that stays under inspection is read again at this interval, which saves time. */
 const rereadMs = 20_000;
 
-export const unchecked: readonly Excuse<{
-  readonly ledger: Ledger;
-  readonly service: ServiceConfig;
-}>[] = [
+export const unchecked: readonly Excuse<AtService>[] = [
   cloned,
   {
     when: 'The service is not monitored, or one of its resources has no probe.',
     covers: ({service: {monitorMs, resources}}) =>
       monitorMs === 0 || resources.some((one) => one.type === 'script' && one.probe === 'none'),
+  },
+  {
+    when:
+      'The node knows from a fence device or an operator that another node is off. That node has ' +
+      'since booted and started the service, but none of its heartbeats has arrived.',
+    covers: ({ledger: {world}, node, service}) =>
+      servers(world, service).some(
+        (one) => world.daemon(node)!.engine.peers.get(one.node)?.state === 'dead',
+      ),
   },
 ];
 
@@ -51,11 +57,12 @@ interface Period {
 export function watchStatus(ledger: Ledger, report: Report): void {
   const {world} = ledger;
   const periods = new Map<ServiceName, Period>();
-  const judge = (nodes: readonly NodeName[], service: ServiceName, truth: Truth): void => {
+  const judge = (nodes: readonly NodeName[], service: ServiceConfig, truth: Truth): void => {
     for (const node of nodes) {
+      if (isExcused(unchecked, {ledger, node, service})) continue;
       noteJudged('L24');
-      const text = contradiction(world, node, service, truth);
-      if (text !== null) report({rule: 'L24', node, service, text});
+      const text = contradiction(world, node, service.name, truth);
+      if (text !== null) report({rule: 'L24', node, service: service.name, text});
     }
   };
   const inspect = (): void => {
@@ -71,7 +78,7 @@ export function watchStatus(ledger: Ledger, report: Report): void {
       } else if (nowMs >= period.dueMs && truth !== 'unclear') {
         period.dueMs = nowMs + rereadMs;
         const awake = world.nodes.filter((_, at) => daemons[at] !== null);
-        if (!isExcused(unchecked, {ledger, service})) judge(awake, service.name, truth);
+        judge(awake, service, truth);
       }
     }
     world.clock.at(nowMs + checkEveryMs, inspect);
