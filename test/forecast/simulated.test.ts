@@ -222,7 +222,7 @@ describe('the usual time of a panic is within a fifth of what simulated clusters
 });
 
 it('never gives a usual time below the earliest possible start', () => {
-  const base = configOf({...defaultShape, disks: 1});
+  const base = configOf({...defaultShape, disks: 1, services: [defaultService]});
   // With this dead time the links decide, and not the lease on the disk.
   const config = {...base, links: base.links.map((link) => ({...link, deadMs: 60_000}))};
   const {faults} = forecastService(config, config.services[0]!, new Set());
