@@ -7,7 +7,7 @@ import type {NodeName, ServiceName} from '../../../base/common/ids.ts';
 import type {ServiceConfig} from '../../../config/types.ts';
 import {view} from '../../../engine/index.ts';
 import {headline} from '../../../operator/status/headline.ts';
-import {isRunning} from '../../../operator/status/model.ts';
+import {isMoving, isRunning} from '../../../operator/status/model.ts';
 import {servingOf} from '../../../operator/status/serving.ts';
 import type {DaemonView} from '../../../operator/control/daemon-view.ts';
 import type {Daemon} from '../daemon.ts';
@@ -20,8 +20,9 @@ import {isExcused, type Excuse, type Report} from './rule.ts';
 import {servers} from './served.ts';
 
 /**
- * What the clients get. It is `unclear` while a start or stop script is running, and while the
- * resources are up but the storage, the network or a health check is faulty.
+ * What the clients get. It is `unclear` while a start or stop script is running, and for a service
+ * that has only optional resources. It is also `unclear` while the resources are up, but they were
+ * started by hand, or the storage, the network or a health check is faulty.
  */
 type Truth = 'served' | 'unserved' | 'unclear';
 
@@ -97,9 +98,10 @@ function truthOf(world: World, service: ServiceConfig): Truth {
   const isChanging = world.machines.some((machine) =>
     machine.resourcesOf(service.name).some((one) => one.running('start') + one.running('stop') > 0),
   );
-  if (isChanging) return 'unclear';
+  if (isChanging || service.resources.every(({optional}) => optional)) return 'unclear';
   if (serving.length === 0) return 'unserved';
-  const isSound = (one: Resource): boolean => !one.isBlocked && one.behaviour.probe === 'ok';
+  const isSound = (one: Resource): boolean =>
+    !one.isBlocked && one.behaviour.probe === 'ok' && one.foreignSinceMs === null;
   const isClear = serving.every(
     (one) => one.hasClients && one.hasPing && one.resourcesOf(service.name).every(isSound),
   );
@@ -119,8 +121,10 @@ function contradiction(
   const service = status.services.find((one) => one.name === name);
   if (service === undefined) return null;
   const {word} = servingOf(status, service);
+  // A service that waits for its children before it stops is shown as changing, and not as down.
+  const isDown = word === 'no' && !service.instances.some(isMoving);
   if (truth === 'served')
-    return word === 'no' ? 'the status says that the service is down, but it serves' : null;
+    return isDown ? 'the status says that the service is down, but it serves' : null;
   if (word === 'yes') return 'the status says that the service serves, but it serves nowhere';
   const isOk = service.instances.some(isRunning) && headline(status, null).level === 'OK';
   return isOk ? 'the first line says OK, but the service serves nowhere' : null;
