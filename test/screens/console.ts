@@ -6,6 +6,7 @@
 import type {DaemonView} from '../../src/operator/control/daemon-view.ts';
 import type {Exchange} from '../../src/operator/control/io/session.ts';
 import type {Request} from '../../src/operator/control/types.ts';
+import {isDaemonStart} from '../../src/operator/status/events.ts';
 import {ownChecks} from '../../src/engine/index.ts';
 import {onPeerChecks} from '../../src/engine/readiness/report.ts';
 import type {Command} from '../../src/state/commands.ts';
@@ -87,12 +88,15 @@ export class Console {
   }
 
   #journalOf(node: string, service: string | null): readonly JournalRecord[] {
-    return this.#stage.records
-      .filter((one) => one.node === node && (service === null || one.service === service))
-      .map((entry, seq) => {
-        const at = new Date(Date.UTC(2026, 0, 1, 0, 0, 0, Math.round(entry.atMs))).toISOString();
-        return {...entry, seq, at, incarnation: 1, hash: ''};
-      });
+    const {records, events} = this.#stage;
+    let incarnation = 0;
+    return records
+      .flatMap((entry, seq) => {
+        if (entry.node !== node) return [];
+        if (isDaemonStart(events[seq]!)) incarnation += 1;
+        return [{...entry, seq, at: events[seq]!.at, incarnation, hash: ''}];
+      })
+      .filter((one) => service === null || one.service === service);
   }
 
   #reaches(from: string, to: string): boolean {

@@ -26,6 +26,7 @@ const ownWords: Readonly<Record<string, string>> = {
 /** What the simulator has no words for, and where it is tried. */
 const triedElsewhere: Readonly<Record<string, string>> = {
   'config-partial': 'daemon/process/boundary.test.ts',
+  'not-serving': 'engine/resources/health.test.ts',
 };
 
 describe('the screen', () => {

@@ -112,6 +112,8 @@ describe('a resource that serves no new client', () => {
     const desk = running({restarts: 1});
     look(desk, full);
     expect(about(desk)).toEqual(['critical NOT_SERVING']);
+    const records = desk.effects.flatMap((one) => (one.type === 'record' ? [one.entry] : []));
+    expect(records.map(({cause}) => cause.reason)).toContain('not-serving');
     for (let count = 0; count < 5; count += 1) look(desk, full);
     expect(desk.state()).toBe('STARTED');
     expect(desk.effects.some(({type}) => type === 'run-plan')).toBe(false);

@@ -7,7 +7,7 @@
  * settings commented out, and cannot be promoted without `--force` until it has caught up.
  *
  * The report on a data directory also says whether ha has had to raise limits such as
- * `max_connections` on this node. That is unrelated to an adoption.
+ * `max_connections` on this node (limits.ts). That is unrelated to an adoption.
  */
 
 import {readOrNull} from '../../../base/common/fields.ts';
