@@ -53,7 +53,7 @@ export function buildEngine(options: EngineOptions): Engine {
   const engine = emptyEngine(options);
   for (const name of options.config.nodes) if (name !== options.node) addPeer(engine, name);
   adoptMedia(engine);
-  recordStart(engine);
+  recordStart(engine, options);
   addFirstServices(engine, options);
   return engine;
 }
@@ -239,7 +239,7 @@ function noChange({config, node, facts, bootId}: EngineOptions): Engine['change'
 }
 
 /** Writes the daemon's start to the journal. */
-function recordStart(engine: Engine): void {
+function recordStart(engine: Engine, {lastAliveAgoMs}: EngineOptions): void {
   const {config} = engine;
   record(engine, {
     kind: 'daemon',
@@ -251,6 +251,7 @@ function recordStart(engine: Engine): void {
       cluster: config.name,
       digest: config.digest,
       services: config.services.length,
+      ...(lastAliveAgoMs !== undefined && {lastAliveAgoMs}),
     },
   });
 }

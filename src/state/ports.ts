@@ -60,5 +60,7 @@ export interface EngineOptions {
    * times and dates.
    */
   readonly wallOffsetMs: number;
+  /** How long ago the previous daemon was last known to be alive. Only the history uses it. */
+  readonly lastAliveAgoMs?: number;
   readonly nowMs: number;
 }

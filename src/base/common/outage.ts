@@ -6,15 +6,15 @@ export const absences = ['DOWN', 'NOT_KNOWN'] as const;
 export const isOfAbsence = (code: unknown): boolean => absences.some((one) => one === code);
 
 /** These are about a service that is STARTED. */
-const codes: ReadonlySet<unknown> = new Set([
+export const outageCodes = [
   'CLIENTS_CUT_OFF',
   'COMMITS_WAITING',
   'NOT_SERVING',
   'RESOURCE_BROKEN',
   'RESOURCE_UNKNOWN',
-]);
+] as const;
 
-export const mayBeOutage = (code: unknown): boolean => codes.has(code);
+export const mayBeOutage = (code: unknown): boolean => outageCodes.some((one) => one === code);
 
 /**
  * True if the health routes must send clients away from a node because of a resource's fault.

@@ -7,7 +7,7 @@
  */
 
 import type {DaemonView} from '../../operator/control/daemon-view.ts';
-import {rename, writeFile} from 'node:fs/promises';
+import {rename, stat, writeFile} from 'node:fs/promises';
 import {join} from 'node:path';
 import {inGroups, jsonPieces} from '../../operator/control/json-pieces.ts';
 
@@ -20,6 +20,12 @@ export const viewFileName = 'last-view.json';
 const pauseFactor = 50;
 /** The status is created and written in chunks of about this many characters. */
 const groupChars = 256 * 1_024;
+
+/** Returns the wall-clock time at which the status was last saved, or null if that is unknown. */
+export async function viewSavedMs(directory: string): Promise<number | null> {
+  const found = await stat(join(directory, viewFileName)).catch(() => null);
+  return found?.mtimeMs ?? null;
+}
 
 export class ViewFile {
   readonly #path: string;

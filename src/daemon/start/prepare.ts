@@ -36,10 +36,13 @@ import {loadCode} from '../reload/load-code.ts';
 import {foreignWriter} from '../../base/host/foreign-writer.ts';
 import {remedyOf, writerMessage} from '../../base/common/foreign-writer.ts';
 import {SpareInventory} from '../saved-state/spare-inventory.ts';
+import {viewSavedMs} from '../saved-state/view-file.ts';
 
 export interface Prepared extends StartConf {
   readonly node: NodeName;
   readonly bootId: string;
+  /** The wall-clock time at which the previous daemon last saved its status, if it ever did. */
+  readonly lastAliveMs: number | null;
   /**
    * The saved state of this node and its services that the daemon starts with. It is on disk before
    * `prepare` returns.
@@ -90,6 +93,7 @@ export async function prepare(
     ...entered.value,
     node,
     bootId: bootId.value,
+    lastAliveMs: await viewSavedMs(options.state),
     lock: lock.value,
   });
 }

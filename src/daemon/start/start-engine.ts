@@ -17,7 +17,9 @@ export function startEngine(
   found: Found,
   {nowMs, wallMs}: BothClocks,
 ): {readonly engine: Engine; readonly effects: readonly Effect[]} {
-  const {node, bootId, facts} = prepared;
+  const {node, bootId, facts, lastAliveMs} = prepared;
+  // A time in the future shows only that the clock was set back.
+  const isDated = lastAliveMs !== null && lastAliveMs <= wallMs;
   const {engine, effects} = createEngine({
     ...found,
     ...(prepared.replaced && {former: prepared.replaced.config}),
@@ -28,6 +30,7 @@ export function startEngine(
     nonce: randomBytes(4).readUInt32BE(),
     bootId,
     facts: {services: facts.services, node: facts.nodeFacts},
+    ...(isDated && {lastAliveAgoMs: Math.round(wallMs - lastAliveMs)}),
     wallOffsetMs: wallMs - nowMs,
     nowMs,
   });

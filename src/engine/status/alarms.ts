@@ -113,7 +113,10 @@ function logAlarm(
   // This alarm outlasts the fault, because a recovered interface is not trusted at once.
   const isHeldDown = !raised && code === 'CLIENTS_CUT_OFF' && about?.reach.endedMs !== undefined;
   const endDetails = isHeldDown && {endedAgoMs: Math.round(engine.nowMs - about.reach.endedMs)};
-  const data = {code, raised, ...outageDetails, ...faultDetails, ...endDetails};
+  // It is raised only at the next heartbeat after the fault was seen.
+  const cutMs = raised && code === 'CLIENTS_CUT_OFF' ? (about?.reach.sinceMs ?? null) : null;
+  const cutDetails = cutMs !== null && {failingMs: Math.round(engine.nowMs - cutMs)};
+  const data = {code, raised, ...outageDetails, ...faultDetails, ...cutDetails, ...endDetails};
   record(engine, {kind: 'alarm', service: name ?? null, cause: why, data});
   const level = severity === 'critical' ? 'alarm' : 'warning';
   notice(engine, raised ? level : 'info', about, why);

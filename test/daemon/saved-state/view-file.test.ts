@@ -1,9 +1,9 @@
 import type {DaemonView} from '../../../src/operator/control/daemon-view.ts';
-import {mkdtempSync, readFileSync, readdirSync, rmSync, statSync} from 'node:fs';
+import {mkdtempSync, readFileSync, readdirSync, rmSync, statSync, utimesSync} from 'node:fs';
 import {tmpdir} from 'node:os';
 import {join} from 'node:path';
 import {afterEach, beforeEach, expect, test} from 'vitest';
-import {ViewFile} from '../../../src/daemon/saved-state/view-file.ts';
+import {ViewFile, viewSavedMs} from '../../../src/daemon/saved-state/view-file.ts';
 import {eventually} from '../../eventually.ts';
 
 let directory = '';
@@ -40,6 +40,13 @@ test('is written now and then even where nothing changes', async () => {
   const file = new ViewFile(directory, view, {minMs: 1, maxMs: 10});
   await eventually(() => expect(count).toBeGreaterThan(3));
   await file.close();
+});
+
+test('tells the next daemon when the status was last saved', async () => {
+  expect(await viewSavedMs(directory)).toBeNull();
+  await new ViewFile(directory, () => ({}) as DaemonView).close();
+  utimesSync(join(directory, 'last-view.json'), 0, 1_000);
+  expect(await viewSavedMs(directory)).toBe(1_000_000);
 });
 
 test('a directory that is gone harms nobody', async () => {

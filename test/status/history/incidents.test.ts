@@ -2,8 +2,9 @@
 
 import {readFileSync} from 'node:fs';
 import {describe, expect, test} from 'vitest';
+import {outageCodes} from '../../../src/base/common/outage.ts';
 import {alarms as meanings} from '../../../src/base/common/problem-codes.ts';
-import {byTime, type EventRecord} from '../../../src/operator/status/events.ts';
+import {byTime, isDaemonStart, type EventRecord} from '../../../src/operator/status/events.ts';
 import {
   availabilityOf,
   periodMs,
@@ -110,6 +111,60 @@ describe('a takeover', () => {
   });
 });
 
+describe('a node that wakes from a pause', () => {
+  const woken = story('pause node1;run 15s;resume node1;run 20s', '', 'resources=2 addresses=1');
+  const {records} = only(woken, 'node1');
+
+  test('has one incident without the journal of its peer', () => {
+    expect(incidentsOf(records, woken.presentOn('node1'))).toMatchObject([{isOver: true}]);
+  });
+
+  test('has one incident if the guard has already ended the service', () => {
+    const ended = records.flatMap((one): readonly EventRecord[] => {
+      if (one.kind === 'transition' && one.cause.reason === 'guard-suspended') return [];
+      if (one.cause.reason !== 'higher-epoch' || one.kind !== 'transition') return [one];
+      const cause = {reason: 'guard-ended', detail: ''} as const;
+      return [{...one, cause, data: {...one.data, from: 'STARTED'}}];
+    });
+    expect(incidentsOf(ended, woken.presentOn('node1'))).toMatchObject([{isOver: true}]);
+  });
+
+  test('does not take a queued heartbeat for a sign of life', () => {
+    const lines = 'pause node2;run 3s;crash node1;run 5s;resume node2;run 30s';
+    const [outage] = outages(story(lines, 'disks=0 fence=off', 'class=data'));
+    expect(outage).toMatchObject({from: 'node1', to: 'node2', bound: 'most'});
+    expect(outage!.fromMs - bootMs).toBeLessThanOrEqual(23_000);
+    expect(outage!.fromMs - bootMs).toBeGreaterThanOrEqual(19_000);
+  });
+});
+
+describe('a power failure of all nodes', () => {
+  /** Each daemon has last saved its status at 15 s. */
+  function blackout(boots: string): Played {
+    const lines = `crash node1;crash node2;run 600s;${boots};run 20s`;
+    const played = story(lines, 'disks=0 fence=off', 'class=data');
+    const records = played.records.map((one) => {
+      const lastAliveAgoMs = Date.parse(one.at) - bootMs - 15_000;
+      const isNew = isDaemonStart(one) && lastAliveAgoMs > 0;
+      return isNew ? {...one, data: {...one.data, lastAliveAgoMs}} : one;
+    });
+    return {...played, records};
+  }
+
+  test.each(['boot node1;boot node2', 'boot node2;run 200s;boot node1'])(
+    'counts from the last saved status after "%s"',
+    (boots) => {
+      const fromMs = bootMs + 15_000;
+      expect(outages(blackout(boots))).toMatchObject([{fromMs, bound: 'most', state: 'closed'}]);
+    },
+  );
+
+  test('is not dated back while the journal of the other node is missing', () => {
+    const [outage] = outages(only(blackout('boot node1;boot node2'), 'node1'));
+    expect(outage).toMatchObject({bound: 'least'});
+  });
+});
+
 describe('no outage is made of', () => {
   test('a split in which the service stays', () => {
     expect([split, only(split, 'node2')].flatMap(outages)).toEqual([]);
@@ -190,8 +245,33 @@ describe('availability', () => {
     expect([availability(played, 'node1').unplannedMs, failed(played)]).toEqual([30_000, 30_000]);
   });
 
-  test('counts commits that still wait until now', () => {
-    const played = alarmed([30, {code: 'COMMITS_WAITING', raised: true}]);
+  test.each(outageCodes)('counts each alarm %s from its first failure to its end', (code) => {
+    const played = alarmed(
+      [30, {code, raised: true, failingMs: 2_000}],
+      [40, {code, raised: false}],
+      [60, {code, raised: true}],
+      [65, {code, raised: false}],
+    );
+    expect(outages(played)).toMatchObject([{awayMs: 12_000}, {awayMs: 5_000}]);
+    expect([availability(played, 'node1').unplannedMs, failed(played)]).toEqual([17_000, 17_000]);
+    expect(incidentsOf(played.records)[0]!.sentence).toMatchSnapshot();
+  });
+
+  test('counts an alarm that turns into another as one outage', () => {
+    const played = alarmed(
+      [30, {code: 'NOT_SERVING', raised: true}],
+      [40, {code: 'NOT_SERVING', raised: false}],
+      [40, {code: 'RESOURCE_UNKNOWN', raised: true, failingMs: 10_000}],
+      [50, {code: 'RESOURCE_UNKNOWN', raised: false}],
+    );
+    expect(outages(played)).toMatchObject([{awayMs: 20_000}]);
+  });
+
+  test.each(outageCodes)('counts an alarm %s that has not ended until now', (code) => {
+    const played = alarmed([30, {code, raised: true}]);
+    expect(incidentsOf(played.records, played.presentOn('node1'))).toMatchObject([
+      {isOver: false, outages: [{state: 'open'}]},
+    ]);
     expect(seconds(played, 'node1')).toMatchObject({unplanned: 70});
     expect(failed(played)).toBe(availability(played, 'node1').unplannedMs);
   });

@@ -7,8 +7,9 @@ import {isOfAbsence, isOutage, mayBeOutage} from '../../../base/common/outage.ts
 import {isDaemonStart, word, type EventRecord} from '../events.ts';
 import {Clones} from './clones.ts';
 import {Coverage} from './coverage.ts';
-import {isHeard, isRunning, lastHeardMs, renameIn} from './signs.ts';
-import {arrive, dateBack, end, forget, isBackUntold, open, timeOf, whileStarted} from './track.ts';
+import {isHeard, isRunning, lastHeardMs, renameIn, SignsOfLife} from './signs.ts';
+import {arrive, dateBack, end, forget, isBackUntold, open, reopen, timeOf} from './track.ts';
+import {isInPlace, isSuspended} from './track.ts';
 import type {Absence, Episode, Track} from './track.ts';
 
 export const plannedReasons: ReadonlySet<string> = new Set([
@@ -60,6 +61,7 @@ class Reader {
   /** Readings of "off" that came just before the silence of their node. */
   readonly #early = new Map<string, EventRecord>();
   readonly #clones = new Clones();
+  readonly #signs = new SignsOfLife();
   /** The last stall of each node's daemon. */
   readonly #stalls = new Map<string, EventRecord>();
   /** When a guard last showed that its machine had been paused. */
@@ -72,6 +74,7 @@ class Reader {
 
   take(record: EventRecord): void {
     const {kind, node, service, data} = record;
+    this.#signs.take(record);
     const [old, name] = renameIn(record) ?? [];
     if (old !== undefined && this.#tracks.has(old)) {
       this.#tracks.set(name!, this.#track(old));
@@ -199,7 +202,8 @@ class Reader {
   }
 
   /** The services of a silent node may be away from its last heartbeat on. */
-  #doubt(record: EventRecord, peer: string, fromMs: number): void {
+  #doubt(record: EventRecord, peer: string, heardMs: number): void {
+    const aliveMs = this.#signs.aliveMs(peer, record.node, heardMs);
     const episode = this.#silence(record, peer);
     const {ran, goOn} = record.data;
     this.#clones.lose(peer);
@@ -209,7 +213,7 @@ class Reader {
         track.runsOn = null;
         continue;
       }
-      if (track.runsOn === peer || track.changedMs > fromMs) continue;
+      if (track.runsOn === peer || track.changedMs > heardMs) continue;
       if (track.absences.at(-1)?.episode === episode) continue;
       forget(track);
       Object.assign(track, {runsOn: peer, epoch: null});
@@ -218,7 +222,9 @@ class Reader {
       if (track.runsOn !== peer) continue;
       if (isBackUntold(track, Infinity)) forget(track);
       if (track.absences.length > 0) continue;
-      open(track, {service, episode, from: peer, fromMs, state: 'doubted', bound: 'most'});
+      const fromMs = Math.min(heardMs, Math.max(aliveMs, track.backMs));
+      const begin = {fromMs, isBeginEarly: fromMs < heardMs};
+      open(track, {service, episode, from: peer, ...begin, state: 'doubted', bound: 'most'});
     }
   }
 
@@ -264,9 +270,11 @@ class Reader {
       track.troubles.add(trouble);
       // Its own word ends the doubt of a node that does not hear it.
       if (track.absences.at(-1)?.state === 'doubted') forget(track);
-      if (track.absences.length === 0) this.#away(record, track);
+      if (track.absences.length === 0 && !reopen(track, record)) this.#away(record, track);
     } else if (!isTroubled(track, node) && isInPlace(track.absences.at(-1), node)) {
-      if (track.runsOn === node || this.#clones.isLast(record)) end(track, record, node);
+      if (track.runsOn !== node && !this.#clones.isLast(record)) return;
+      track.cleared = track.absences.at(-1);
+      end(track, record, node);
     }
   }
 
@@ -322,11 +330,9 @@ class Reader {
     if (track.absences.length === 0 && track.changedMs < episode.atMs) {
       const service = record.service!;
       const bound = silent === undefined ? 'least' : 'most';
-      const begin = {
-        fromMs: episode.atMs,
-        ...(bound === 'least' && {isBeginUnknown: true as const}),
-      };
-      open(track, {service, episode, from, ...begin, state: 'doubted', bound});
+      const begin = {service, episode, from, fromMs: episode.atMs};
+      const opened = open(track, {...begin, state: 'doubted', bound});
+      if (bound === 'least') return this.#coverage.dateUnrecorded(opened, track.backMs);
     }
     const absence = track.absences.at(-1);
     if (absence?.bound !== 'most' || absence.from !== from) return;
@@ -359,7 +365,8 @@ class Reader {
       Object.assign(track, {epoch, changedMs: atMs});
     } else if (cause.reason === 'higher-epoch') {
       if (track.runsOn === node) track.runsOn = null;
-      this.#begin(record, {records: [record]});
+      // The stop of a suspended service belongs to the incident of its suspension.
+      if (!isSuspended(track.absences.at(-1), node)) this.#begin(record, {records: [record]});
     } else if (!wasDisplaced && (isRunning(from) || track.runsOn === node)) {
       this.#stop(record, track);
       Object.assign(track, {epoch, changedMs: atMs});
@@ -397,16 +404,19 @@ class Reader {
       end(track, record, node);
     }
     const known = track.absences.at(-1);
-    if (known?.from === node && (!wasAlive || leaseEnds.includes(cause.reason))) {
+    // A daemon that wakes up can learn of a suspension and of the end that followed it at once.
+    const wasSuspended = isSuspended(known, node);
+    if (known?.from === node && (!wasAlive || wasSuspended || leaseEnds.includes(cause.reason))) {
       known.state = 'open';
       const isStalled = known.episode.records.some(({kind}) => kind === 'stall');
-      const isDated = isStalled || known.bound === 'exact';
+      const isDated = isStalled || wasSuspended || known.bound === 'exact';
       if (wasAlive && !isDated) Object.assign(known, {fromMs: timeOf(record), bound: 'exact'});
       return;
     }
     forget(track);
     const absence = this.#away(record, track);
-    if (data['from'] === 'UNKNOWN' && foundDown.has(cause.reason)) absence.isBeginUnknown = true;
+    const isFound = data['from'] === 'UNKNOWN' && foundDown.has(cause.reason);
+    if (isFound) this.#coverage.dateUnrecorded(absence, track.backMs);
     if (successor === null) return this.#joinRestart(absence, track);
     // The start came before the stop, so the clocks of the two nodes differ.
     absence.to = successor;
@@ -475,10 +485,6 @@ function waitsForParent({episode, service, isChild}: Absence, {data}: EventRecor
   return (
     isWaiting && episode.absences.some((one) => one.service !== service && one.state === 'open')
   );
-}
-
-function isInPlace(absence: Absence | undefined, node: string): absence is Absence {
-  return absence?.from === node && whileStarted.has(absence.episode.why);
 }
 
 function doubtedOn({absences}: Episode, node: string): readonly Absence[] {

@@ -67,13 +67,15 @@ function backIn({instances, atMs}: Present): (absence: Absence) => boolean {
 
 function incidentOf(episode: Episode, isBack: (absence: Absence) => boolean): Incident {
   const {first, node, why, isKept, records} = episode;
-  const dated = whileStarted.has(why) ? episode.absences.map(({fromMs}) => fromMs) : [];
+  const isDated = whileStarted.has(why) || why === 'guard-suspended';
+  const dated = isDated ? episode.absences.map(({fromMs}) => fromMs) : [];
   const atMs = Math.min(episode.atMs, ...dated);
   const isOff = hasLostPower(episode);
   const absences = episode.absences.flatMap((one): readonly Absence[] => {
     if (one.state === 'void' || (one.state === 'doubted' && (isKept || isBack(one)))) return [];
     const state = one.state === 'open' && isBack(one) ? 'untimed' : one.state;
-    return [{...one, state, bound: isOff && one.bound === 'most' ? 'exact' : one.bound}];
+    const isExact = isOff && one.bound === 'most' && one.isBeginEarly !== true;
+    return [{...one, state, bound: isExact ? 'exact' : one.bound}];
   });
   return {
     id: [first.writtenAt ?? first.at, node, first.service ?? '-', why].join('/'),

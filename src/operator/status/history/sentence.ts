@@ -94,6 +94,7 @@ const causes: Readonly<Record<string, string>> = {
   'address-removed': 'Another program removed an address of {what} on {node}',
   'resource-broken': 'A resource of {what} failed on {node}',
   'resource-unknown': 'A check of {what} gave no clear answer on {node}',
+  'not-serving': '{what} served no new client on {node}',
   'commits-waiting': 'Commits of {what} had to wait on {node}',
   'track-failed': 'A check of {what} failed on {node}',
   'reservation-lost': '{node} lost its hold on the disks of {what}',

@@ -1,5 +1,7 @@
 /** The absences of one service, while the records are read. episodes.ts decides what they are. */
 
+import {outageCodes} from '../../../base/common/outage.ts';
+import {alarms} from '../../../base/common/problem-codes.ts';
 import type {EventRecord} from '../events.ts';
 import {isRunning} from './signs.ts';
 
@@ -30,8 +32,10 @@ export interface Absence {
   toMs: number | null;
   /** The time that was written into the record of its end, which is the same for every reader. */
   endedAt?: string;
-  /** A new daemon has found the service down, and no record says since when. */
+  /** A new daemon has found the service down, and no record says exactly since when. */
   isBeginUnknown?: true;
+  /** The last sign of life may be much older than the fault, so `bound` stays `most`. */
+  isBeginEarly?: boolean;
   /**
    * `doubted`: its node is silent, and may still run it. `void`: that doubt was not confirmed.
    * `untimed`: it has ended, but the records do not say when.
@@ -51,6 +55,8 @@ export interface Track {
   absences: Absence[];
   /** The restart of a resource that has just failed. The stop that follows continues it. */
   failedRestart?: Absence | undefined;
+  /** The last absence that ended with an alarm. Another alarm may take the place of that one. */
+  cleared?: Absence | undefined;
   /** "NODE CAUSE" for each alarm or restart that keeps it from serving while it is STARTED. */
   readonly troubles: Set<string>;
   /** When it last began to serve. */
@@ -67,14 +73,31 @@ export interface Track {
 export const whileStarted: ReadonlySet<string> = new Set([
   'restarting-resource',
   'address-removed',
-  'resource-broken',
-  'resource-unknown',
-  'commits-waiting',
-  'clients-cut-off',
   'stalled',
+  ...outageCodes.map((code) => alarms[code].reason),
 ]);
 
 export const timeOf = ({at}: EventRecord): number => Date.parse(at);
+
+/** The records of one turn of the engine are written within this many ms. */
+const turnMs = 100;
+
+export function isInPlace(absence: Absence | undefined, node: string): absence is Absence {
+  return absence?.from === node && whileStarted.has(absence.episode.why);
+}
+
+export function isSuspended(absence: Absence | undefined, node: string): boolean {
+  return absence?.from === node && absence.episode.why === 'guard-suspended';
+}
+
+/** Continues the absence of an alarm if the alarm of `record` has replaced it in the same turn. */
+export function reopen(track: Track, record: EventRecord): boolean {
+  const {cleared} = track;
+  if (cleared?.from !== record.node || timeOf(record) - cleared.toMs! > turnMs) return false;
+  Object.assign(cleared, {state: 'open', to: null, toMs: null, endedAt: undefined});
+  Object.assign(track, {absences: [cleared], backMs: cleared.fromMs, cleared: undefined});
+  return true;
+}
 
 /** The last absence began `ageMs` before this record, but not before the service was last back. */
 export function dateBack(track: Track, record: EventRecord, ageMs: unknown): void {
