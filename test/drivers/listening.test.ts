@@ -19,6 +19,12 @@ import {appResource, contextFor, serviceOf} from './scripts.ts';
 
 const [vip, node] = ['192.0.2.100', '192.0.2.1'];
 const longMs = 120_000;
+const neighbourPid = 5_000_000;
+
+vi.mock(import('../../src/base/host/process-set.ts'), async (original) => ({
+  ...(await original()),
+  pidsInGroup: (group: string) => (group === 'front' ? [neighbourPid] : []),
+}));
 
 /** Each socket is written as `OWNER PROTOCOL ADDRESS PORT`, with `v6only` at the end if needed. */
 function hostWith(...lines: string[]) {
@@ -36,8 +42,10 @@ function hostWith(...lines: string[]) {
     tcpListeners: async () => ((host.listings += 1), sockets('tcp')),
     udpSockets: async () => sockets('udp'),
     mayForward: async () => host.forwards,
+    socketsOfPrograms: async () => new Set(sockets('proxy').map(({id}) => id)),
     async socketsOf([pid]: readonly number[]) {
       if (pid === process.pid) return new Set(sockets('ha').map(({id}) => id));
+      if (pid === neighbourPid) return new Set(sockets('neighbour').map(({id}) => id));
       host.searches += 1;
       return host.isInNamespace ? null : new Set(sockets('own').map(({id}) => id));
     },
@@ -63,7 +71,7 @@ function serviceOn(host: ReturnType<typeof hostWith>, resources = [ip(vip), app]
     probe: async ({rid}: ResourceConfig) => ({state: down.has(rid) ? 'down' : 'up', detail: ''}),
     ready: async () => ({word: 'ready', detail: '', score: 5}),
     stop: async () => ({kind: 'done'}),
-    killTarget: async () => ({isWhole: true}),
+    killTarget: async () => ({isWhole: true, processes: [{group: name}]}),
   } as unknown as Driver;
   const service = {...serviceOf(resources), name} as ReturnType<typeof serviceOf>;
   const context = contextFor(app, {service});
@@ -90,6 +98,9 @@ const misplaced = `own tcp ${node} 445`;
 describe('on the active node', () => {
   test.each([
     [[misplaced]],
+    [['own tcp 127.0.0.1 445', 'other tcp 0.0.0.0 10051']],
+    [['own tcp 127.0.0.1 445', 'proxy tcp 0.0.0.0 22', 'other tcp :: 8000']],
+    [[misplaced, 'proxy tcp 0.0.0.0 443']],
     [['own tcp 127.0.0.1 445']],
     [['own tcp :: 445 v6only']],
     [[misplaced, 'other tcp 0.0.0.0 22', 'ha tcp :: 8008', 'other udp 0.0.0.0 68']],
@@ -106,7 +117,9 @@ describe('on the active node', () => {
     [[misplaced, `own tcp ${vip} 80`]],
     [[misplaced, 'own tcp :: 80']],
     [[misplaced, 'own tcp 0.0.0.0 22']],
-    [[misplaced, 'other tcp 0.0.0.0 443']],
+    [['own tcp 127.0.0.1 445', 'proxy tcp 0.0.0.0 443']],
+    [[misplaced, 'other tcp :: 445']],
+    [[misplaced, `other tcp ${vip} 443`]],
     [[misplaced, `other udp ${vip} 53`]],
     [[misplaced, 'own udp 0.0.0.0 53']],
   ])('%j is not reported', async (lines) => {
@@ -114,7 +127,7 @@ describe('on the active node', () => {
   });
 
   test.each([
-    ['the node forwards packets', {forwards: true}, []],
+    ['the node redirects packets', {forwards: true}, []],
     ['the server is in another namespace', {isInNamespace: true}, []],
     ['it listens on another address of the service', {}, [ip(node, 'ip#2')]],
     ['a provider routes an address', {}, [ip('192.0.2.7', 'ip#2', {claim: {}})]],
@@ -148,6 +161,25 @@ describe('on the active node', () => {
     expect(await service.after(longMs)).toHaveLength(1);
     host.lines.push(`own tcp ${vip} 445`);
     expect(await service.after(10_000)).toEqual([]);
+  });
+
+  test('a server that clients can reach is not searched when other listeners change', async () => {
+    const host = hostWith('own tcp 0.0.0.0 445');
+    const service = serviceOn(host);
+    await service.after(longMs);
+    host.lines.push('other tcp 0.0.0.0 8000');
+    await service.after(longMs);
+    await service.after(longMs);
+    expect(host.searches).toBe(1);
+    host.lines[0] = misplaced;
+    await service.after(longMs);
+    expect(await service.after(longMs)).toHaveLength(1);
+  });
+
+  test('a program of a service without an address may be a proxy', async () => {
+    const host = hostWith('own tcp 127.0.0.1 445', 'neighbour tcp 0.0.0.0 443');
+    await serviceOn(host, [app], 'front').probe();
+    expect(await serviceOn(host).after(longMs)).toEqual([]);
   });
 
   test('500 idle services share one listing, and their descriptors are not read', async () => {
@@ -191,6 +223,7 @@ describe.runIf(system.network.connections !== null)('the real kernel', () => {
   test('lists the sockets of a process', async () => {
     const connections = system.network.connections!;
     const script = `
+      process.title = 'ha-test-proxy';
       const tcp = net.createServer().listen(0, '127.0.0.7', () => {
         const udp = dgram.createSocket('udp4').bind(0, '127.0.0.8', () =>
           console.log(tcp.address().port, udp.address().port));
@@ -199,6 +232,7 @@ describe.runIf(system.network.connections !== null)('the real kernel', () => {
     onTestFinished(() => void child.kill('SIGKILL'));
     const [tcpPort, udpPort] = String(await once(child.stdout, 'data')).match(/\d+/g)!;
     const own = await connections.socketsOf([child.pid!]);
+    expect(await connections.socketsOfPrograms(/^ha-test-proxy$/)).toEqual(own);
     const all = [...(await connections.tcpListeners())!, ...(await connections.udpSockets())!];
     expect(all.filter(({id}) => own!.has(id)).map(socketText)).toEqual([
       `127.0.0.7:${tcpPort}`,
@@ -211,7 +245,7 @@ describe.runIf(system.network.connections !== null)('the real kernel', () => {
     ['iptables -A INPUT -p icmp --icmp-type redirect -j DROP', false],
     [`nft '${nat} ip t c tcp dport 80 redirect to 8080'`, true],
     ['iptables -t nat -A PREROUTING -p tcp --dport 80 -j DNAT --to 192.0.2.1:8080', true],
-    ['echo 1 >/proc/sys/net/ipv4/ip_forward', true],
+    ['echo 1 >/proc/sys/net/ipv4/ip_forward', false],
   ])('knows whether packets may be forwarded after %s', (command, expected) => {
     const file = new URL('../../src/base/os/linux/listeners.ts', import.meta.url).href;
     const script = `console.log(await (await import('${file}')).mayForward('${fixedPath}') + '')`;

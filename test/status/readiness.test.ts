@@ -21,6 +21,12 @@ import {healthy, jeopardy, node, node1, node2, other, own, peerNode, service} fr
 
 const node3 = nodeName('node3');
 const noFence: AgedCheck = {...missing, about: 'fence#node1', detail: 'no login', isProof: true};
+const deaf: AgedCheck = {
+  ...missing,
+  about: 'app#1',
+  detail: 'the server listens on 127.0.0.1:80',
+  isMendedByMove: true,
+};
 
 function db(passive: readonly InstanceView[], change: Partial<ServiceView> = {}): ServiceView {
   const instances = [own('STARTED'), ...passive];
@@ -56,6 +62,7 @@ const rows: readonly (readonly [string, DaemonView, Level])[] = [
   ['a copy is behind', pair([passed, behind]), 'NOT READY'],
   ['nothing is measured yet', pair([unasked]), 'NOT READY'],
   ['the weakest of three comes first', pair([unasked, behind, missing]), 'NOT READY'],
+  ['a standby would start, but serve no client', pair([deaf]), 'NOT READY'],
   ['only a proof fails', pair([passed, noFence]), 'NOT READY'],
   ['the reason has not arrived', only(db([wordAlone('not-ready')])), 'NOT READY'],
   ['the size of the lag has not arrived', only(db([wordAlone('behind')])), 'NOT READY'],

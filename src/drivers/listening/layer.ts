@@ -15,7 +15,7 @@ import type {Driver, DriverContext, ReadyContext} from '../../failover/types.ts'
 import type {HeldProcesses} from '../kit/held-processes.ts';
 import {traitsOf} from '../traits.ts';
 import {isLoopback, socketText} from './rules.ts';
-import type {Question, Survey} from './survey.ts';
+import {pidsOf, type Question, type Survey} from './survey.ts';
 
 /** A probe leads to a new look after this time, and services share a listing for as long. */
 const lookEveryMs = 5_000;
@@ -47,7 +47,7 @@ const isProgram = ({type}: ResourceConfig): boolean =>
  * True if clients may be served without a socket on this node's address: by the kernel, in a
  * container's network, or through a provider that translates the address.
  */
-function servesOtherwise(one: ResourceConfig): boolean {
+export function servesOtherwise(one: ResourceConfig): boolean {
   const isInContainer = one.encap || traitsOf(one).startsAfter === 'container';
   return isInContainer || familyOf(one.type) === 'share' || 'claim' in one;
 }
@@ -104,6 +104,8 @@ export class Listening {
   readonly #survey: Survey;
   readonly #held: Pick<HeldProcesses, 'checkNow'>;
   readonly #watches = new Map<string, Watch>();
+  /** The running programs of services that have no address, and so may be proxies for others. */
+  readonly #neighbours = new Map<string, () => Promise<KillTarget>>();
 
   constructor(survey: Survey, held: Pick<HeldProcesses, 'checkNow'>) {
     this.#survey = survey;
@@ -117,11 +119,13 @@ export class Listening {
       (resource, context) => {
         const watch = this.#watchOf(context.service);
         if (watch !== null) note(watch, resource, null);
+        this.#noteNeighbour(context.service, resource, null);
         return driver[action](resource, context);
       };
     const probe: Driver['probe'] = async (resource, context) => {
       const seen = await driver.probe(resource, context);
       const watch = this.#watchOf(context.service);
+      this.#noteNeighbour(context.service, resource, seen.state === 'up' ? driver : null);
       if (watch === null) return seen;
       note(watch, resource, seen.state === 'up' ? driver : null);
       watch.probedMs = performance.now();
@@ -132,6 +136,12 @@ export class Listening {
     const ready: Driver['ready'] = async (resource, context) =>
       this.#ready(await driver.ready(resource, context), resource, context);
     return {...driver, start: act('start'), stop: act('stop'), probe, ready};
+  }
+
+  #noteNeighbour(service: ServiceConfig, one: ResourceConfig, driver: Driver | null): void {
+    const key = `${service.name} ${one.rid}`;
+    if (driver === null || service.resources.some(isAddress)) this.#neighbours.delete(key);
+    else this.#neighbours.set(key, () => killTargetFrom(driver, service, one));
   }
 
   async #ready(own: Readiness, one: ResourceConfig, context: ReadyContext): Promise<Readiness> {
@@ -201,7 +211,12 @@ export class Listening {
       ...question,
       addresses,
       isStandby: role === 'standby',
-      killTargets: () => Promise.all(watch.programs.map((one) => killTargetOf(watch, one))),
+      pids: async () =>
+        pidsOf(await Promise.all(watch.programs.map((one) => killTargetOf(watch, one)))),
+      neighbours: async () => {
+        const targets = await Promise.all([...this.#neighbours.values()].map((ask) => ask()));
+        return pidsOf(targets.filter(({isWhole}) => isWhole));
+      },
     });
     if (listeners.length === 0) return null;
     const bound = someOf([...new Set(listeners.map(socketText))].toSorted());
@@ -225,10 +240,18 @@ function faultOf(watch: Watch, {rid}: ResourceConfig, role: 'active' | 'standby'
   return fault && rid === watch.programs.at(-1)?.rid && roleOf(watch) === role ? fault : undefined;
 }
 
-async function killTargetOf({service, up}: Watch, one: ResourceConfig): Promise<KillTarget> {
+function killTargetOf({service, up}: Watch, one: ResourceConfig): Promise<KillTarget> {
+  return killTargetFrom(up.get(one.rid), service, one);
+}
+
+async function killTargetFrom(
+  driver: Driver | undefined,
+  service: ServiceConfig,
+  one: ResourceConfig,
+): Promise<KillTarget> {
   const limits = {deadlineMs: killTargetMsMax, signal: AbortSignal.timeout(killTargetMsMax)};
   const context: DriverContext = {service, epoch: 0, log: () => undefined, ...limits};
-  return (await up.get(one.rid)?.killTarget?.(one, context)) ?? noKillTarget;
+  return (await driver?.killTarget?.(one, context)) ?? noKillTarget;
 }
 
 /** A host name is known only while its address is up on this node. */

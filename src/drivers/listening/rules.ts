@@ -1,6 +1,7 @@
 /**
  * Decides from a node's sockets whether clients can reach a service on its addresses. Nobody tells
- * ha which port the clients use, so any socket that could serve them counts.
+ * ha which port the clients use, so any socket of the service that could serve them counts. A
+ * socket of another program counts only if there is evidence that it is a proxy for the service.
  */
 
 import {hexOf} from '../../base/common/connection.ts';
@@ -12,6 +13,13 @@ import type {BoundSocket} from '../../base/os/parts/connections.ts';
  * SSH, SMTP, rpcbind, NTP, Munin, LLMNR, NRPE, node_exporter and the Zabbix agent.
  */
 const hostPorts = new Set([22, 25, 111, 123, 4949, 5355, 5666, 9100, 10_050]);
+
+/** The names of the processes of common proxies. systemd holds the sockets of its socket units. */
+export const proxyPrograms = new RegExp(
+  '^(?:nginx|openresty|angie|haproxy|apache|httpd|lighttpd|h2o|caddy|envoy|traefik|pound|squid|' +
+    'varnish|cache-main|hitch|stunnel|ghostunnel|sslh|socat|rinetd|redir$|x?inetd|pgbouncer|pgpool|' +
+    'pgcat|odyssey|proxysql|maxscale|mysqlrouter|nutcracker|systemd$|systemd-socket)',
+);
 
 const isWildcard = ({address}: BoundSocket): boolean => /^0+$/.test(address);
 
@@ -28,13 +36,12 @@ export function receivesOn(addresses: readonly IpAddress[]): (socket: BoundSocke
   };
 }
 
-/**
- * True if some program accepts connections on one of the addresses. It need not belong to the
- * service, because it may be a proxy for it, or a server in the kernel.
- */
-export function hasEntrance(addresses: readonly IpAddress[], tcp: readonly BoundSocket[]): boolean {
-  const receives = receivesOn(addresses);
-  return tcp.some((one) => !hostPorts.has(one.port) && receives(one));
+/** Returns the TCP listeners through which a proxy could receive the clients of the addresses. */
+export function entrances(
+  addresses: readonly IpAddress[],
+  tcp: readonly BoundSocket[],
+): readonly BoundSocket[] {
+  return tcp.filter(receivesOn(addresses)).filter(({port}) => !hostPorts.has(port));
 }
 
 export interface Sockets {
@@ -44,7 +51,10 @@ export interface Sockets {
   readonly own: ReadonlySet<number>;
 }
 
-/** Returns the service's TCP listeners if clients can reach none of its sockets, or else none. */
+/**
+ * Returns the service's TCP listeners if clients can reach none of its sockets, or else none. Another
+ * program stands in for the service if it has bound a service address, or uses the same port.
+ */
 export function misplacedListeners(
   addresses: readonly IpAddress[],
   {tcp, udp, own}: Sockets,
@@ -53,13 +63,10 @@ export function misplacedListeners(
   const receives = receivesOn(addresses);
   const isOwn = ({id}: BoundSocket): boolean => own.has(id);
   const listeners = tcp.filter(isOwn);
-  // Every host has UDP sockets on the wildcard address, so only those of the service count.
-  const datagrams = udp.filter(
-    (one) => isOwn(one) || !(isWildcard(one) || hostPorts.has(one.port)),
-  );
-  // A proxy of the host may well use a port of `hostPorts` if the service's server does.
+  const isDedicated = (one: BoundSocket): boolean => !isWildcard(one) && !hostPorts.has(one.port);
+  const datagrams = udp.filter((one) => isOwn(one) || isDedicated(one));
   const ports = new Set(listeners.map(({port}) => port));
-  const streams = tcp.filter(({port}) => ports.has(port) || !hostPorts.has(port));
+  const streams = tcp.filter((one) => ports.has(one.port) || isDedicated(one));
   // Name servers bind each address separately, and bind a new one as soon as it appears.
   const mayBindLater = isStandby && udp.some(isOwn);
   return mayBindLater || [...streams, ...datagrams].some(receives) ? [] : listeners;

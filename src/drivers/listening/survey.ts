@@ -5,20 +5,30 @@ import type {KillTarget} from '../../base/common/kill-target.ts';
 import {findProcesses} from '../../base/host/find-processes.ts';
 import {pidsInGroup} from '../../base/host/process-set.ts';
 import type {BoundSocket, Connections} from '../../base/os/parts/connections.ts';
-import {hasEntrance, misplacedListeners} from './rules.ts';
+import {entrances, isLoopback, misplacedListeners, proxyPrograms, receivesOn} from './rules.ts';
 
 const processesMax = 1_024;
 /** A node that forwards packets rarely stops doing so, and finding that out runs programs. */
 const forwardsForMs = 60_000;
+/** The search for a proxy reads many descriptors, so it is repeated only after this time. */
+const proxiedForMs = 60_000;
 
 export interface Question {
   readonly addresses: readonly IpAddress[];
   readonly isStandby: boolean;
   /** Readings that began before this time are not used. */
   readonly sinceMs: number;
-  readonly killTargets: () => Promise<readonly KillTarget[]>;
-  /** Kept between questions. It has the node's listeners when the service last owned none. */
-  readonly memory: {portlessAmong?: string};
+  /** The processes of the service, or null unless all of them are known. */
+  readonly pids: () => Promise<readonly number[] | null>;
+  /** The processes of other services that may be proxies for it, or null if they are unknown. */
+  readonly neighbours: () => Promise<readonly number[] | null>;
+  /** Kept between questions, so that the descriptors of a healthy service are read only once. */
+  readonly memory: {
+    /** The id of a listener of the service that clients can reach. */
+    entrance?: number;
+    /** There is nothing to report until this time, unless the node's listeners change. */
+    quiet?: {readonly among: string; readonly untilMs: number};
+  };
 }
 
 /** Returns a function that reads again only if the last reading began before `sinceMs`. */
@@ -55,27 +65,48 @@ export function createSurvey(connections: Connections, path: string): Survey {
     return may;
   });
 
+  const proxySockets = shared(() => connections.socketsOfPrograms(proxyPrograms));
+
+  /** True if one of the sockets belongs to a known proxy or to a neighbour, or if that is unknown. */
+  async function hasProxy(sockets: readonly BoundSocket[], {sinceMs, neighbours}: Question) {
+    const mayOwn = (ids: ReadonlySet<number> | null) =>
+      sockets.some(({id}) => ids?.has(id) ?? true);
+    if (sockets.length === 0) return false;
+    if (mayOwn(await proxySockets(sinceMs))) return true;
+    const pids = await neighbours();
+    return pids?.length !== 0 && mayOwn(pids && (await connections.socketsOf(pids)));
+  }
+
   // The steps are ordered by their cost. A healthy service gets no further than the shared listing.
-  return async ({addresses, isStandby, sinceMs, killTargets, memory}) => {
+  return async (question) => {
+    const {addresses, isStandby, sinceMs, memory} = question;
     if (performance.now() < forwardsUntilMs) return [];
     const {tcp = [], among = ''} = (await listing(sinceMs)) ?? {};
-    if (tcp.length === 0 || among === memory.portlessAmong || hasEntrance(addresses, tcp))
+    const isQuiet = memory.quiet?.among === among && performance.now() < memory.quiet.untilMs;
+    if (tcp.length === 0 || isQuiet || tcp.some(({id}) => id === memory.entrance)) return [];
+    const quietFor = (ms: number): readonly BoundSocket[] => {
+      memory.quiet = {among, untilMs: performance.now() + ms};
       return [];
-    const pids = await pidsOf(await killTargets());
+    };
+    const open = entrances(addresses, tcp);
+    const pids = await question.pids();
     const own = pids && (await connections.socketsOf(pids));
-    if (own === null) return [];
-    if (!tcp.some(({id}) => own.has(id))) {
-      memory.portlessAmong = among;
-      return [];
-    }
+    if (own === null) return open.length === 0 ? [] : quietFor(proxiedForMs);
+    const listeners = tcp.filter(({id}) => own.has(id));
+    const entrance = listeners.find(receivesOn(addresses));
+    if (entrance !== undefined) memory.entrance = entrance.id;
+    if (entrance !== undefined || listeners.length === 0) return quietFor(Infinity);
     const udp = await udpSockets(sinceMs);
     const found = udp === null ? [] : misplacedListeners(addresses, {tcp, udp, own}, isStandby);
-    return found.length === 0 || (await mayForward(sinceMs)) ? [] : found;
+    if (found.length === 0) return open.length === 0 ? [] : quietFor(proxiedForMs);
+    // A server that has bound an address of the network expects its clients there, not via a proxy.
+    if (found.every(isLoopback) && (await hasProxy(open, question))) return quietFor(proxiedForMs);
+    return (await mayForward(sinceMs)) ? [] : found;
   };
 }
 
 /** Null unless all processes are known. */
-async function pidsOf(targets: readonly KillTarget[]): Promise<readonly number[] | null> {
+export async function pidsOf(targets: readonly KillTarget[]): Promise<readonly number[] | null> {
   if (!targets.every(({isWhole}) => isWhole)) return null;
   const sets = targets.flatMap(({processes = []}) => processes);
   const marked = sets.filter((set) => !('group' in set));

@@ -19,6 +19,7 @@ import {
 const othersMax = 3;
 /** For so long a finding or a state is new. */
 const freshMs = 10_000;
+const programRid = /^(?:app|script|container)#/;
 
 /** A failed start or stop has an item of its own. */
 export function readinessItems(view: DaemonView): readonly Item[] {
@@ -76,13 +77,19 @@ function standbyProgress(instance: Unready['instance']): readonly string[] {
   return [progress, 'A standby that can not catch up fetches a new copy first.'];
 }
 
-function consequence({service, instance, word, isDecisive}: Unready): readonly string[] {
+function consequence({service, instance, word, checks, isDecisive}: Unready): readonly string[] {
   if (!isDecisive || (word === 'unknown' && service.noTakeover === 'manual')) return [];
   const active = runningNodes(service).join(' and ');
+  // A program's driver sets `isMendedByMove` for a fault that hurts clients, but prevents no start.
+  const startsAnyway =
+    checks.length > 0 &&
+    checks.every(({about, isMendedByMove}) => isMendedByMove && programRid.test(about));
   const fate = {
     'unknown': `${instance.node} still tries to take ${service.name} over`,
     'behind': `${service.name} stays down, or starts without the newest data`,
-    'not-ready': `${service.name} may stay down`,
+    'not-ready': startsAnyway
+      ? `${instance.node} still tries to take ${service.name} over, but clients may not be served`
+      : `${service.name} may stay down`,
   }[word];
   return [`If ${active} fails now, ${fate}.`];
 }

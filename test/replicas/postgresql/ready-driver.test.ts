@@ -173,7 +173,11 @@ describe.skipIf(!canRun)('a standby', {timeout: 400_000}, () => {
   test('must listen on the address of the service', async () => {
     const [world, one, two] = await pair();
     world.sections = `[ip#1]\nipname = ${world.network}.100\nipdev = lo\n`;
-    await impaired(one, `${world.network}.100`);
+    await eventually(async () => {
+      expect((await one.probe('primary')).impaired).toBeUndefined();
+      expect((await one.probe('instance')).unserved).toContain(`${world.network}.100`);
+    });
+    expect((await one.probe('primary')).impaired).toBeUndefined();
     await warns(world, two, 'listen_addresses');
     world.sections = `[ip#1]\nipname = ${two.address}\nipdev = lo\n`;
     await world.settle([two]);

@@ -8,7 +8,7 @@ import {hexOf, ownAddress, type Connection} from '../../common/connection.ts';
 import type {IpAddress} from '../../common/ip-address.ts';
 import {loadSocketCalls, type SocketCalls} from '../libc-socket.ts';
 import type {BoundSocket, Connections} from '../parts/connections.ts';
-import {mayForward, socketsOf, udpSockets} from './listeners.ts';
+import {mayForward, socketsOf, socketsOfPrograms, udpSockets} from './listeners.ts';
 import {boundSocketOf, connectionOf, destroyRequest, families, listRequest} from './socket-diag.ts';
 import {protocolTcp, readPart, states} from './socket-diag.ts';
 import {closeOnExec, dontWait} from './sockets.ts';
@@ -40,6 +40,7 @@ export const connections: Connections = {
   },
   udpSockets,
   socketsOf,
+  socketsOfPrograms,
   mayForward,
   stamp,
   end,

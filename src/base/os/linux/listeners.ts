@@ -5,7 +5,7 @@ import {readdir, readlink} from 'node:fs/promises';
 import {promisify} from 'node:util';
 import {listBytesMax} from '../../common/limits.ts';
 import type {BoundSocket} from '../parts/connections.ts';
-import {textOf} from './file-text.ts';
+import {namesIn, textOf} from './file-text.ts';
 
 const listMsMax = 10_000;
 const descriptorsMax = 16_384;
@@ -44,6 +44,18 @@ export async function socketsOf(pids: readonly number[]): Promise<ReadonlySet<nu
   }
 }
 
+/** See `Connections.socketsOfPrograms`. */
+export async function socketsOfPrograms(names: RegExp): Promise<ReadonlySet<number> | null> {
+  const namespaceOf = (pid: string) => readlink(`/proc/${pid}/ns/net`).catch(() => null);
+  const own = await namespaceOf('self');
+  const pids: number[] = [];
+  for (const pid of (await namesIn('/proc')).filter((name) => /^\d+$/.test(name))) {
+    const isNamed = names.test((await textOf(`/proc/${pid}/comm`)) ?? '');
+    if (isNamed && ((await namespaceOf(pid)) ?? own) === own) pids.push(Number(pid));
+  }
+  return socketsOf(pids);
+}
+
 /** Reads the descriptors one by one, so that other work gets its turn in the thread pool. */
 async function inodesOf(pid: number, descriptors: readonly string[]): Promise<readonly number[]> {
   const inodes: number[] = [];
@@ -62,10 +74,9 @@ function unlessGone<Value>(value: Value): (error: NodeJS.ErrnoException) => Valu
   };
 }
 
-/** Files whose content shows that the kernel routes, balances, or translates with legacy tables. */
+const routingSwitches = ['/proc/sys/net/ipv4/ip_forward', '/proc/sys/net/ipv6/conf/all/forwarding'];
+/** Files whose content shows that the kernel balances, or translates with legacy tables. */
 const signs: readonly (readonly [string, RegExp])[] = [
-  ['/proc/sys/net/ipv4/ip_forward', /^[^0]/],
-  ['/proc/sys/net/ipv6/conf/all/forwarding', /^[^0]/],
   ['/proc/net/ip_vs', /^(?:TCP|UDP|SCTP|FWM) /m],
   ['/proc/net/ip_tables_names', /^(?:nat|mangle)$/m],
   ['/proc/net/ip6_tables_names', /^(?:nat|mangle)$/m],
@@ -78,14 +89,19 @@ const divertingRule = /\b(?:dnat|redirect|tproxy|netmap|fwd|queue|nfqueue)\b/i;
 export async function mayForward(path: string): Promise<boolean> {
   for (const [file, sign] of signs) if (sign.test((await textOf(file)) ?? '')) return true;
   const limits = {timeout: listMsMax, killSignal: 'SIGKILL', maxBuffer: listBytesMax} as const;
+  let hasListing = false;
   try {
     for (const [program, ...words] of ruleListers) {
       const listing = promisify(execFile)(program!, words, {env: {PATH: path}, ...limits});
-      const {stdout} = await listing.catch(unlessGone({stdout: ''}));
+      const {stdout} = await listing.catch(unlessGone({stdout: null}));
+      if (stdout === null) continue;
+      hasListing = true;
       // Firewalls name the ICMP message "redirect", which diverts nothing.
       if (divertingRule.test(stdout.replaceAll(/^.*\bicmp(?:v6)?[ -]type\b.*$/gm, ''))) return true;
     }
-    return false;
+    if (hasListing) return false;
+    // Routing diverts nothing by itself, but a host that routes is likely to have such rules.
+    return (await Promise.all(routingSwitches.map(textOf))).some((text) => (text ?? '0') !== '0');
   } catch {
     return true;
   }

@@ -52,8 +52,10 @@ export interface Connections {
    * one of the processes is in another network namespace.
    */
   socketsOf(pids: readonly number[]): Promise<ReadonlySet<number> | null>;
+  /** As `socketsOf`, for the processes of this network namespace whose name matches. */
+  socketsOfPrograms(names: RegExp): Promise<ReadonlySet<number> | null>;
   /**
-   * False only if the kernel is known not to route, balance or redirect packets, so that a client
+   * False only if the kernel is known not to balance or redirect packets, so that a client
    * needs a socket on the address to which it connects. `path` is the PATH for programs.
    */
   mayForward(path: string): Promise<boolean>;

@@ -15,7 +15,7 @@ import {parseAddress} from '../../../base/common/ip-address.ts';
 import {isAcross} from '../../../config/times/sites.ts';
 import {needsOfDatabases} from './databases.ts';
 import {onDisk} from './files.ts';
-import {listeningFault, serviceAddresses} from './listening.ts';
+import {isUnreachable, listeningFault, serviceAddresses} from './listening.ts';
 import {checkedSettings, tlsFiles} from './loading.ts';
 import type {Postmaster} from './postmaster.ts';
 import {isOn, listIn, valueIn, type Settings} from './config/loading.ts';
@@ -40,6 +40,7 @@ import type {
   PublicationQueryResult,
 } from './rules/client-environment.ts';
 import {asPgFailure, PgFailure, type Server} from './server.ts';
+import {requestProbe} from './watch.ts';
 
 /** The primary reviews its own files at this interval, and after every reload. */
 const reviewMs = 30_000;
@@ -52,6 +53,8 @@ interface Inspection {
   readonly folders: readonly string[];
   /** A fault of this server that does not depend on a comparison with other nodes. */
   readonly fault: string | null;
+  /** Set if the server does not listen where it should. `fault` then has this or an earlier one. */
+  readonly deafness: string | null;
 }
 
 /**
@@ -80,12 +83,13 @@ async function inspectEnvironment(server: Server, here: Postmaster): Promise<Ins
   };
   // PostgreSQL shows a line of pg_hba.conf that it cannot parse as a rule without a type.
   const bad = facts.rules.find(({type}) => type === null);
+  const deafness = await listeningFault(server, here, settings.inForce['listen_addresses']!.value);
   const fault =
     loading ??
     (bad && `${bad.file}:${bad.line} does not load, so PostgreSQL would not start again`) ??
-    (await listeningFault(server, here, settings.inForce['listen_addresses']!.value)) ??
+    deafness ??
     (await missingFile(server, settings, folders));
-  return {settings, facts, offer, folders, fault};
+  return {settings, facts, offer, folders, fault, deafness};
 }
 
 /**
@@ -159,13 +163,18 @@ export function reviewInBackground(
 ) {
   const review = (server.memory.run.review ??= {dueMs: 0, fault: null, published: ''});
   const isOld = review.loaded !== loaded || performance.now() >= review.dueMs;
-  const isDue = isUrgent || review.fault !== null || isOld;
+  const isDue = isUrgent || review.fault !== null || Boolean(review.unserved) || isOld;
   // `dueMs` is infinite while a review is running.
   if (!isDue || review.dueMs === Infinity) return review.fault;
   Object.assign(review, {dueMs: Infinity, loaded});
   const work = async (own: Server): Promise<void> => {
     const found = await inspectEnvironment(own, here);
-    review.fault = typeof found === 'string' ? found : found.fault;
+    const {fault, deafness} = typeof found === 'string' ? {fault: found, deafness: null} : found;
+    // A primary that no client can reach is an outage, which the probe of the instance reports.
+    const unserved = deafness !== null && (await isUnreachable(own, here)) ? deafness : null;
+    const hasChanged = unserved !== (review.unserved ?? null);
+    Object.assign(review, {unserved, fault: fault === unserved ? null : fault});
+    if (hasChanged) requestProbe(own);
     if (typeof found === 'string' || own.others.length === 0) return;
     const text = Buffer.from(JSON.stringify(found.offer)).toString('base64');
     if (text !== review.published) await own.sql(here, [publishCommand(own.resource.data, text)]);

@@ -265,7 +265,8 @@ async function checkServer(server: Server): Promise<ProbeOutcome> {
   if (own instanceof PgFailure) return followDespiteRejection(server, here, own);
   // `isQueriedStatus` is false if the status had to be read from the files.
   if (!isQueriedStatus(own) && unavailabilityOf(server) === 'stuck') return broken(stuckText);
-  const unserved = isQueriedStatus(own) ? await checkNewClients(server, here, own) : null;
+  const refusalText = isQueriedStatus(own) ? await checkNewClients(server, here, own) : null;
+  const unserved = run.review?.unserved ?? refusalText;
   const restart = isQueriedStatus(own) && pendingRestart(here, own);
   const pending = {
     ...(run.warning && {warning: run.warning}),

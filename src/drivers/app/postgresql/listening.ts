@@ -10,8 +10,11 @@
 import {lookup} from 'node:dns/promises';
 import {familyOf} from '../../../base/common/families.ts';
 import {parseAddress, type IpAddress} from '../../../base/common/ip-address.ts';
+import {fixedPath} from '../../../base/host/fixed-path.ts';
 import {system} from '../../../base/os/system.ts';
+import {servesOtherwise} from '../../listening/layer.ts';
 import {isLoopback, receivesOn} from '../../listening/rules.ts';
+import {createSurvey} from '../../listening/survey.ts';
 import {onDisk} from './files.ts';
 import type {Postmaster} from './postmaster.ts';
 import {listIn} from './config/loading.ts';
@@ -56,12 +59,8 @@ export async function listeningFault(
   }
   // An address that `listen_addresses` names must be bound.
   const namedButUnbound = unbound.find((text) => listIn(setting).includes(text));
-  // At least one service address must be bound, unless the service also has a pooler or an
-  // application, to which clients may connect instead.
-  const isOnlyApplication = server.context.service.resources.every(
-    ({type}) => type === 'app.postgresql' || !['app', 'container'].includes(familyOf(type)),
-  );
-  const isClosedToClients = isOnlyApplication && unbound.length === wanted.length;
+  // At least one service address must be bound, unless clients connect to another program.
+  const isClosedToClients = isOnlyApplication(server) && unbound.length === wanted.length;
   // The standbys on the other nodes cannot connect to a loopback address.
   const isClosedToStandbys = server.others.length > 0 && bound.every(isLoopback);
   const missed =
@@ -72,5 +71,37 @@ export async function listeningFault(
   return (
     `PostgreSQL does not listen on ${missed}: set listen_addresses = '*', ` +
     `and type "ha restart ${server.context.service.name}"`
+  );
+}
+
+/**
+ * True if no client can reach the server on a service address, not even through a proxy or a rule
+ * of the firewall. The general check would say the same, but it first waits for a server that may
+ * still open its port, which PostgreSQL never does.
+ */
+export async function isUnreachable(server: Server, here: Postmaster): Promise<boolean> {
+  const {connections} = system.network;
+  const enabled = server.context.service.resources.filter(({disabled}) => !disabled);
+  if (!connections || !isOnlyApplication(server) || enabled.some(servesOtherwise)) return false;
+  const addresses = await Promise.all(
+    serviceAddresses(server).map(async (text) => parseAddress(text) ?? resolved(text)),
+  );
+  if (addresses.length === 0 || !addresses.every((one) => one !== null)) return false;
+  const survey = createSurvey(connections, fixedPath);
+  const misplaced = await survey({
+    addresses,
+    isStandby: false,
+    sinceMs: 0,
+    memory: {},
+    pids: async () => [here.pid],
+    neighbours: async () => [],
+  });
+  return misplaced.length > 0;
+}
+
+/** False if the service also has a pooler or an application, to which clients may connect. */
+function isOnlyApplication({context}: Server): boolean {
+  return context.service.resources.every(
+    ({type}) => type === 'app.postgresql' || !['app', 'container'].includes(familyOf(type)),
   );
 }

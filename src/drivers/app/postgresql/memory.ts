@@ -220,7 +220,13 @@ interface Run {
    * `dueMs` is infinite while one is running, and `published` is the last result that was made
    * available to the standbys.
    */
-  review?: {dueMs: number; loaded?: number; fault: string | null; published: string};
+  review?: {
+    dueMs: number;
+    loaded?: number;
+    fault: string | null;
+    unserved?: string | null;
+    published: string;
+  };
   /** This and the next two fields belong to the test writes (see flush.ts). */
   flushProgress?: Flow;
   testWrite?: Promise<void> | null;

@@ -87,7 +87,7 @@ function blocksCommits(
  * (`app#1.primary`) and its instance (`app#1`). The instance is included because its probe is the
  * one that reports waiting commits.
  */
-function requestProbe({host, resource, context, memory}: Server): void {
+export function requestProbe({host, resource, context, memory}: Server): void {
   memory.run.healthyOutcomes?.clear();
   for (const rid of [resource.rid, resourceId(promotedBy(resource.rid)!)])
     host.held?.checkNow({resource: {rid}, context});
