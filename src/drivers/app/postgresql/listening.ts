@@ -61,8 +61,12 @@ export async function listeningFault(
   const namedButUnbound = unbound.find((text) => listIn(setting).includes(text));
   // At least one service address must be bound, unless clients connect to another program.
   const isClosedToClients = isOnlyApplication(server) && unbound.length === wanted.length;
-  // The standbys on the other nodes cannot connect to a loopback address.
-  const isClosedToStandbys = server.others.length > 0 && bound.every(isLoopback);
+  // The standbys cannot connect to a loopback address, unless they are told to use that address.
+  const told = parseAddress(server.resource.addresses.get(server.node) ?? '');
+  const isClosedToStandbys =
+    server.others.length > 0 &&
+    bound.every(isLoopback) &&
+    !(told && bound.some(receivesOn([told])));
   const missed =
     namedButUnbound ??
     (isClosedToClients ? unbound[0] : undefined) ??
