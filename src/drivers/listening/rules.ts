@@ -17,8 +17,8 @@ const hostPorts = new Set([22, 25, 111, 123, 4949, 5355, 5666, 9100, 10_050]);
 /** The names of the processes of common proxies. systemd holds the sockets of its socket units. */
 export const proxyPrograms = new RegExp(
   '^(?:nginx|openresty|angie|haproxy|apache|httpd|lighttpd|h2o|caddy|envoy|traefik|pound|squid|' +
-    'varnish|cache-main|hitch|stunnel|ghostunnel|sslh|socat|rinetd|redir$|x?inetd|pgbouncer|pgpool|' +
-    'pgcat|odyssey|proxysql|maxscale|mysqlrouter|nutcracker|systemd$|systemd-socket)',
+    'varnish|cache-main|hitch|stunnel|ghostunnel|sslh|socat|rinetd|redir$|x?inetd|pgbouncer|' +
+    'pgpool|pgcat|odyssey|proxysql|maxscale|mysqlrouter|nutcracker|systemd$|systemd-socket)',
 );
 
 const isWildcard = ({address}: BoundSocket): boolean => /^0+$/.test(address);
@@ -52,8 +52,8 @@ export interface Sockets {
 }
 
 /**
- * Returns the service's TCP listeners if clients can reach none of its sockets, or else none. Another
- * program stands in for the service if it has bound a service address, or uses the same port.
+ * Returns the service's TCP listeners if clients can reach none of its sockets, or else none.
+ * Another program stands in for the service if it has bound a service address or the same port.
  */
 export function misplacedListeners(
   addresses: readonly IpAddress[],

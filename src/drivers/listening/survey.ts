@@ -67,7 +67,7 @@ export function createSurvey(connections: Connections, path: string): Survey {
 
   const proxySockets = shared(() => connections.socketsOfPrograms(proxyPrograms));
 
-  /** True if one of the sockets belongs to a known proxy or to a neighbour, or if that is unknown. */
+  /** True if one of the sockets belongs to a known proxy or a neighbour, or if that is unknown. */
   async function hasProxy(sockets: readonly BoundSocket[], {sinceMs, neighbours}: Question) {
     const mayOwn = (ids: ReadonlySet<number> | null) =>
       sockets.some(({id}) => ids?.has(id) ?? true);
