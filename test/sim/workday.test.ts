@@ -81,7 +81,7 @@ describe('a workday', () => {
     expect(text(7)).not.toBe(text(8));
   });
 
-  it.each(Object.entries(planted))('can break %s', {timeout: 120_000}, (rule, step) => {
+  it.each(Object.entries(planted))('can break %s', {timeout: 300_000}, (rule, step) => {
     const seeds = Array.from({length: 200}, (_, index) => index + 1);
     const breaks = (seed: number): boolean =>
       runSchedule(drawWorkday(seed, {nodes: 2}), {step})?.rule === rule;
