@@ -62,8 +62,9 @@ function requests(): readonly string[] {
 function meaningOf(request: string): string | null {
   const [method = '', url = '', body = '{}'] = request.split(' ');
   const route = routeOf({method, url, accept: '*/*', lastEvent: ''});
-  if (route.kind === 'ask') {
-    const said = Object.entries(route.question).filter(([, value]) => value !== null);
+  if (route.kind === 'ask' || route.kind === 'health') {
+    const questions = route.kind === 'ask' ? [route.question] : route.checks;
+    const said = questions.flatMap(Object.entries).filter(([, value]) => value !== null);
     return said.map((pair) => pair.join('=')).join(' ');
   }
   const fields = orderBody.safeParse(JSON.parse(body));

@@ -69,6 +69,9 @@ test('a load balancer gets 200 where the service runs, and the state as a word',
   expect((await web.get('/service/web', {method: 'OPTIONS'})).headers.get('allow')).toContain(
     'GET',
   );
+  expect((await web.get('/service/web', {method: 'OPTIONS'})).status).toBe(200);
+  expect((await web.get('/service/web?standby', {method: 'OPTIONS'})).status).toBe(503);
+  expect((await web.get('/v1/status', {method: 'OPTIONS'})).status).toBe(204);
   await web.says('/service/other', /^404 NO_SUCH_SERVICE$/);
   await web.says('/service/%3Cscript%3E', /^404 NO_SUCH_SERVICE$/);
   await web.says('/node', /^200 ALIVE$/);

@@ -34,6 +34,11 @@ export const webKeys = {
       'the names of the cluster nodes are always accepted.',
     {scoped: true},
   ),
+  patroni: key.name(
+    'A database service for which the port also answers ' +
+      "[Patroni's health checks](web.md#patronis-health-checks), such as `/primary` and `/replica`.",
+    {scoped: true},
+  ),
   tls: key.boolean(
     'Whether the port uses TLS. If `certificate` is not set, each node generates [its own ' +
       'certificate](web.md#tls).',
@@ -62,6 +67,8 @@ export interface WebConfig extends Pick<Settings<typeof webKeys>, 'user' | 'look
   readonly names: readonly string[];
   /** Those of `names` that are not the name of another node. */
   readonly ownNames: readonly string[];
+  /** The service for which Patroni's health checks are answered. */
+  readonly patroni?: string;
   /** The TLS certificate: given as files, or `own` if the node makes it. Null if TLS is off. */
   readonly tls: WebFiles | 'own' | null;
   readonly place: Place;
@@ -105,7 +112,9 @@ export function readWeb(
       report('HA_CONF_WEB_PLAIN', values.placeOf('orders', node), message);
     }
     const more = wordsIn(values.get('names', node) ?? '');
+    const patroni = values.get('patroni', node);
     return {
+      ...(patroni !== null && {patroni}),
       listen,
       user: values.get('user', node),
       look: values.get('look', node),

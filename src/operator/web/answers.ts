@@ -8,7 +8,7 @@ import type {InstanceView, ServiceView} from '../../state/view-services.ts';
 import {instanceAvail} from '../status/json.ts';
 import {isRunning} from '../status/model.ts';
 import {isReadyThere} from '../status/readiness.ts';
-import type {Answer} from './messages.ts';
+import type {Answer, Check} from './messages.ts';
 
 /** Returns an error response. All errors under `/v1` have this format. */
 export function fault(status: number, error: string): Answer {
@@ -58,6 +58,28 @@ function standbyAnswer(view: DaemonView, {state, role, readiness}: InstanceView)
   if (why !== null) return word(503, why);
   const isFit = role?.word === 'standby' && readiness?.startWord === 'ready';
   return isFit ? word(200, 'STANDBY') : word(503, 'NOT_READY');
+}
+
+/**
+ * Passes on a running standby, as Patroni's `/replica` does. Unlike the check `?standby`, it does
+ * not require that the standby could be promoted. A lag that is not known exceeds every limit.
+ */
+export function replicaAnswer(
+  view: DaemonView,
+  {service: name, which, lagBytesMax}: Extract<Check, {kind: 'replica'}>,
+): Answer {
+  const service = view.services.find((one) => one.name === name);
+  if (service === undefined) return word(404, noService);
+  const here = service.instances.find(({node}) => node === view.node);
+  if (here === undefined) return word(503, 'ELSEWHERE');
+  if (here.role?.word !== 'standby') return word(503, here.state);
+  const why = view.hasStalled === true ? 'STALLED' : nodeFault(view);
+  if (why !== null) return word(503, why);
+  const isSynchronous = here.copy?.word === 'complete' || here.copy?.word === 'in-quorum';
+  if (which !== 'all' && isSynchronous !== (which === 'synchronous'))
+    return word(503, isSynchronous ? 'SYNCHRONOUS' : 'ASYNCHRONOUS');
+  const lagBytes = here.role.lag?.bytes ?? Infinity;
+  return lagBytes > (lagBytesMax ?? Infinity) ? word(503, 'LAGGING') : word(200, 'STANDBY');
 }
 
 function isWell(here: InstanceView): boolean {

@@ -8,11 +8,24 @@ import {limits} from '../../base/common/limit-table.ts';
 import type {Result} from '../../base/common/result.ts';
 import type {Order} from './orders.ts';
 
+const replicaKinds = ['all', 'synchronous', 'asynchronous'] as const;
+
+/** The health check of a load balancer. `replica` passes on a running standby of that kind. */
+export type Check =
+  | {readonly kind: 'service'; readonly service: string; readonly standby: boolean}
+  | {
+      readonly kind: 'replica';
+      readonly service: string;
+      readonly which: (typeof replicaKinds)[number];
+      readonly lagBytesMax: number | null;
+    }
+  | {readonly kind: 'node'};
+
 /** The gate passes the daemon's reply on, and the HTTP process makes the answer of it. */
 export type Read =
-  | {readonly kind: 'service'; readonly service: string; readonly standby: boolean}
+  | Check
   /** `copies` is the replication lag of the last few days. */
-  | {readonly kind: 'node' | 'metrics' | 'status' | 'copies'}
+  | {readonly kind: 'metrics' | 'status' | 'copies'}
   | {
       readonly kind: 'events';
       readonly service: string | null;
@@ -46,8 +59,8 @@ export function isCommand(question: Question): question is Command {
 }
 
 /** True for the questions of load balancers. They share no limit with the others. */
-export function isCheck({kind}: Question): boolean {
-  return kind === 'service' || kind === 'node';
+export function isCheck(question: Question): question is Check {
+  return ['service', 'replica', 'node'].includes(question.kind);
 }
 
 type Test = (value: unknown) => boolean;
@@ -79,6 +92,11 @@ function fits(value: unknown, shape: Shape): boolean {
 
 const questions: Readonly<Record<Question['kind'], Shape>> = {
   service: {service: name, standby: flag},
+  replica: {
+    service: name,
+    which: (value) => replicaKinds.some((one) => one === value),
+    lagBytesMax: (value) => value === null || whole(0)(value),
+  },
   node: {},
   metrics: {},
   status: {},
@@ -162,6 +180,8 @@ export interface FrontSettings {
   readonly tls: TlsTexts | null;
   readonly look: 'everyone' | 'token';
   readonly orders: boolean;
+  /** The service for which Patroni's health checks are answered. */
+  readonly patroni?: string;
   /** Names that browsers may use for this node, in lower case. */
   readonly names: readonly string[];
 }

@@ -4,8 +4,8 @@ import {exitCodes} from '../../base/common/exit-codes.ts';
 import type {DaemonView} from '../control/daemon-view.ts';
 import {statusJson} from '../status/json.ts';
 import {metricsText} from '../status/metrics.ts';
-import {fault, json, nodeAnswer, serviceAnswer, word} from './answers.ts';
-import type {Answer, Read, Reply} from './messages.ts';
+import {fault, json, nodeAnswer, replicaAnswer, serviceAnswer, word} from './answers.ts';
+import {isCheck, type Answer, type Read, type Reply} from './messages.ts';
 
 /** `records` are the events that came before the reply, as JSON. */
 export function readAnswer(read: Read, reply: Reply, records: readonly string[]): Answer {
@@ -19,6 +19,8 @@ export function readAnswer(read: Read, reply: Reply, records: readonly string[])
   switch (read.kind) {
     case 'service':
       return serviceAnswer(view, read.service, read.standby);
+    case 'replica':
+      return replicaAnswer(view, read);
     case 'node':
       return nodeAnswer(view);
     case 'status':
@@ -39,7 +41,7 @@ export function metricsAnswer(view: DaemonView | null): Answer {
 /** The answer to a token or a command while no daemon answers. */
 export const unheard = fault(503, 'the daemon does not answer');
 
-function refusal({kind}: Read, sentence: string, state: string): Answer {
-  if (kind === 'metrics') return metricsAnswer(null);
-  return kind === 'service' || kind === 'node' ? word(503, state) : fault(503, sentence);
+function refusal(read: Read, sentence: string, state: string): Answer {
+  if (read.kind === 'metrics') return metricsAnswer(null);
+  return isCheck(read) ? word(503, state) : fault(503, sentence);
 }

@@ -3,11 +3,14 @@
 import {isName} from '../../base/common/ids.ts';
 import {limits} from '../../base/common/limit-table.ts';
 import {fault, noService, word} from './answers.ts';
-import type {Answer, Question} from './messages.ts';
+import type {Answer, Check, Question} from './messages.ts';
 import {verbs, type Order} from './orders.ts';
+import {patroniChecks} from './patroni-paths.ts';
 
 export type Route =
   | {readonly kind: 'ask'; readonly question: Question}
+  /** A health check, which passes if one of `checks` does. */
+  | {readonly kind: 'health'; readonly checks: readonly Check[]}
   /** Server-sent events: first the stored records that `question` selects, then the new ones. */
   | {readonly kind: 'stream'; readonly question: Extract<Question, {readonly kind: 'events'}>}
   | {readonly kind: 'file'; readonly path: string}
@@ -25,17 +28,22 @@ export interface Asked {
   readonly lastEvent: string;
 }
 
-const reading = 'GET, HEAD, OPTIONS';
+export const reading = 'GET, HEAD, OPTIONS';
 const eventsDefault = 100;
 /** The default for a stream that is resumed. */
 const resumedDefault = 1_000;
 
-export function routeOf(asked: Asked): Route {
+/** `patroni` is the service for which Patroni's health checks are answered, if any. */
+export function routeOf(asked: Asked, patroni?: string): Route {
   const {method} = asked;
   const url = urlIn(asked.url);
   if (url === null) return {kind: 'refused', answer: fault(400, 'the URL is not valid')};
   const order = orderIn(url.pathname);
   const allow = order === null ? reading : 'POST, OPTIONS';
+  // HAProxy sends its health checks with the method OPTIONS by default.
+  const isReading = ['GET', 'HEAD', 'OPTIONS'].includes(method);
+  const health = isReading ? healthRoute(url, asked, patroni) : null;
+  if (health !== null) return health;
   if (method === 'OPTIONS') return {kind: 'options', allow};
   if (order !== null && method === 'POST') return {kind: 'order', order};
   if (order !== null || (method !== 'GET' && method !== 'HEAD')) {
@@ -67,10 +75,23 @@ function urlIn(text: string): URL | null {
   return URL.canParse(text, 'http://node') ? new URL(text, 'http://node') : null;
 }
 
+function healthRoute(url: URL, {accept}: Asked, patroni: string | undefined): Route | null {
+  const {pathname, searchParams} = url;
+  if (pathname === '/node') return {kind: 'health', checks: [{kind: 'node'}]};
+  const [, service] = /^\/service\/([^/]+)$/.exec(pathname) ?? [];
+  if (service !== undefined) {
+    if (!isName(service)) return {kind: 'refused', answer: word(404, noService)};
+    const standby = searchParams.has('standby');
+    return {kind: 'health', checks: [{kind: 'service', service, standby}]};
+  }
+  // Patroni's path `/` is also that of our page, which a browser asks for by its type.
+  if (patroni === undefined || (pathname === '/' && accept.includes('text/html'))) return null;
+  const checks = patroniChecks(url, patroni);
+  return checks && {kind: 'health', checks};
+}
+
 function routeFor(url: URL, asked: Asked): Route {
   switch (url.pathname) {
-    case '/node':
-      return {kind: 'ask', question: {kind: 'node'}};
     case '/metrics':
       return {kind: 'ask', question: {kind: 'metrics'}};
     case '/v1/status':
@@ -80,23 +101,15 @@ function routeFor(url: URL, asked: Asked): Route {
     case '/v1/events':
       return eventsRoute(url.searchParams, asked);
     default:
-      return serviceRoute(url) ?? otherRoute(url.pathname);
+      return explainRoute(url) ?? otherRoute(url.pathname);
   }
 }
 
-/** Reads the paths `/service/NAME` and `/v1/services/NAME/explain`. */
-function serviceRoute({pathname, searchParams}: URL): Route | null {
-  const match = /^\/(?:service\/([^/]+)|v1\/services\/([^/]+)\/explain)$/.exec(pathname);
-  if (match === null) return null;
-  const [, checked, explained] = match;
-  const service = checked ?? explained!;
-  if (!isName(service)) {
-    const answer = checked === undefined ? fault(404, 'no such service') : word(404, noService);
-    return {kind: 'refused', answer};
-  }
-  if (checked === undefined) return {kind: 'ask', question: {kind: 'explain', service}};
-  const standby = searchParams.has('standby');
-  return {kind: 'ask', question: {kind: 'service', service, standby}};
+function explainRoute({pathname}: URL): Route | null {
+  const [, service] = /^\/v1\/services\/([^/]+)\/explain$/.exec(pathname) ?? [];
+  if (service === undefined) return null;
+  if (!isName(service)) return {kind: 'refused', answer: fault(404, 'no such service')};
+  return {kind: 'ask', question: {kind: 'explain', service}};
 }
 
 function otherRoute(path: string): Route {

@@ -8,10 +8,10 @@ import type {ServingList} from '../../../base/common/serving.ts';
 import {fault, json, noOrders, word} from '../answers.ts';
 import {strangerFault} from '../callers.ts';
 import {Door, type Verdict} from '../door.ts';
-import type {Answer, FrontMessage, FrontSettings, Question, TlsTexts} from '../messages.ts';
+import type {Answer, Check, FrontMessage, FrontSettings, Question, TlsTexts} from '../messages.ts';
 import type {Order, orderBody} from '../order-shape.ts';
 import {metricsAnswer, unheard} from '../read-answer.ts';
-import {routeOf, type Route} from '../route.ts';
+import {reading, routeOf, type Route} from '../route.ts';
 import {limits} from '../../../base/common/limit-table.ts';
 import {err, ok, type Result} from '../../../base/common/result.ts';
 import {Deadline} from '../../../base/os/deadline.ts';
@@ -34,18 +34,6 @@ interface Talk {
   /** The address of the client. */
   readonly from: string;
 }
-
-/**
- * The request kinds that reveal the cluster's state, and so need a token if `look = token` is
- * configured. Health checks by load balancers never need a token.
- */
-const forLookers: readonly Question['kind'][] = [
-  'status',
-  'copies',
-  'events',
-  'explain',
-  'metrics',
-];
 
 /** How often the token of an open stream is checked again, ms. */
 const tokenAgainMs = 1_000;
@@ -111,13 +99,10 @@ export class Front {
   async #serve(request: IncomingMessage, response: ServerResponse): Promise<void> {
     const talk = {request, response, from: request.socket.remoteAddress ?? ''};
     const {method = '', url = '', headers} = request;
-    const route = routeOf({
-      method,
-      url,
-      accept: headers.accept ?? '',
-      lastEvent: String(headers['last-event-id'] ?? ''),
-    });
-    const isForAll = route.kind === 'ask' && !forLookers.includes(route.question.kind);
+    const lastEvent = String(headers['last-event-id'] ?? '');
+    const asked = {method, url, accept: headers.accept ?? '', lastEvent};
+    const route = routeOf(asked, this.#settings.patroni);
+    const isForAll = route.kind === 'health';
     const verdict = this.#door[isForAll ? 'check' : 'request'](talk.from, performance.now());
     if (!this.#admit(talk.from, verdict, isForAll ? 'health checks' : 'requests')) {
       send(response, fault(429, 'too many requests: try again in a minute'));
@@ -139,6 +124,10 @@ export class Front {
       case 'options':
         response.writeHead(204, {...safeHeaders, allow: route.allow}).end();
         return;
+      case 'health':
+        if (request.method === 'OPTIONS') response.setHeader('allow', reading);
+        send(response, await this.#checkAny(route.checks));
+        return;
       case 'refused':
         if (route.allow !== undefined) response.setHeader('allow', route.allow);
         send(response, route.answer);
@@ -151,17 +140,27 @@ export class Front {
         return;
       default: {
         const {question} = route;
-        const refusal = forLookers.includes(question.kind) ? await this.#mayLook(talk) : null;
+        const refusal = await this.#mayLook(talk);
         // Only the daemon can check a token. That it is down is no secret: `/node` says it too.
         if (refusal === unheard && question.kind === 'metrics') send(response, metricsAnswer(null));
         else if (refusal !== null) send(response, refusal);
         else if (route.kind === 'stream') await this.#stream(route.question, talk);
-        else this.#answer(response, await this.#ask(question));
+        else this.#answer(response, await this.#ports.ask(question));
       }
     }
   }
 
-  #ask(question: Question): Promise<Answer> {
+  /** Returns the answer of the first check that passes, or else that of the last one. */
+  async #checkAny(checks: readonly Check[]): Promise<Answer> {
+    let answer = word(503, 'NO_MATCH');
+    for (const check of checks) {
+      answer = await this.#check(check);
+      if (answer.status === 200) break;
+    }
+    return answer;
+  }
+
+  #check(question: Check): Promise<Answer> {
     const asked = this.#ports.ask(question);
     if (question.kind !== 'service' || question.standby) return asked;
     return checkService(question.service, asked, this.#ports.serving);

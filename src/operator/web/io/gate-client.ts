@@ -26,6 +26,7 @@ const keptMs: Readonly<Record<Question['kind'], number>> = {
   order: 0,
   look: 2_000,
   service: 100,
+  replica: 100,
   node: 100,
   metrics: 500,
   status: 500,

@@ -105,7 +105,7 @@ export class Gate {
 
   async #begin(front: Helper): Promise<void> {
     const {web, run} = this.#place;
-    const {listen, look, orders, names, user: name} = web;
+    const {listen, look, orders, names, patroni, user: name} = web;
     const {makeTls: make, say} = this.#ports;
     const made = web.tls !== null && this.#tls === null ? await make() : null;
     const groups = await (process.getuid?.() === 0 ? groupsOf(name) : null);
@@ -118,7 +118,8 @@ export class Gate {
       this.#tlsWatch = watchTls(this.#place, made.value, {make, renew, say});
     }
     const user = groups && {name, groups};
-    front.tell(lineOf({begin: {listen, look, orders, names, tls: this.#tls, user, run}}));
+    const settings = {listen, look, orders, names, tls: this.#tls, user, run};
+    front.tell(lineOf({begin: {...settings, ...(patroni !== undefined && {patroni})}}));
   }
 
   /** An error ends the HTTP process. */
@@ -183,6 +184,7 @@ export class Gate {
 function operationOf(read: Read): Operation {
   switch (read.kind) {
     case 'service':
+    case 'replica':
       return {op: 'view', about: read.service};
     case 'node':
       // No service has this name.
