@@ -10,7 +10,10 @@ const real = test.skipIf(!canRun);
 real('a database is copied, moved, taken over and rewound', {timeout: 400_000}, async () => {
   const world = await World.of(2);
   const [one, two] = world.nodes as [Node, Node];
-  expect(await two.act('start', 'instance')).toMatchObject({code: 'absent', untouched: true});
+  expect(await two.act('start', 'instance')).toMatchObject({
+    code: 'awaits-primary',
+    untouched: true,
+  });
   expect((await two.probe('instance')).detail).toContain(two.data);
   await world.begin();
   await one.sql('insert into t values (1)');
