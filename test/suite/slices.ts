@@ -67,7 +67,7 @@ const alsoAsRoot = 'test/promises/surroundings test/demo';
 
 /** The first seed and the count, for each kind of run. The gate always plays the same ones. */
 const gateSeeds = [
-  [1, 14],
+  [1, 42],
   [3_000_000, 20],
   [4_000_000, 20],
   [5_000_000, 20],
