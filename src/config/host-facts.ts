@@ -166,6 +166,10 @@ export interface HostFacts {
 export interface DatabaseFact {
   /** The settings in its files. Of several with one name the last counts. */
   readonly entries: readonly Readonly<{name: string; value: string; file: string; line: number}>[];
+  /** The settings that would change when ha adopts the server. Absent if there are none. */
+  readonly changes?: readonly Readonly<
+    {name: string; isAccepted: boolean} & Record<'before' | 'after' | 'file', string | null>
+  >[];
   /** Why PostgreSQL refuses these files. Null if it does not, or was not asked. */
   readonly loading: string | null;
   /** The texts of the files that the service names. One that can not be read is absent. */

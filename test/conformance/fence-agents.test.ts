@@ -10,7 +10,7 @@ import {mkdtemp, rm, writeFile} from 'node:fs/promises';
 import {tmpdir} from 'node:os';
 import {join} from 'node:path';
 import {afterAll, beforeAll, describe, expect, test} from 'vitest';
-import {mapBounded} from '../../src/config/io/bounded.ts';
+import {mapBounded} from '../../src/base/host/bounded.ts';
 import {fenceMetadata} from '../../src/base/host/fence-metadata.ts';
 import {run} from '../../src/base/host/run.ts';
 import {whyNoPower, whyUnfit, type FenceMetadata} from '../../src/base/common/fence-agent.ts';

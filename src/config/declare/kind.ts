@@ -107,7 +107,11 @@ export interface HostNeeds {
 /** Where the files of a PostgreSQL server are, and who runs it. */
 export type DatabasePaths = Readonly<
   Record<'data' | 'programs' | 'configFile' | 'passwordFile' | 'user', string>
-> & {readonly carried?: Readonly<Partial<Record<'settings' | 'hba' | 'ident', string>>>};
+> & {
+  readonly carried?: Readonly<Partial<Record<'settings' | 'hba' | 'ident', string>>>;
+  /** Set if the section names `configFile`, which is otherwise derived from `data`. */
+  readonly isConfigFileSet?: true;
+};
 
 /**
  * Says which sections belong to a resource type. `section` is the part of the section name before

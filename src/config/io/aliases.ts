@@ -8,7 +8,7 @@ import {basename} from 'node:path';
 import {addressInHosts} from '../../base/common/ip-address.ts';
 import {Deadline} from '../../base/os/deadline.ts';
 import {fileOfLoop} from '../../base/os/linux/disk-facts.ts';
-import {mapBounded} from './bounded.ts';
+import {mapBounded} from '../../base/host/bounded.ts';
 
 const parallelMax = 8;
 

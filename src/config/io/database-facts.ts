@@ -1,18 +1,25 @@
 /** Reads what `ha check` must know of the files of PostgreSQL. What can not be read is left out. */
 
-import {readdir, readlink, stat} from 'node:fs/promises';
+import {readlink, stat} from 'node:fs/promises';
 import {dirname, resolve} from 'node:path';
+import {localFiles, namesIn, textOf} from '../../base/host/local-files.ts';
 import {printable} from '../../base/host/output.ts';
 import {wordsBefore} from '../../base/host/run-as.ts';
 import {run, type RunResult} from '../../base/host/run.ts';
 import {Deadline} from '../../base/os/deadline.ts';
-import {entriesIn, trialWords, type Entry} from '../../drivers/app/postgresql/config/loading.ts';
+import {isStartByHa} from '../../drivers/app/postgresql/config/former-start.ts';
+import {entriesIn, trialWords} from '../../drivers/app/postgresql/config/loading.ts';
+import {
+  adoptionChanges,
+  entriesFrom,
+  originOf,
+} from '../../drivers/app/postgresql/config/origin.ts';
 import {passwordFault} from '../../drivers/app/postgresql/config/password.ts';
 import type {DatabasePaths} from '../declare/kind.ts';
 import {fileBytesMax} from '../findings/limits.ts';
 import type {DatabaseFact} from '../host-facts.ts';
 import {decodeText} from './decode-text.ts';
-import {mapBounded, readBounded} from './bounded.ts';
+import {mapBounded, readBounded} from '../../base/host/bounded.ts';
 
 interface Options {
   readonly deadlineMs: number;
@@ -21,16 +28,6 @@ interface Options {
   /** Returns the place where the future content of a path is now. */
   readonly locate: (path: string) => string;
 }
-
-/** Includes may form a circle. */
-const filesMax = 200;
-
-async function textOf(path: string): Promise<string | null> {
-  const read = await readBounded(path, fileBytesMax);
-  return 'bytes' in read ? read.bytes.toString('utf8') : null;
-}
-
-const namesIn = (folder: string): Promise<readonly string[]> => readdir(folder).catch(() => []);
 
 export async function databaseFacts(
   all: readonly DatabasePaths[],
@@ -44,29 +41,41 @@ export async function databaseFacts(
   return facts;
 }
 
-async function databaseFact(paths: DatabasePaths, options: Options): Promise<DatabaseFact> {
+/** initdb creates `template0`, `template1` and `postgres`. */
+const databasesOfInitdb = 3;
+
+async function databaseFact(configured: DatabasePaths, options: Options): Promise<DatabaseFact> {
+  const origin = await originOf(localFiles, configured);
+  const paths = {...configured, ...origin.layout};
   const {data, configFile, programs} = paths;
   const seen = new Set<string>();
   const carried = await carriedTexts(paths, options);
   const entries = [
-    ...(await entriesFrom(configFile, seen)),
+    ...(await entriesFrom(localFiles, configFile, seen)),
     ...entriesIn(paths.carried?.settings ?? '', carried?.settings ?? ''),
-    ...(await entriesFrom(`${data}/postgresql.auto.conf`, seen)),
+    ...(await entriesFrom(localFiles, `${data}/postgresql.auto.conf`, seen)),
   ];
-  const beside = dirname(configFile);
+  const beside = paths.authDirectory ?? dirname(configFile);
   const file = entries.findLast(({name}) => name === 'hba_file')?.value ?? `${beside}/pg_hba.conf`;
   const text = await textOf(file);
   const asked = options.mayRun ? await askPrograms(paths, options, seen.has(configFile)) : null;
   const packaged = /\/(?:postgresql\/|pgsql-)(\d+)\/bin$/.exec(programs)?.[1];
+  // On a new installation, `settings_file` is expected to differ from the package's settings.
+  const databases = (await namesIn(`${data}/base`)).filter((name) => /^\d+$/.test(name));
+  const changes = (
+    await adoptionChanges(localFiles, configured, origin, {managed: carried?.settings})
+  ).filter(({isAccepted}) => !isAccepted || databases.length > databasesOfInitdb);
+  const startConf = await textOf(`${dirname(configured.configFile)}/start.conf`);
   return {
     entries,
+    ...(changes.length > 0 && {changes}),
     ...(carried && {carried}),
     loading: asked?.loading ?? null,
     admission: text === null ? null : {file, text},
     major: Number.parseInt((await textOf(`${data}/PG_VERSION`)) ?? '', 10) || null,
     programsMajor: Number(asked?.major ?? packaged) || null,
-    hasRun: (await textOf(`${data}/postmaster.opts`))?.includes('/ha-postgresql/') === true,
-    isManual: /^\s*(?:manual|disabled)\b/m.test((await textOf(`${beside}/start.conf`)) ?? ''),
+    hasRun: isStartByHa((await textOf(`${data}/postmaster.opts`)) ?? ''),
+    isManual: /^\s*(?:manual|disabled)\b/m.test(startConf ?? ''),
     tablespaces: await tablespacesOf(data),
     password: await passwordIn(paths.passwordFile, options),
   };
@@ -83,24 +92,6 @@ async function carriedTexts(
     if ('bytes' in read) texts[kind] = decodeText(read.bytes).text.replace(/^\uFEFF/, '');
   }
   return texts;
-}
-
-async function entriesFrom(file: string, seen: Set<string>): Promise<readonly Entry[]> {
-  const text = seen.size < filesMax && !seen.has(file) ? await textOf(file) : null;
-  if (text === null) return [];
-  seen.add(file);
-  const entries: Entry[] = [];
-  for (const entry of entriesIn(file, text)) {
-    const path = resolve(dirname(file), entry.value);
-    if (entry.name === 'include_dir') {
-      const names = (await namesIn(path)).filter((name) => /^[^.].*\.conf$/.test(name));
-      for (const name of names.sort())
-        entries.push(...(await entriesFrom(`${path}/${name}`, seen)));
-    } else if (/^include(?:_if_exists)?$/.test(entry.name)) {
-      entries.push(...(await entriesFrom(path, seen)));
-    } else entries.push(entry);
-  }
-  return entries;
 }
 
 /** Only PostgreSQL knows all its settings. It runs as the user who may change these files. */

@@ -3,7 +3,7 @@
 import {readdir} from 'node:fs/promises';
 import {carpRulesIn} from '../../drivers/disk/hast/config/old-failover.ts';
 import type {DevdRule} from '../host-facts.ts';
-import {readBounded} from './bounded.ts';
+import {readBounded} from '../../base/host/bounded.ts';
 
 /** sbin/devd/devd.conf names these folders. */
 const folders = ['/etc/devd', '/usr/local/etc/devd'];

@@ -9,7 +9,7 @@ import {lstat, readlink} from 'node:fs/promises';
 import {limits} from '../../base/common/limit-table.ts';
 import {isBackup} from '../edit/bundle.ts';
 import {fileBytesMax} from '../findings/limits.ts';
-import {readBounded, reasonOf} from './bounded.ts';
+import {readBounded, reasonOf} from '../../base/host/bounded.ts';
 
 export interface FolderPorts {
   /** Returns the place from which a path is read. */

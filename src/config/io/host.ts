@@ -18,7 +18,7 @@ import type {
   StoredFact,
   UnitFact,
 } from '../host-facts.ts';
-import {codeOf, isMissing, readBounded, mapBounded} from './bounded.ts';
+import {codeOf, isMissing, readBounded, mapBounded} from '../../base/host/bounded.ts';
 import {lastLine} from '../../base/host/output.ts';
 import {run} from '../../base/host/run.ts';
 import {readOcfMetadata} from '../read/ocf-metadata.ts';

@@ -14,7 +14,7 @@ import {unknownHost} from '../unknown-host.ts';
 import {namedPaths, parseConfig} from '../parse.ts';
 import type {ConfigOutcome} from '../outcome.ts';
 import {aliasFacts} from './aliases.ts';
-import {mapBounded} from './bounded.ts';
+import {mapBounded} from '../../base/host/bounded.ts';
 import {deviceFact} from './host.ts';
 import {platform} from '../../base/os/platform.ts';
 import {Deadline} from '../../base/os/deadline.ts';

@@ -3,7 +3,7 @@
 import {launchRefusal} from '../../base/host/run-as.ts';
 import {launchKey} from '../../base/common/run-as.ts';
 import type {Launch} from '../declare/run-as.ts';
-import {mapBounded} from './bounded.ts';
+import {mapBounded} from '../../base/host/bounded.ts';
 
 /** How many checks may run in parallel. Each one starts several processes. */
 const askedMax = 2;

@@ -19,7 +19,7 @@ import {serviceOfFile, clusterFile, isConfigFile} from '../service/service-names
 import type {Finding} from '../findings/place.ts';
 import type {ConfigOutcome} from '../outcome.ts';
 import {aliasFacts} from './aliases.ts';
-import {isMissing, mapBounded, readBounded, reasonOf} from './bounded.ts';
+import {isMissing, mapBounded, readBounded, reasonOf} from '../../base/host/bounded.ts';
 import {databaseFacts} from './database-facts.ts';
 import {devdRules} from './devd-rules.ts';
 import {decodeText} from './decode-text.ts';

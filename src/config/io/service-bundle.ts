@@ -15,7 +15,7 @@ import {
 } from '../edit/bundle.ts';
 import {fileBytesMax} from '../findings/limits.ts';
 import {err, ok, type HaError, type Result} from '../../base/common/result.ts';
-import {isMissing, readBounded, reasonOf} from './bounded.ts';
+import {isMissing, readBounded, reasonOf} from '../../base/host/bounded.ts';
 import {Deadline} from '../../base/os/deadline.ts';
 
 /** The read timeout in ms, so that a hung file system does not block a transfer. */

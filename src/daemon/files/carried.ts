@@ -7,7 +7,7 @@
 import {posix} from 'node:path';
 import {silent} from '../../config/findings/findings.ts';
 import {readIni} from '../../config/read/ini.ts';
-import {mapBounded} from '../../config/io/bounded.ts';
+import {mapBounded} from '../../base/host/bounded.ts';
 import {fileBytesMax} from '../../config/findings/limits.ts';
 import {serviceOfFile, isConfigFile} from '../../config/service/service-names.ts';
 import {limits} from '../../base/common/limit-table.ts';

@@ -7,7 +7,7 @@
 
 import {stat} from 'node:fs/promises';
 import {dirname} from 'node:path';
-import {mapBounded} from '../../config/io/bounded.ts';
+import {mapBounded} from '../../base/host/bounded.ts';
 import {settled} from '../../base/host/faults.ts';
 import {judgeFiles, type Judged} from './judge-files.ts';
 import type {DaemonOptions} from '../process/options.ts';

@@ -5,7 +5,7 @@
 
 import {rename, rm} from 'node:fs/promises';
 import {setImmediate} from 'node:timers/promises';
-import {isMissing, readBounded} from '../../config/io/bounded.ts';
+import {isMissing, readBounded} from '../../base/host/bounded.ts';
 import {openNew, syncDirectory} from '../../base/host/durable-file.ts';
 import {limits} from '../../base/common/limit-table.ts';
 import {err, ok, type Result} from '../../base/common/result.ts';

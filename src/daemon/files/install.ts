@@ -5,7 +5,7 @@
 
 import {link, readdir, readFile, readlink, symlink} from 'node:fs/promises';
 import {isLeftOut, modeMax, rootNames, type Bundle} from '../../config/edit/bundle.ts';
-import {isMissing} from '../../config/io/bounded.ts';
+import {isMissing} from '../../base/host/bounded.ts';
 import {replaceDurably} from '../../base/host/durable-file.ts';
 import {isFolder, markOf, noSum, partsOf, type Change, type Kind, type Marks} from './marks.ts';
 import {idsOfEntries, type Ids} from './owners.ts';

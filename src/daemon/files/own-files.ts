@@ -1,7 +1,7 @@
 /** What this node knows about its own files: on disk, as last loaded, and in the history. */
 
 import {messageOf} from '../../base/common/result.ts';
-import {mapBounded} from '../../config/io/bounded.ts';
+import {mapBounded} from '../../base/host/bounded.ts';
 import {looksLikeScript, readMarks, snapshotOf, type Snapshot} from './carried.ts';
 import {filesOf, headOf, noHistory, pruned, viewOf, type History} from './history.ts';
 import {readHistory, useNext, writeNext} from './history-file.ts';

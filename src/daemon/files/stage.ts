@@ -20,7 +20,7 @@ import {
 } from 'node:fs/promises';
 import {dirname} from 'node:path';
 import {isBackup} from '../../config/edit/bundle.ts';
-import {codeOf, isMissing, mapBounded} from '../../config/io/bounded.ts';
+import {codeOf, isMissing, mapBounded} from '../../base/host/bounded.ts';
 import {replaceDurably, replaceWhole, syncDirectory} from '../../base/host/durable-file.ts';
 import type {DaemonOptions} from '../process/options.ts';
 import {dropNext, useNext} from './history-file.ts';

@@ -6,7 +6,7 @@
 import type {Stats} from 'node:fs';
 import {lstat, readdir, readlink, stat} from 'node:fs/promises';
 import {isBackup} from '../../config/edit/bundle.ts';
-import {isMissing, mapBounded, readBounded} from '../../config/io/bounded.ts';
+import {isMissing, mapBounded, readBounded} from '../../base/host/bounded.ts';
 import {fileBytesMax} from '../../config/findings/limits.ts';
 import type {Edits} from '../../operator/control/apply-types.ts';
 import {Deadline} from '../../base/os/deadline.ts';

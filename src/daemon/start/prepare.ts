@@ -22,7 +22,7 @@ import {err, ok, type HaError, type Result} from '../../base/common/result.ts';
 import {readBootId} from '../../base/host/boot-id.ts';
 import {nextIncarnation} from '../../heartbeat/next-incarnation.ts';
 import {dropNext} from '../files/history-file.ts';
-import {isMissing} from '../../config/io/bounded.ts';
+import {isMissing} from '../../base/host/bounded.ts';
 import type {BothClocks, StoredFacts} from '../saved-state/facts-format.ts';
 import {markedOf03} from '../saved-state/of-release-03.ts';
 import {FactsStore, factsFileName, readFacts, unfreezeHint} from '../saved-state/facts-store.ts';

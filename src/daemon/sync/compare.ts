@@ -10,7 +10,7 @@ import {changedMsOf, isBackup} from '../../config/edit/bundle.ts';
 import {differenceLines, differingParts, type FileTable} from '../../config/edit/differences.ts';
 import {clusterPart, partDigests} from '../../config/digest.ts';
 import {readBundle, sumOf} from '../../config/io/service-bundle.ts';
-import {mapBounded} from '../../config/io/bounded.ts';
+import {mapBounded} from '../../base/host/bounded.ts';
 import type {ServiceConfig} from '../../config/types.ts';
 import {settled} from '../../base/host/faults.ts';
 import {digestText} from '../../base/common/hash.ts';

@@ -6,7 +6,7 @@
 import {createHash, createHmac} from 'node:crypto';
 import type {Bundle} from '../../config/edit/bundle.ts';
 import {entriesOf, type FileEntries, type FileTable} from '../../config/edit/differences.ts';
-import {readBounded} from '../../config/io/bounded.ts';
+import {readBounded} from '../../base/host/bounded.ts';
 import {fileBytesMax} from '../../config/findings/limits.ts';
 import type {ClusterKey} from '../../heartbeat/io/key-file.ts';
 

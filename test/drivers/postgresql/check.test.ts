@@ -41,6 +41,7 @@ data = ${base}/data\nprograms = ${programs}\npassword_file = ${base}/password\n`
 test.each([
   [{[site]: '\nwal_level = minimal'}, error, 'site.conf:2: wal_level'],
   [{[site]: 'wal_level = minimal', 'data/postmaster.opts': '/run/ha-postgresql/'}, warning, 'wal_'],
+  [{'data/postmaster.opts': 'postgres "-c" "work_mem=9MB"'}, warning, 'work_mem'],
   [{[site]: 'MAX_WAL_SENDERS 0'}, error, 'max_wal_senders'],
   [{[site]: 'max_wal_senders = 3'}, warning, 'max_wal_senders'],
   [{[site]: 'max_replication_slots = 0'}, error, 'max_replication_slots'],
@@ -66,6 +67,7 @@ test.each([
   {[site]: 'wal_level = minimal', 'data/postgresql.auto.conf': "wal_level = 'replica'"},
   {[site]: "include '../postgresql.conf'\n# fsync = off"},
   {'data/pg_hba.conf': 'include_dir rules'},
+  {'data/postmaster.opts': 'postgres "--config-file=own.conf"', 'data/own.conf': 'work_mem = 9MB'},
   {'data/pg_tblspc/7': '->data-fast', 'data-fast/x': ''},
 ])('%j passes', async (changes) => {
   expect((await check(changes)).own).toEqual([]);

@@ -63,6 +63,7 @@ describe.skipIf(!canRun)('a pair', {timeout: 300_000}, () => {
     const madeMs = (await stat(`${one.data}/PG_VERSION`)).ctimeMs;
     // As Patroni leaves a standby.
     await one.sql(`select pg_create_physical_replication_slot('node2', true)`);
+    await one.sql(`select pg_create_physical_replication_slot('barman', true)`);
     await asOwner('touch', `${one.data}/patroni.dynamic.json`);
     for (const node of [one, two]) {
       const seen = await node.probe('instance');
@@ -84,7 +85,8 @@ describe.skipIf(!canRun)('a pair', {timeout: 300_000}, () => {
     await world.settle([one]);
     await untilRows(one, '5');
     expect((await stat(`${one.data}/PG_VERSION`)).ctimeMs).toBe(madeMs);
-    expect([await slotsOn(two), await slotsOn(one)]).toEqual(['{backup,ha_node1}', '{ha_node2}']);
+    expect(await slotsOn(two)).toBe('{backup,ha_node1}');
+    await eventually(async () => expect(await slotsOn(one)).toBe('{barman,ha_node2}'));
     await two.must('stop', 'primary');
     await world.promote(one);
   });

@@ -11,6 +11,7 @@ import {
   onDisk,
   readControl,
 } from './files.ts';
+import {requireHandover} from './handover.ts';
 import {identityMismatch, type PgStatus} from './rules/status.ts';
 import {asPgFailure, PgFailure, type Server} from './server.ts';
 import {isUnusedData} from './unused.ts';
@@ -45,6 +46,7 @@ function awaitsFirstPrimary({context: {service, roles}, node, lastRun}: Server):
 export async function admit(server: Server, isStart = false): Promise<Admitted> {
   const {resource} = server;
   const {data, programs} = resource;
+  await requireHandover(server);
   // `major` is the version of the installed programs, and `stored` below is that of the data.
   // `primary` is the remote primary's status, or a `PgFailure` if there is none.
   const [major, primary] = await Promise.all([
@@ -86,7 +88,11 @@ export async function admit(server: Server, isStart = false): Promise<Admitted> 
   if (!(primary instanceof PgFailure)) {
     const mismatch = identityMismatch({system, major}, primary, leader!);
     if (mismatch !== null) throw new PgFailure('mismatch', `${data} ${mismatch}; ${remedy}`);
-  } else if (isNew) await requireAuthoritativeData(server, isStart, primary);
+  } else if (isNew) {
+    await requireAuthoritativeData(server, isStart, primary);
+    // That check may have waited for a while, during which Patroni may have been started again.
+    if (isStart) await requireHandover(server);
+  }
   if (leader === null && (await awaitsRecovery(server))) {
     const why = 'ha would replay past its target: finish that recovery first, or remove the file';
     throw new PgFailure('mismatch', `${data} has recovery.signal, and ${why}`);

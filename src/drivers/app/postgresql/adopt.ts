@@ -10,20 +10,19 @@
  * `max_connections` on this node (limits.ts). That is unrelated to an adoption.
  */
 
-import {readOrNull} from '../../../base/common/fields.ts';
 import {dataFile, hasFile, readControl, settingOf, settingsFile, usersFile} from './files.ts';
+import {askOtherNodes, localManager} from './handover.ts';
 import {raisedLimitsState} from './limits.ts';
 import {findPostmaster} from './postmaster.ts';
 import {primaryMarkerFile} from './rules/primary-marker.ts';
 import {
   adoptionObstacle,
-  dataDirectoryReportField,
   expectedPrimary,
   type Objection,
   type DataDirectoryState,
   type DataDirectoryReport,
 } from './rules/original.ts';
-import {PgFailure, type Server, type Target} from './server.ts';
+import {PgFailure, type Server} from './server.ts';
 
 /** The file in which `alter system` stores its settings. */
 export const autoFile = 'postgresql.auto.conf';
@@ -50,12 +49,15 @@ const transientWaitMs = 30_000;
 export async function reportDataDirectory(
   server: Server,
 ): Promise<DataDirectoryReport & {readonly raised?: string}> {
-  if (!(await hasFile(server, 'PG_VERSION'))) return {stored: null};
+  const manager = await localManager(server);
+  const {member} = server.memory;
+  const former = {...(manager && {manager}), ...(member && {member})};
+  if (!(await hasFile(server, 'PG_VERSION'))) return {stored: null, ...former};
   const [stored, raised] = await Promise.all([
     inspectDataDirectory(server),
     raisedLimitsState(server),
   ]);
-  return {stored, ...(raised && {raised})};
+  return {stored, ...former, ...(raised && {raised})};
 }
 
 /** Describes the local data directory from its files, without connecting to the server. */
@@ -95,16 +97,11 @@ export async function requireAuthoritativeData(
   if (others.length === 0 || context.forced === true) return;
   const own = await inspectDataDirectory(server);
   const {name, nodes} = context.service.current ?? context.service;
-  const ask = async (other: (typeof others)[number]) =>
-    [
-      other,
-      readOrNull(dataDirectoryReportField, await host.dataOn?.(other, name, resource.rid)),
-    ] as const;
   let objection = null as Objection | null;
   let expected = null as string | null;
   // A start waits for a transient objection to go away, whereas a readiness check asks only once.
   await server.until(isStart ? Math.min(transientWaitMs, server.remainingMs / 2) : 0, async () => {
-    const answers = new Map(await Promise.all(others.map(ask)));
+    const answers = await askOtherNodes(server);
     const claim = {
       node,
       firstNode: nodes[0]!,
@@ -139,6 +136,7 @@ export async function mustNotStopForeignServer(server: Server): Promise<boolean>
   // ha controls data that it has marked as a primary, but not a primary without that marker.
   if (await dataFile(server, primaryMarkerFile)) return false;
   if (!(await hasFile(server, 'standby.signal'))) return true;
+  if ((await localManager(server)) !== null) return true;
   // A standby is left running only until the service first runs, which the last run or a non-blank
   // replication record shows. From then on, commits may be waiting for this standby.
   const record = server.context.roles?.record;
@@ -169,7 +167,11 @@ export async function dropFormerSettings(server: Server): Promise<void> {
   if (isStandby && (follows || wasStartedByHa !== true) && !(await isAdoptionPending(server))) {
     const slot = await settingOf(server, 'primary_slot_name', usersFile(server));
     const script = 'printf %s "$2" >"$1" && sync "$1"';
-    if (follows || slot !== '')
+    // Patroni writes the upstream into postgresql.conf, and uses no slot if `use_slots` is off.
+    const hadUpstream = server.memory.origin?.former?.entries?.some(
+      ({name}) => name === 'primary_conninfo',
+    );
+    if (follows || slot !== '' || hadUpstream === true)
       await server.run(['sh', '-c', script, 'sh', `${data}/${adoptedFile}`, slot]);
   }
   if (found.length === 0) return;
@@ -188,16 +190,10 @@ export const isAdoptionPending = (server: Server): Promise<boolean> => hasFile(s
  */
 export async function endAdoption(server: Server): Promise<void> {
   const slot = await dataFile(server, adoptedFile);
-  const here = slot === null ? null : await findPostmaster(server);
-  if (slot === null || here === null) return;
-  const drop = (target: Target, which: string) =>
-    server.sql(target, [
-      `select pg_drop_replication_slot(slot_name) from pg_replication_slots
-        where slot_type = 'physical' and not active and slot_name !~ '^ha_' and ${which}`,
-    ]);
-  if (/^\w+$/.test(slot)) await drop(server.remotePrimary!, `slot_name = '${slot}'`);
-  // Patroni keeps a copy of each slot on its standbys, and nothing but Patroni advances those.
-  if (await hasFile(server, 'patroni.dynamic.json')) await drop(here, 'true');
+  if (slot === null || (await findPostmaster(server)) === null) return;
+  const drop = `select pg_drop_replication_slot(slot_name) from pg_replication_slots
+    where slot_type = 'physical' and not active and slot_name !~ '^ha_' and slot_name = '${slot}'`;
+  if (/^\w+$/.test(slot)) await server.sql(server.remotePrimary!, [drop]);
   await server.run(['rm', '-f', `${server.resource.data}/${adoptedFile}`]);
   server.context.log(
     `this copy has caught up${slot === '' ? '' : `; its slot ${slot} is dropped`}`,

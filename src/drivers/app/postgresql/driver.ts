@@ -20,6 +20,7 @@ import {installFilesInBackground, validateManagedFiles} from './managed-files.ts
 import type {Carried, Tried} from './config/carried.ts';
 import {isUnusedServer} from './unused.ts';
 import {handBack} from './hand-back.ts';
+import {readOrigin, whyManagedElsewhere, whySettingsWouldChange} from './handover.ts';
 import {unqueryableStandbyStatus, localReplicaStatus, staysShutDown} from './disk.ts';
 import {unavailabilityOf, localPgStatus, trackUnresponsiveness} from './health.ts';
 import {checkNewClients, expectNotStopped} from './new-clients.ts';
@@ -93,7 +94,7 @@ export function createPostgresqlDriver(host: DriverHost): PostgresqlDriver {
     async ready(act) {
       if (act.resource.part === 'primary') return unmeasured('the check of the standby covers it');
       const server = serverOf(act);
-      const found = await readiness(server).catch(asPgFailure);
+      const found = await withOrigin(server, readiness).catch(asPgFailure);
       if (!(found instanceof PgFailure)) return withLoginRejection(server, found);
       // The check itself has failed, so `bars` forbids the promotion of this instance.
       return {...(found.code === 'cancelled' ? unknown : refusal)(found.message), bars: true};
@@ -119,21 +120,46 @@ export function createPostgresqlDriver(host: DriverHost): PostgresqlDriver {
     ...driver,
     close,
     async stored(...asked) {
-      const told = await reportDataDirectory(serverFor(callLimitMs.stored, ...asked)).catch(
-        asPgFailure,
-      );
+      const server = serverFor(callLimitMs.stored, ...asked);
+      const told = await withOrigin(server, reportDataDirectory).catch(asPgFailure);
       return told instanceof PgFailure ? null : told;
     },
     tryFiles: (texts, ...asked) =>
-      validateManagedFiles(serverFor(callLimitMs.files, ...asked), texts),
-    useFiles: (...asked) => void installFilesInBackground(serverFor(callLimitMs.files, ...asked)),
+      withOrigin(serverFor(callLimitMs.files, ...asked), (one) => validateManagedFiles(one, texts)),
+    useFiles: (...asked) =>
+      void withOrigin(serverFor(callLimitMs.files, ...asked), installFilesInBackground),
     async handBack(isDry, ...asked) {
-      const end = await handBack(serverFor(callLimitMs.handBack, ...asked), isDry).catch(
-        asPgFailure,
-      );
+      const server = serverFor(callLimitMs.handBack, ...asked);
+      const end = await withOrigin(server, (one) => handBack(one, isDry)).catch(asPgFailure);
+      server.memory.originKey = '';
       return end instanceof PgFailure ? {role: 'refused', text: end.message} : end;
     },
   };
+}
+
+/**
+ * Runs `work` once it is known which configuration files the server uses. If the disk does not
+ * respond, the last result stays in use, and `work` runs into that fault itself.
+ */
+async function withOrigin<Value>(
+  server: Server,
+  work: (server: Server) => Promise<Value>,
+): Promise<Value> {
+  await readOrigin(server).catch(asPgFailure);
+  return work(server);
+}
+
+/**
+ * Returns why ha only watches data that it has not adopted yet, or null. A probe reports this as
+ * "unknown", so that the engine waits instead of using up its attempts to start the server.
+ */
+async function whyOnlyWatching(server: Server): Promise<string | null> {
+  const {origin, runningActions} = server.memory;
+  if (origin === null || origin.isManaged || runningActions > 0) return null;
+  const manager = await whyManagedElsewhere(server);
+  if (server.resource.part === 'primary') return manager;
+  if (manager === null && (await isUnusedServer(server))) return null;
+  return [manager, await whySettingsWouldChange(server)].filter(Boolean).join(' ') || null;
 }
 
 /**
@@ -141,7 +167,10 @@ export function createPostgresqlDriver(host: DriverHost): PostgresqlDriver {
  * has not started (`foreignText`) counts as down if it is only a package's unused default server.
  */
 async function probePart(server: Server): Promise<ProbeOutcome> {
+  const why = await withOrigin(server, whyOnlyWatching).catch(asPgFailure);
   void installFilesInBackground(server);
+  if (why instanceof PgFailure) return answer('unknown', why.message, why.code);
+  if (why !== null) return answer('unknown', why, 'busy');
   const seen = await probeOrReuse(server, partOf(server.resource).probe).catch(asPgFailure);
   if (seen instanceof PgFailure) return answer('unknown', seen.message, seen.code);
   const isUnused = seen.detail === foreignText && (await isUnusedServer(server).catch(asPgFailure));
@@ -172,7 +201,7 @@ async function runAction(
 
   memory.interrupt();
   memory.runningActions += 1;
-  const end = await work(server)
+  const end = await withOrigin(server, work)
     .catch(asPgFailure)
     .finally(() => {
       memory.runningActions -= 1;

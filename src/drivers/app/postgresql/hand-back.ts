@@ -17,6 +17,7 @@ import type {HandedBack} from '../../../base/common/hand-back.ts';
 import {autoFile} from './adopt.ts';
 import {installFilesForStart} from './managed-files.ts';
 import {carriedKinds, copyNames} from './config/carried.ts';
+import {slotsFile} from './config/former-start.ts';
 import {
   dataFile,
   hasFile,
@@ -169,7 +170,9 @@ async function standaloneConninfo(server: Server, source: string): Promise<strin
  * to `NAME.tmp`, and the server deletes any such leftovers when it starts.
  */
 async function dropSlots(server: Server): Promise<void> {
-  const script = `cd "$1/pg_replslot" && shift && for slot in "$@" ha__*; do
+  // Without `slotsFile`, the data counts as unmanaged once another tool has started it.
+  const script = `rm -f "$1/${slotsFile}" && cd "$1/pg_replslot" && shift &&
+    for slot in "$@" ha__*; do
     [ ! -e "$slot" ] || { mv "$slot" "$slot.tmp" && sync . && rm -r "$slot.tmp"; } || exit; done`;
   const slots = server.context.service.nodes.map(slotOf);
   await server.run(['sh', '-c', script, 'sh', server.resource.data, ...slots]);

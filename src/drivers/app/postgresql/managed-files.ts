@@ -59,7 +59,7 @@ export function installFilesInBackground(server: Server): Promise<void> {
   if (resource.carried === undefined) state.fault = null;
   if (resource.carried === undefined) return state.work;
   const texts = activeContents(server);
-  const key = [folder, resource.replicationUser, ...hostsOf(server)].join(' ');
+  const key = [folder, resource.configFile, resource.replicationUser, ...hostsOf(server)].join(' ');
   if (texts === state.texts && key === state.key && performance.now() < state.dueMs)
     return state.work;
   Object.assign(state, {texts, key, dueMs: Infinity});

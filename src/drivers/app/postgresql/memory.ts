@@ -20,6 +20,7 @@
 
 import type {Quorum} from '../../../base/common/copy-record.ts';
 import type {Readiness} from '../../../base/common/readiness.ts';
+import type {Origin} from './config/origin.ts';
 import type {ProbeOutcome} from '../../../failover/types.ts';
 import type {Carried} from './config/carried.ts';
 import type {Backlog} from './rules/archive.ts';
@@ -96,6 +97,19 @@ export class Memory {
   };
   /** The PID of a server that ha has not started, and whose data is known to have been used. */
   usedPid: number | null = null;
+  /** Who has run the data directory, and with which files (see handover.ts). */
+  origin: Origin | null = null;
+  /** The configuration for which `origin` was read. */
+  originKey = '';
+  /**
+   * The active values of a foreign server's settings whose change is waiting for a restart. `stamp`
+   * identifies the start of that server.
+   */
+  pendingSettings: {stamp: number | undefined; values: ReadonlyMap<string, string>} | null = null;
+  /** This node's member name in Patroni. */
+  member: string | null = null;
+  /** The member names that the other nodes have reported. */
+  readonly otherMembers = new Map<string, string>();
   /** The choice of address for each node's server. */
   readonly routes = new Map<string, Route>();
   #leader: string | null = null;
@@ -175,6 +189,8 @@ interface ManagedFilesState {
 
 /** The state that lasts until the next start, stop or change of primary. */
 interface Run {
+  /** Set once it is known that no member slot of Patroni is left to drop. */
+  hasNoMemberSlots?: true;
   /** The latest status query to the local server, which the probes of one round share. */
   look?: {readonly sinceMs: number; readonly seen: Promise<PgStatus>} | null;
   /** Set while the server rejects connections because it is starting, recovering or stopping. */

@@ -8,17 +8,12 @@
 
 import {createHash, createHmac, pbkdf2} from 'node:crypto';
 import {promisify} from 'node:util';
+import {slotsFile} from './config/former-start.ts';
 import {dataFile, writePgpass} from './files.ts';
 import type {PgStatus} from './rules/status.ts';
 import {slotOf} from './rules/settings.ts';
 import {lsnOf} from './rules/wal.ts';
 import type {Server, Target} from './server.ts';
-
-/**
- * This file lists the slots that ha has created for nodes, so it can drop them after `nodes`
- * changes.
- */
-const slotsFile = 'ha-slots';
 
 const listOf = (names: readonly string[]): string => `'{${names.join(',')}}'::name[]`;
 

@@ -85,7 +85,8 @@ const outputBytesMax = 4 * 2 ** 20;
 /** The context of one driver call. State that outlives the call is kept in `memory`. */
 export class Server implements Site {
   readonly host: DriverHost;
-  readonly resource: PostgresqlResource;
+  /** The resource as the configuration describes it. */
+  readonly configured: PostgresqlResource;
   readonly context: ActContext & {readonly isForMove?: true};
   readonly memory: Memory;
   readonly node: NodeName;
@@ -99,7 +100,7 @@ export class Server implements Site {
 
   constructor({host, resource, context}: Act<PostgresqlResource>, memory: Memory) {
     this.host = host;
-    this.resource = resource;
+    this.configured = resource;
     this.context = context;
     this.memory = memory;
     this.node = nodeName(host.node);
@@ -108,6 +109,12 @@ export class Server implements Site {
     // This is outside ha's own run directory, which other users cannot access and which is removed
     // when the daemon exits.
     this.folder = `${host.root ?? ''}/run/ha-postgresql/${resource.port}`;
+  }
+
+  /** The resource, with the configuration files that an adopted server keeps (see handover.ts). */
+  get resource(): PostgresqlResource {
+    const layout = this.memory.origin?.layout;
+    return layout ? {...this.configured, ...layout} : this.configured;
   }
 
   /** The time that remains until the deadline. */
@@ -167,7 +174,7 @@ export class Server implements Site {
    * default, the next start or stop cancels that work.
    */
   forBackground(deadlineMs: number, signal = this.memory.signal): Server {
-    const {host, resource, memory} = this;
+    const {host, configured: resource, memory} = this;
     const context = {...this.context, deadline: Deadline.in(deadlineMs), signal};
     return new Server({host, resource, context}, memory);
   }

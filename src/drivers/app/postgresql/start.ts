@@ -25,6 +25,7 @@ import {
   writeMark,
   writeSettings,
 } from './files.ts';
+import {readOrigin, recordHandover, recordLayout, whyManagedElsewhere} from './handover.ts';
 import {launch} from './launch.ts';
 import {endStandIn} from './loading.ts';
 import {discardOld, moveIntoRealLocations, makeRoom, noteWalPlace} from './places.ts';
@@ -55,8 +56,11 @@ const promotionMs = 1_000;
  */
 export async function startInstance(server: Server): Promise<string> {
   const {memory} = server;
-  const found = await findPostmaster(server);
+  // The origin is read again, because the data directory may have been replaced.
+  const [found] = await Promise.all([findPostmaster(server), readOrigin(server, true)]);
   if (found?.isOurs === true) return 'PostgreSQL runs already';
+  const manager = await whyManagedElsewhere(server);
+  if (manager !== null) throw new PgFailure('busy', manager);
   if (found !== null && !(await isUnusedServer(server))) throw new PgFailure('busy', foreignText);
   memory.shutDownPrimary = null;
   await writePgpass(server);
@@ -73,6 +77,7 @@ export async function startInstance(server: Server): Promise<string> {
   if (isUnused) return cloneStandby(server, leader!, `unused-${dateNow()}`);
   if (data === 'none') return cloneStandby(server, leader!, 'old');
   if (data === 'outgrown') return repairReplica(server, leader!, upgradeRepair);
+  await recordHandover(server);
   await dropFormerSettings(server);
   // A primary from before ha gets a primary marker, which records that it has accepted writes.
   if (data === 'newcomer') await writeMark(server, unpromotedMarker);
@@ -295,7 +300,14 @@ async function cloneStandby(server: Server, leader: string, aside: string): Prom
 async function activateDataDirectory(server: Server, copy: string, leader: string): Promise<void> {
   // The primary's marker was copied along with its data.
   await removeMark(server, copy);
-  await renameDurably(server, copy, server.resource.data);
+  // The primary's layout was copied too. It applies here unless this node has configuration files
+  // of its own outside the data directory.
+  const {data} = server.resource;
+  const own = server.memory.origin?.layout;
+  if (own && !own.configFile.startsWith(`${data}/`)) await recordLayout(server, own, copy);
+  await renameDurably(server, copy, data);
+  await readOrigin(server, true);
+  await installFilesForStart(server);
   writeSettings(server, {awaited: allOf(server.others), follows: leader});
   await launch(server);
 }

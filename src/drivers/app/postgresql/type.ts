@@ -65,7 +65,7 @@ const keys = {
     scoped: true,
   }),
   config_file: key.path('The path of your `postgresql.conf`.', {
-    otherwise: 'derived from `data`',
+    otherwise: 'the file that an adopted server has used, or else derived from `data`',
     scoped: true,
   }),
   user: key.name(
@@ -98,6 +98,10 @@ export type PostgresqlResource = Resource<
 > &
   Layout & {
     readonly slotLimit: number;
+    /** Set if the section names `configFile`. Otherwise an adopted server keeps its own file. */
+    readonly isConfigFileSet?: true;
+    /** The default location of an adopted server's pg_hba.conf, if not next to `configFile`. */
+    readonly authDirectory?: string;
     /**
      * The paths of the managed files, which `ha apply` distributes. Absent if the section has none.
      */
@@ -159,6 +163,7 @@ export const postgresqlKind: ResourceKind<PostgresqlResource> = defineType({
       data,
       programs,
       configFile: settings.configFile ?? layout.configFile ?? `${data}/postgresql.conf`,
+      ...(settings.configFile && {isConfigFileSet: true as const}),
       logFile: layout.logFile ?? `${data}.log`,
       slotLimit: Number(settings.slotLimit ?? slotLimitDefault),
       addresses,

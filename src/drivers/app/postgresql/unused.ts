@@ -112,7 +112,9 @@ export async function endUnusedServer(server: Server, {pid}: Postmaster): Promis
  * database.
  */
 export async function prepareNode(server: Server, hasData: boolean): Promise<boolean> {
-  const {carried, data, configFile, port, user} = server.resource;
+  // The package's files are prepared even if an adopted server keeps files of its own, so that the
+  // package's unit does not start that server at boot.
+  const {carried, data, configFile, port, user} = server.configured;
   if (carried === undefined) return false;
   const note = (error: unknown): void => server.context.log(asPgFailure(error).message);
   const [, version, name] = /^\/var\/lib\/postgresql\/(\d+)\/([^/]+)$/.exec(data) ?? [];
@@ -129,7 +131,7 @@ export async function prepareNode(server: Server, hasData: boolean): Promise<boo
   // that already keeps the server from starting at boot.
   const script = `mkdir -p "$1" && { [ -z "$2" ] ||
     grep -Eqs '^[[:space:]]*(manual|disabled)' "$2" || echo manual >"$2"; }`;
-  const start = isDebian ? `${dirname(configFile)}/start.conf` : '';
+  const start = isDebian && (await exists(configFile)) ? `${dirname(configFile)}/start.conf` : '';
   await server.run(['sh', '-c', script, 'sh', dirname(data), start]).catch(note);
   return makes;
 }

@@ -1,15 +1,16 @@
 /**
  * The maintenance of replication slots and the WAL archive that each probe performs. ha neither
  * limits nor removes the user's own slots, apart from replacing stale failover slots (see
- * slots.ts).
+ * slots.ts) and dropping Patroni's member slots (see handover.ts).
  */
 
 import {maintainArchive, noteGap} from './archive.ts';
 import {adjustSettings} from './files.ts';
+import {dropMemberSlots} from './handover.ts';
 import {reload, type Postmaster} from './postmaster.ts';
 import {dropFormerSlots, holdSlot, limitSlots, prepareSlots} from './replication.ts';
 import {archiveSlot} from './rules/archive.ts';
-import type {PgStatus} from './rules/status.ts';
+import {streamsTo, type PgStatus} from './rules/status.ts';
 import {slotOf} from './rules/settings.ts';
 import type {Server, Target} from './server.ts';
 import {replaceStaleFailoverSlots, slotsOn, type Slot} from './slots.ts';
@@ -29,6 +30,8 @@ export async function maintainPrimary(
   if (adjustSettings(server, {hasFailoverSlots})) reload(here);
   await replaceStaleFailoverSlots(server, here, slots, []);
   await limitSlots(server, here, own);
+  if (server.others.every((node) => streamsTo(own, node, own.checkpoint)))
+    await dropMemberSlots(server, here);
   server.memory.run.warning = await maintainArchive(server, here, own);
   await dropFormerSlots(server, here, own);
 }
@@ -43,6 +46,7 @@ export async function maintainStandby(
   // A standby that streams shows that the backup from `fetch_command`, if one was used, works.
   if (own.receives) server.memory.isBackupUnproven = false;
   await prepareSlots(server, here, own, primary);
+  await dropMemberSlots(server, here);
   await holdSlot(server, here, own, [archiveSlot, primary.slots[archiveSlot] ?? null]);
   await noteGap(server, here, own, primary);
   const wanted = (await slotsIfFailoverCapable(server, server.remotePrimary!, primary)).filter(

@@ -6,7 +6,7 @@
 
 import {resolve} from 'node:path';
 import {arrayFiles} from '../config/array-host.ts';
-import {readBounded} from '../../../config/io/bounded.ts';
+import {readBounded} from '../../../base/host/bounded.ts';
 import {decodeText} from '../../../config/io/decode-text.ts';
 import {fileBytesMax} from '../../../config/findings/limits.ts';
 import {proxyFile, readProxyFile, type ProxyOutcome} from '../config/proxy/proxy-file.ts';

@@ -2,7 +2,7 @@
 
 import {glob} from 'node:fs/promises';
 import {basename, dirname, relative, resolve} from 'node:path';
-import {readBounded} from '../../../config/io/bounded.ts';
+import {readBounded} from '../../../base/host/bounded.ts';
 import {fileBytesMax} from '../../../config/findings/limits.ts';
 import {isName} from '../../../base/common/ids.ts';
 import {err, ok, type Result} from '../../../base/common/result.ts';

@@ -10,7 +10,7 @@ import {
   type BundleEntry,
 } from '../../../config/edit/bundle.ts';
 import type {IniSection} from '../../../config/read/ini.ts';
-import {readBounded} from '../../../config/io/bounded.ts';
+import {readBounded} from '../../../base/host/bounded.ts';
 import {decodeText} from '../../../config/io/decode-text.ts';
 import {readBundle} from '../../../config/io/service-bundle.ts';
 import {fileBytesMax, launchersMax} from '../../../config/findings/limits.ts';

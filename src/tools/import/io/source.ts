@@ -1,7 +1,7 @@
 /** The options that all importers share, and helpers to read files and resolve host names. */
 
 import {lookup, lookupService} from 'node:dns/promises';
-import {mapBounded, readBounded} from '../../../config/io/bounded.ts';
+import {mapBounded, readBounded} from '../../../base/host/bounded.ts';
 import {decodeText} from '../../../config/io/decode-text.ts';
 import {fileBytesMax} from '../../../config/findings/limits.ts';
 import {err, ok, type Result} from '../../../base/common/result.ts';

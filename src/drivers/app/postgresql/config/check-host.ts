@@ -12,6 +12,7 @@ import type {Report} from '../../../../config/findings/findings.ts';
 import type {DatabaseFact, HostFacts} from '../../../../config/host-facts.ts';
 import {missingReplicationRules, rulesIn} from './admission.ts';
 import {carriedKinds, type Carried} from './carried.ts';
+import {changeRemedy, changeText} from './former-start.ts';
 import {isOn, listIn, type Entry} from './loading.ts';
 
 type Database = ResourceBase & {
@@ -54,6 +55,7 @@ export function checkDatabases(all: readonly Database[], facts: HostFacts, repor
       ...hbaFaults(resource, fact),
       ...dataFaults(resource, fact),
       ...carriedFaults(resource, fact),
+      ...adoptionFaults(fact),
     ];
     // A fatal fault is an error (`HA_CONF_DATABASE_UNFIT`) only if the data exists (it has a
     // `major` version) and ha has not run it yet. For a database that ha has already run, faults
@@ -169,6 +171,24 @@ function carriedFaults({carried = {}}: Database, fact: DatabaseFact): readonly F
       message: `${carried[kind]} can not be read`,
       hint: `Write that file, or remove the key ${kind}_file.`,
     }));
+}
+
+/**
+ * Reports the settings that the adoption would change. These faults are not fatal, because the
+ * daemon must be able to watch the server. The driver refuses the start.
+ */
+function adoptionFaults({changes = []}: DatabaseFact): readonly Fault[] {
+  return changes.map((change) =>
+    change.isAccepted
+      ? {
+          message: `the adoption will change ${changeText(change)}`,
+          hint: 'To keep the current value, remove the line from settings_file.',
+        }
+      : {
+          message: `ha will not start PostgreSQL, because that would change ${changeText(change)}`,
+          hint: changeRemedy(change),
+        },
+  );
 }
 
 /** Reports bad settings, and the error with which PostgreSQL refuses the files (`loading`). */

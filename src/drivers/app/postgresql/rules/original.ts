@@ -5,7 +5,15 @@
  * what its own files show.
  */
 
-import {choice, count, flag, object, orNull, text} from '../../../../base/common/fields.ts';
+import {
+  choice,
+  count,
+  flag,
+  object,
+  optional,
+  orNull,
+  text,
+} from '../../../../base/common/fields.ts';
 import type {Field} from '../../../../base/common/fields.ts';
 
 /** What a node's files show about its data directory. */
@@ -30,6 +38,10 @@ export interface DataDirectoryState {
 /** One daemon's report to the other nodes. `stored` is null if that node has no database. */
 export interface DataDirectoryReport {
   readonly stored: DataDirectoryState | null;
+  /** The name of another cluster manager that still runs there, such as `patroni`. */
+  readonly manager?: string;
+  /** The node's member name in Patroni, if its daemon has seen Patroni running. */
+  readonly member?: string;
 }
 
 /** Validates a report that has arrived from another node. */
@@ -45,6 +57,8 @@ export const dataDirectoryReportField: Field<DataDirectoryReport> = object({
       isForeign: flag,
     }),
   ),
+  manager: optional(text(40)),
+  member: optional(text(255)),
 });
 
 /** The local data directory's claim to be the original, with the other nodes' reports. */

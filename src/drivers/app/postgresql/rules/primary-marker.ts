@@ -4,7 +4,7 @@
  * follows another primary. The other nodes read it through their PostgreSQL connection.
  */
 
-export const primaryMarkerFile = 'ha-wrote';
+export {primaryMarkerFile} from '../config/former-start.ts';
 
 export interface PrimaryMarker {
   /**

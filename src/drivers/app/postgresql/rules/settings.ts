@@ -70,14 +70,14 @@ const senderTimeoutMsDefault = 60_000;
 /** Returns the contents of the generated `postgresql.conf`. */
 export function settingsText(site: Site, inputs: SettingsInputs): string {
   const {awaited, follows, via, isPromoting, hasFailoverSlots, senderTimeoutMs} = inputs;
-  const {data, port, configFile, carried} = site.resource;
+  const {data, port, configFile, authDirectory, carried} = site.resource;
   const {both, hba, ident} = inputs.copies ?? {};
   // The replication connection gets a shorter `wal_sender_timeout`, unless the user has set one
   // that differs from the default.
   const isCustom = (senderTimeoutMs ?? senderTimeoutMsDefault) !== senderTimeoutMsDefault;
   const timeoutOption = isCustom ? '' : ' options=--wal_sender_timeout=10s';
   const options = `application_name=${site.node}${timeoutOption}`;
-  const configDirectory = configFile.slice(0, configFile.lastIndexOf('/'));
+  const configDirectory = authDirectory ?? configFile.slice(0, configFile.lastIndexOf('/'));
   const lines = Object.entries({
     ...(hba === undefined && {hba_file: `${configDirectory}/pg_hba.conf`}),
     ...(ident === undefined && {ident_file: `${configDirectory}/pg_ident.conf`}),

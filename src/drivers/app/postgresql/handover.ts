@@ -1,0 +1,238 @@
+/**
+ * Decides when ha may take control of a data directory that another tool has run (the *handover*).
+ * Until then ha only watches. It waits while a cluster manager such as Patroni runs on any node,
+ * and for as long as its own start would change a setting that the operator has not accepted.
+ *
+ * The adopted server keeps the configuration files that it has used before (its *layout*).
+ */
+
+import {stat} from 'node:fs/promises';
+import {readOrNull} from '../../../base/common/fields.ts';
+import {resourceId} from '../../../base/common/ids.ts';
+import {promotedBy} from '../../../base/common/roles.ts';
+import {localFiles, namesIn, realPath, textOf} from '../../../base/host/local-files.ts';
+import {printable} from '../../../base/host/output.ts';
+import {system} from '../../../base/os/system.ts';
+import {adoptionChanges, layoutFile, layoutText, originOf} from './config/origin.ts';
+import {changeRemedy, changeText, type ConfigLayout} from './config/former-start.ts';
+import {dataFile, hasFile, onDisk, readControl} from './files.ts';
+import {findPostmaster, type Postmaster} from './postmaster.ts';
+import {dropSlots} from './replication.ts';
+import {dataDirectoryIn, managerCommand, memberNameIn} from './rules/former-manager.ts';
+import {memberSlots, patroniFile} from './rules/former-manager.ts';
+import {dataDirectoryReportField, type DataDirectoryReport} from './rules/original.ts';
+import {asPgFailure, PgFailure, type Server} from './server.ts';
+import {isUnusedData} from './unused.ts';
+
+/** This file lists Patroni's member slots from the handover until they have been dropped. */
+const memberSlotsFile = 'ha-member-slots';
+/** A message names at most this many settings. `ha check` lists all of them. */
+const changesMax = 3;
+
+/**
+ * Reads who has run the data directory, and with which files. `server.resource` reflects the
+ * result. Unless `isFresh` is set, the result for managed data is reused.
+ */
+export async function readOrigin({configured, memory}: Server, isFresh = false): Promise<void> {
+  const key = `${configured.configFile} ${configured.isConfigFileSet}`;
+  // A start may move the data directory away for a while, so it keeps the result that it has read.
+  const isSettled = memory.origin?.isManaged === true || memory.runningActions > 0;
+  if (!isFresh && isSettled && memory.originKey === key) return;
+  memory.origin = await onDisk(`origin of ${configured.data}`, () =>
+    originOf(localFiles, configured),
+  );
+  memory.originKey = key;
+}
+
+const isManaged = ({memory}: Server): boolean => memory.origin?.isManaged === true;
+
+/** Returns the name of a cluster manager that runs here for data that ha has not adopted. */
+export async function localManager(server: Server): Promise<string | null> {
+  if (isManaged(server)) return null;
+  const {data} = server.resource;
+  const real = async (path: string): Promise<string> =>
+    (await onDisk(`resolve ${path}`, () => realPath(path)).catch(() => null)) ?? path;
+  for (const {pid, commandLine} of await system.processes.commandLines()) {
+    const command = managerCommand(commandLine);
+    if (command === null) continue;
+    const listed = (await system.processes.list('ready')).find((one) => one.pid === pid);
+    const files = await Promise.all(command.words.map(configTexts));
+    const texts = [commandLine, ...(listed?.variables ?? []), ...files.flat()];
+    const directory = dataDirectoryIn(texts);
+    // A manager whose configuration is unknown counts if the data could be its own.
+    const isForThisData =
+      directory === null
+        ? await hasFile(server, command.name === 'patroni' ? patroniFile : 'PG_VERSION')
+        : (await real(directory)) === (await real(data));
+    if (!isForThisData) continue;
+    if (command.name === 'patroni') server.memory.member = memberNameIn(texts);
+    return command.name;
+  }
+  return null;
+}
+
+/** Reads a manager's argument as a configuration file, or as a directory of YAML files. */
+async function configTexts(word: string): Promise<readonly string[]> {
+  if (!word.startsWith('/')) return [];
+  const texts = await onDisk(`read ${word}`, async () => {
+    const names = (await namesIn(word)).filter((name) => /\.ya?ml$/.test(name));
+    // Patroni lets the last file in a directory override the others.
+    const paths = names.sort().map((name) => `${word}/${name}`);
+    return Promise.all([word, ...paths.toReversed()].map(textOf));
+  });
+  return texts?.flatMap((one) => one ?? []) ?? [];
+}
+
+/** Asks the other nodes for their reports. A node that does not answer has the value null. */
+export async function askOtherNodes(
+  server: Server,
+): Promise<ReadonlyMap<string, DataDirectoryReport | null>> {
+  const {host, context, resource, others, memory} = server;
+  const {name} = context.service.current ?? context.service;
+  const instance = resourceId(promotedBy(resource.rid) ?? resource.rid);
+  const asked = others.map(async (other) => {
+    const answer = await host.dataOn?.(other, name, instance);
+    const report = readOrNull(dataDirectoryReportField, answer);
+    if (report?.member !== undefined) memory.otherMembers.set(other, report.member);
+    return [other, report] as const;
+  });
+  return new Map(await Promise.all(asked));
+}
+
+const watchingText = (manager: string, node: string): string =>
+  `ha only watches, because ${manager} still manages PostgreSQL on ${node}. ` +
+  `To hand the database over, stop ${manager} on all nodes.`;
+
+/**
+ * Returns why ha only watches because of another cluster manager, or null. With `needsAnswers`,
+ * Patroni's data also has to wait for a node that does not say whether Patroni runs there.
+ */
+export async function whyManagedElsewhere(
+  server: Server,
+  needsAnswers = false,
+): Promise<string | null> {
+  const local = await localManager(server);
+  if (local !== null) return watchingText(local, server.node);
+  // If ha runs the primary on another node, the handover has already taken place.
+  const isDecided = server.remotePrimary !== null || server.context.forced === true;
+  if (isDecided || !server.memory.origin?.former || server.host.dataOn === undefined) return null;
+  // A server that still runs keeps ha from starting anyway, so the other nodes need not be asked.
+  if ((await findPostmaster(server)) !== null) return null;
+  const reports = [...(await askOtherNodes(server))];
+  for (const [node, report] of reports)
+    if (report?.manager !== undefined) return watchingText(report.manager, node);
+  const [silent] = reports.find(([, report]) => report === null) ?? [];
+  if (!needsAnswers || silent === undefined || !(await hasFile(server, patroniFile))) return null;
+  const {name} = server.context.service.current ?? server.context.service;
+  return (
+    `ha only watches, because ${silent} does not report whether patroni still runs there. ` +
+    `Start its daemon, or if that node is off, run ha start ${name} --force.`
+  );
+}
+
+const startStamp = async ({resource: {data}}: Server): Promise<number | undefined> =>
+  (await onDisk(`stat ${data}/postmaster.opts`, () => stat(`${data}/postmaster.opts`)))?.mtimeMs;
+
+/**
+ * Remembers the active values of the settings that have been edited since the foreign server was
+ * started. Only the running server knows them, and ha's start would change them.
+ */
+async function notePendingSettings(server: Server, here: Postmaster): Promise<void> {
+  const stamp = await startStamp(server);
+  // Reading pg_file_settings sets `pending_restart`, even if the server has not been reloaded.
+  const answer = await server
+    .sql(here, [
+      'select count(*) from pg_file_settings',
+      `select coalesce(jsonb_agg(array[lower(name), current_setting(name)]), '[]')
+        from pg_settings where pending_restart`,
+    ])
+    .catch(asPgFailure);
+  server.hangUp(here);
+  if (answer instanceof PgFailure) return;
+  const values = new Map(JSON.parse(answer.split('\n')[1]!) as [string, string][]);
+  server.memory.pendingSettings = {stamp, values};
+}
+
+/** Returns a text about the unaccepted changes of settings that a start would cause, or null. */
+export async function whySettingsWouldChange(server: Server): Promise<string | null> {
+  const {configured, memory, host} = server;
+  const {origin} = memory;
+  if (!origin?.former) return null;
+  const here = await findPostmaster(server);
+  if (here !== null) await notePendingSettings(server, here);
+  const pending = memory.pendingSettings;
+  const running = pending?.stamp === (await startStamp(server)) ? pending?.values : undefined;
+  const managed = host.inForce?.().databases?.get(configured.data)?.carried?.settings;
+  const all = await onDisk(`settings of ${configured.data}`, () =>
+    adoptionChanges(localFiles, configured, origin, {managed, running}),
+  );
+  const changes = all?.filter(({isAccepted}) => !isAccepted) ?? [];
+  if (changes.length === 0 || (await isUnusedData(server, await readControl(server)))) return null;
+  const named = changes.slice(0, changesMax).map((one) => printable(changeText(one), 300));
+  const more = changes.length > changesMax ? ` and ${changes.length - changesMax} more` : '';
+  const what = `ha will not start PostgreSQL, because that would change ${named.join(', ')}${more}`;
+  return `${what}. ${changeRemedy(changes[0]!)}`;
+}
+
+/** Throws unless ha may take control of the data directory. */
+export async function requireHandover(server: Server): Promise<void> {
+  const manager = await whyManagedElsewhere(server, true);
+  if (manager !== null) throw new PgFailure('busy', manager);
+  const changes = await whySettingsWouldChange(server);
+  if (changes !== null) throw new PgFailure('mismatch', changes);
+}
+
+function writeDurably(server: Server, path: string, input: string): Promise<string> {
+  const script = 'cat >"$1.new" && sync "$1.new" && mv "$1.new" "$1" && sync "${1%/*}"';
+  return server.run(['sh', '-c', script, 'sh', path], {input});
+}
+
+/** Records the layout in `copy`, which is or will become the data directory. */
+export async function recordLayout(
+  server: Server,
+  layout: ConfigLayout | null,
+  copy = server.resource.data,
+): Promise<void> {
+  const path = `${copy}/${layoutFile}`;
+  if (layout === null) await server.run(['rm', '-f', path]);
+  else await writeDurably(server, path, layoutText(server.resource.data, layout));
+}
+
+/**
+ * Records what must outlast the handover. Call it BEFORE the first start changes anything in the
+ * data directory, because `postmaster.opts` is no longer consulted afterwards.
+ */
+export async function recordHandover(server: Server): Promise<void> {
+  const {memory, resource, context} = server;
+  if (!memory.origin?.former) return;
+  const {former, layout} = memory.origin;
+  if (layout !== null) context.log(`PostgreSQL keeps its configuration file ${layout.configFile}`);
+  await recordLayout(server, layout);
+  const dynamic = await dataFile(server, patroniFile);
+  if (dynamic === null) return;
+  await askOtherNodes(server);
+  const ownSlot = former.entries?.findLast(({name}) => name === 'primary_slot_name')?.value;
+  const members = [...context.service.nodes, ...memory.otherMembers.values()];
+  const slots = memberSlots([...members, memory.member ?? '', ownSlot ?? ''], dynamic);
+  await writeDurably(server, `${resource.data}/${memberSlotsFile}`, slots.join('\n'));
+}
+
+/**
+ * Drops the physical slots that Patroni has created on this server for its members. On a primary,
+ * call it only once all standbys have caught up, because the slots retain the WAL that they lack.
+ */
+export async function dropMemberSlots(server: Server, here: Postmaster): Promise<void> {
+  const {run} = server.memory;
+  if (run.hasNoMemberSlots === true) return;
+  const listed = (await dataFile(server, memberSlotsFile))?.split('\n');
+  if (listed !== undefined) {
+    const query = `select slot_name from pg_replication_slots
+      where slot_type = 'physical' and not active`;
+    const idle = (await server.sql(here, [query])).split('\n');
+    const names = idle.filter((name) => name !== '' && listed.includes(name));
+    await dropSlots(server, here, names);
+    if (names.length > 0) server.context.log(`dropped Patroni's member slots ${names.join(', ')}`);
+    await server.run(['rm', '-f', `${server.resource.data}/${memberSlotsFile}`]);
+  }
+  run.hasNoMemberSlots = true;
+}
