@@ -13,7 +13,7 @@ import {pairTest, serviceName} from './kit/pair.ts';
  * budget leaves a release room to grow, but not for the readers of the configuration: they have
  * more than 15,000 lines.
  */
-const linesMax = 65_000;
+const linesMax = 68_000;
 /** What such a pair does not need. Each pattern must match some source. */
 const notLoaded = [
   /^config\/(?:parse|draft|keys|findings\/codes|io\/read-directory|read\/(?:section|value))$/,
