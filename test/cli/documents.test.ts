@@ -203,7 +203,8 @@ const block = /```console\n([^`]*)```/g;
 const example = /^\$ (ha .*)\n((?:(?!\$ ).*\n)*)/gm;
 
 describe('docs/reference/command-details.md', () => {
-  test('shows what its examples print', async () => {
+  // Several examples run the simulator.
+  test('shows what its examples print', {timeout: 240_000}, async () => {
     const text = page('reference/command-details.md');
     const examples = [...text.matchAll(block)].flatMap(([, lines]) => [
       ...lines!.matchAll(example),

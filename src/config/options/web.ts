@@ -36,7 +36,8 @@ export const webKeys = {
   ),
   patroni: key.name(
     'A database service for which the port also answers ' +
-      "[Patroni's health checks](web.md#patronis-health-checks), such as `/primary` and `/replica`.",
+      "[Patroni's health checks](web.md#patronis-health-checks), such as `/primary` and " +
+      '`/replica`.',
     {scoped: true},
   ),
   tls: key.boolean(
