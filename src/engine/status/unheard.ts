@@ -7,6 +7,7 @@ import {proofRank} from '../../base/common/proof.ts';
 import {isFrozenThere} from '../../ownership/directives-rule.ts';
 import {lastOwner} from '../../ownership/epoch.ts';
 import {TurnEvidence} from '../../ownership/evidence.ts';
+import {outlivesPeerLease} from '../../ownership/arbiter.ts';
 import type {PeerRuntime} from '../../state/peer.ts';
 import type {ServiceRuntime} from '../../state/service.ts';
 import {claimOf, heardAgeMs, type Engine} from '../../state/state.ts';
@@ -42,6 +43,8 @@ export function isOut(engine: Engine, service: ServiceRuntime, peer: PeerRuntime
   // An expired lease (P2) normally suffices. But a service that has survived a stop may also
   // outlive the lease, so it requires at least a watchdog reset (P3).
   const needed = claimOf(service, peer)?.state === 'STOP_FAILED' ? 'P3' : 'P2';
+  // The witness may know of a freeze that no heartbeat has reported.
+  if (proof !== 'P4' && outlivesPeerLease(engine, peer.name, name)) return false;
   return permitsTakeover && proofRank(proof) >= proofRank(needed);
 }
 
