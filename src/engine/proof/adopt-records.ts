@@ -96,7 +96,9 @@ export function onPeerReplicaReport(
   const isPromiseAnnounced =
     promisesToRead(engine, service) === (copies.sent?.word.readsStore === true);
   const mayHaveAwaitedReport = before.isInDoubt || copies.earlierQuorums.length > 0 || wasUnsure;
-  if (!isSame || !isPromiseAnnounced || mayHaveAwaitedReport) markDirty(engine, service);
+  // A late report of a peer that has left renews a doubt, which only an evaluation settles again.
+  const isLate = peer.state === 'left' && replica.doubts.has(peer.name);
+  if (!isSame || !isPromiseAnnounced || mayHaveAwaitedReport || isLate) markDirty(engine, service);
 }
 
 /** Returns the replication part of a peer's report, or undefined if it has none. */
