@@ -172,10 +172,15 @@ describe.skipIf(findTracking().way === 'marks')('with cgroups', () => {
   });
 
   /** A wrapper whose name tells nothing runs the client, which waits for the server. */
-  async function client(name: string, onTerm: string, changes = {}): Promise<ResourceConfig> {
+  async function client(
+    name: string,
+    onTerm: string,
+    changes = {},
+    cleanUp = '',
+  ): Promise<ResourceConfig> {
     const loop = 'read -r pid <pid; while kill -0 $pid; do sleep 0.05; done';
     const waits = `trap '${onTerm}' TERM; echo $$ >client; ${loop}`;
-    const start = [await script('wrapper', `${await script(name, waits)} run web`)];
+    const start = [await script('wrapper', `${await script(name, waits)} run web\n${cleanUp}`)];
     const own = {type: 'app.simple', start, kill: 'parent', runAs: asDaemon} as const;
     return {
       ...appResource({stop: null, check: null, stopMs: 2_000, settleMs: 500}),
@@ -213,9 +218,15 @@ describe.skipIf(findTracking().way === 'marks')('with cgroups', () => {
 
   test('a client that has died is not started beside its work', async () => {
     await serveOutside();
-    const daemon = await started(await client('docker', relay));
+    const cleanUp = 'touch cleans; while test -e cleans; do sleep 0.05; done';
+    const daemon = await started(await client('docker', relay, {}, cleanUp));
     await untilSaved('docker');
     await kill('client');
+    await until('the wrapper cleans up', () => existsSync(path('cleans')));
+    // A probe that sees only the wrapper must not forget the client.
+    expect((await daemon.probe()).state).toBe('up');
+    rmSync(path('cleans'));
+    await until('the wrapper has ended', async () => (await daemon.probe()).state === 'down');
     expect((await daemon.repair()).clean).toBe(false);
     expect(await lives('client')).toBe(false);
   });

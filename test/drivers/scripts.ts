@@ -40,7 +40,8 @@ export async function makeFolder(): Promise<Folder> {
     file,
     script: (name, text, mode = 0o755) => file(name, `#!/bin/sh\n${text}\n`, mode),
     read: (name) => readFile(join(path, name), 'utf8').catch(() => ''),
-    remove: () => rm(path, {recursive: true, force: true}),
+    // A driver may still be saving a file there, because no probe waits for that.
+    remove: () => rm(path, {recursive: true, force: true, maxRetries: 5}),
   };
 }
 

@@ -24,6 +24,9 @@ interface Order {
   readonly context: DriverContext;
 }
 
+/** The time for which the wrapper of a client that has died may still be cleaning up, in ms. */
+const wrapperEndMs = 5_000;
+
 const unproven = true;
 const putBack = 'Put the file back, or correct the section and type: ha apply';
 
@@ -37,6 +40,8 @@ export class Evidence {
   readonly #stopping = new Set<string>();
   /** After a stop that has succeeded: for how long the program may still be on its way down. */
   readonly #stopped = new Map<string, Deadline>();
+  /** The resources whose client has ended while other processes of theirs still run. */
+  readonly #outliving = new Map<string, Deadline>();
 
   constructor(host: DriverHost, groups: ResourceGroups, tracked: TrackedDrivers) {
     this.#host = host;
@@ -107,6 +112,7 @@ export class Evidence {
     const {resource, context} = order;
     const key = keyOf(order);
     this.#stopped.delete(key);
+    this.#outliving.delete(key);
     const client = traitsOf(resource).clientOf?.(resource);
     // It may hand its work over and exit before any probe has seen it.
     if (client?.relays === false) this.#sightings.keep(key, {...outOfSight, client});
@@ -191,10 +197,22 @@ export class Evidence {
     const roots = isHeld ? [] : await this.#rootsOf(order, last);
     const pids = [...this.#groups.pidsOf(order), ...roots.map(({pid}) => pid)];
     const live = await findClient(pids);
-    // If no process is left, the client has ended, and not its work.
-    const client = live ?? (this.#groups.pidsOf(order).length === 0 ? last?.client : null);
+    const client = live ?? (last?.client && !this.#outlivesClient(order) ? last.client : null);
+    if (live !== null || !client) this.#outliving.delete(keyOf(order));
     if (client) return {roots, client};
     return isHeld ? null : {roots};
+  }
+
+  /**
+   * True if the resource goes on running without the client that it once had, which shows that the
+   * client was only a step of its start. A wrapper also outlives its client, but only briefly, and
+   * the work of that client may still run.
+   */
+  #outlivesClient(order: Order): boolean {
+    if (this.#groups.pidsOf(order).length === 0) return false;
+    const until = this.#outliving.get(keyOf(order)) ?? Deadline.in(wrapperEndMs);
+    this.#outliving.set(keyOf(order), until);
+    return until.isOver;
   }
 
   /** A search reads the whole table of processes, so one that has found nothing is the last. */
