@@ -189,6 +189,8 @@ const rows: {readonly [Type in ResourceConfig['type']]: Row<ResourceOf<Type>>} =
       'passwordFile',
       'replicationUser',
       'staysOnSite',
+      'synchronousStrict',
+      'physicalSlots',
       'fetchCommand',
     ],
   },

@@ -284,6 +284,8 @@ export interface ProbeOutcome {
     readonly lagBytes?: number;
     readonly lagMs?: number;
     readonly commitsWait?: string;
+    /** Set with `commitsWait` if only a standby or a change of the configuration ends the wait. */
+    readonly lacksStandby?: true;
     readonly archive?: {readonly lagBytes: number; readonly hasGap: boolean};
     /** It works, but an operator should look at it. */
     readonly warning?: string;

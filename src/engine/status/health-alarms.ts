@@ -96,7 +96,13 @@ export function roleAlarms(engine: Engine, runtime: ServiceRuntime): readonly Al
   const reported = (key: 'commitsWait' | 'warning'): string | undefined =>
     probe?.resources.find(({replica}) => replica?.[key] !== undefined)?.replica?.[key];
   const waits = reported('commitsWait');
-  if (waits !== undefined && isUpState(state)) {
+  const strict = probe?.resources.find(({replica}) => replica?.lacksStandby === true);
+  if (strict !== undefined && isUpState(state)) {
+    const text =
+      `commits of ${service} are waiting on ${node}: ${waits}. Bring a standby back, or set ` +
+      'synchronous_strict = no and run ha apply to accept commits that only this node has';
+    alarms.push({...alarmOf('COMMITS_WAITING', text, [`ha explain ${service}`]), service});
+  } else if (waits !== undefined && isUpState(state)) {
     const relying = canStoreRecord(engine) ? null : peerAwaitingStore(engine, runtime);
     const why = relying === null ? waits : unstoredText(relying);
     const text = `commits of ${service} are waiting on ${node}: ${why}`;

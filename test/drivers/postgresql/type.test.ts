@@ -25,6 +25,9 @@ test.each([
   'replication_user = postgres\ndata = /var/lib/pgsql/data',
   'replication_user = a;b\ndata = /var/lib/pgsql/data',
   'slot_limit = 10%\ndata = /var/lib/pgsql/data',
+  ...['Barman', "a'b", 'a,b', 'x'.repeat(64), 'ha_node2', 'ha__archive'].map(
+    (name) => `physical_slots = fine ${name}\ndata = /var/lib/pgsql/data`,
+  ),
   'address = 192.0.2.1\ndata = /var/lib/pgsql/data',
 ])('%j is refused at its line', (lines) => {
   const errors = parse(files(lines)).findings.filter(({severity}) => severity === 'error');
@@ -49,6 +52,30 @@ test.each([
   const unfenced = parse(texts).findings.find(({code}) => code === 'HA_CONF_FENCE_STANDBY');
   expect(unfenced?.message.includes('far') ?? false).toBe(stays === undefined);
 });
+
+test('strict mode and physical slots are absent unless they are set', () => {
+  const read = (lines: string) =>
+    accept(files(`data = /var/lib/pgsql/data\n${lines}`)).services[0]!.resources[0]!;
+  expect(read('synchronous_strict = yes\nphysical_slots = barman  ha_own barman')).toMatchObject({
+    synchronousStrict: true,
+    physicalSlots: ['barman', 'ha_own'],
+  });
+  expect(read('synchronous_strict = no')).not.toHaveProperty('synchronousStrict');
+  expect(read('')).not.toHaveProperty('physicalSlots');
+});
+
+test.each(['node1', 'node1\ndrpnodes = node2'])(
+  'strict mode is refused with nodes = %j',
+  (nodes) => {
+    const texts = files(
+      'data = /var/lib/pgsql/data\nsynchronous_strict = yes\nawait_other_site = no',
+    );
+    const {findings} = parse({...texts, 'db.conf': texts['db.conf'].replace('node1 node2', nodes)});
+    expect(findings.filter(({severity}) => severity === 'error')).toMatchObject([
+      {code: 'HA_CONF_BAD_VALUE', message: expect.stringContaining('synchronous_strict')},
+    ]);
+  },
+);
 
 test('with a heartbeat disk no warning says that commits wait for a silent standby', () => {
   const {findings} = parse(files('data = /var/lib/pgsql/data'));

@@ -38,7 +38,8 @@ import {whyLimitsNeedRestart} from './limits.ts';
 import {findPostmaster, isOutdated, survivorsOf, type Postmaster} from './postmaster.ts';
 import {isQueriedStatus} from './rules/following.ts';
 import {standbyOf, type PgStatus} from './rules/status.ts';
-import {isOnProbation, probationLengthMs} from './rules/pace.ts';
+import {isOnProbation, isStandbyStuck, probationLengthMs} from './rules/pace.ts';
+import {lacksStrictStandby} from './rules/sync-standbys.ts';
 import {isRefusal, states} from './rules/sqlstates.ts';
 import {probeOrReuse} from './watch.ts';
 
@@ -309,7 +310,12 @@ async function checkServer(server: Server): Promise<ProbeOutcome> {
       ...restart,
       ...(unserved !== null && {unserved}),
       role: 'primary',
-      replica: {...probationWarning(server), ...pending, ...commitsWait(server, own)},
+      replica: {
+        ...probationWarning(server),
+        ...pending,
+        ...commitsWait(server, own),
+        ...strictWait(server, own),
+      },
     };
   }
   // From here on the server is a standby. If it needs a rewind or a new clone, it is reported as
@@ -372,10 +378,31 @@ function commitsWait({memory: {run}, others}: Server, own: PgStatus): {commitsWa
   return {commitsWait: `no confirmation comes from ${slow.join(', ') || 'a standby'}`};
 }
 
-/** Returns a warning if a flapping standby is on probation (see rules/pace.ts). */
-function probationWarning({memory: {run}, others}: Server): {warning: string} | null {
+/**
+ * Reports that strict mode blocks all commits, even if no client is waiting yet. A short absence of
+ * the standby, such as its restart after a switchover, is reported only if it holds up a commit.
+ */
+function strictWait(
+  {memory: {run}, strictFallback}: Server,
+  own: PgStatus,
+): {commitsWait: string; lacksStandby: true} | null {
   const nowMs = performance.now();
-  for (const node of others) {
+  const isStuck = (node: string): boolean => isStandbyStuck(run.paces?.get(node), own, node);
+  const isBlocked = lacksStrictStandby(own, strictFallback, isStuck);
+  run.noStandbySinceMs = isBlocked ? (run.noStandbySinceMs ?? nowMs) : null;
+  if (run.noStandbySinceMs === null) return null;
+  if (!run.waiting && nowMs - run.noStandbySinceMs < releaseMs.seen) return null;
+  const why = 'synchronous_strict is set and no standby is available';
+  return {commitsWait: `clients cannot write, because ${why}`, lacksStandby: true};
+}
+
+/** Returns a warning if a flapping standby is on probation (see rules/pace.ts). */
+function probationWarning({memory, others}: Server): {warning: string} | null {
+  const {run} = memory;
+  const nowMs = performance.now();
+  // In strict mode, a standby can be synchronous again before its probation has ended.
+  const awaited = memory.lastSettingsInputs?.awaited.copies ?? [];
+  for (const node of others.filter((one) => !awaited.includes(one))) {
     const pace = run.paces?.get(node);
     if (pace?.wellSinceMs == null || !isOnProbation(pace, nowMs)) continue;
     const when = `when it has kept up for ${formatDuration(probationLengthMs(pace, nowMs))}`;

@@ -250,6 +250,7 @@ export function writeSettings(server: Server, wanted: SettingsInputs): boolean {
     hasFailoverSlots: hasFailoverSlotsIn(before),
     senderTimeoutMs: memory.senderTimeoutMs,
     copies: copiesOf(server),
+    fallback: server.strictFallback,
     ...inputs,
   });
   const standIn = standInFile(server);

@@ -104,7 +104,8 @@ async function testWrite(server: Server, here: Postmaster, position: number | nu
   await ask(`copy (select where false) to '${server.resource.data}/pgsql_tmp.ha'`);
   if (position === null) return;
   // A commit without changes is flushed by the WAL writer, and is invisible to logical consumers.
-  await ask('select pg_current_xact_id()');
+  // It could still wait for a standby if it happened to write WAL, for example to prune a page.
+  await ask(`select set_config('synchronous_commit', 'local', true), pg_current_xact_id()`);
   const isFlushed = async (): Promise<boolean> =>
     (await ask(`select pg_current_wal_flush_lsn() - '0/0' > ${position}`)) === 't\n';
   if (await server.until(writerMs, isFlushed)) return;

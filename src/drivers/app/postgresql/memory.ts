@@ -206,12 +206,18 @@ interface Run {
   /** The start time of the oldest waiting commit, and when a probe first saw it. */
   waiting?: {readonly since: string; readonly seenMs: number} | null;
 
+  /** With `synchronous_strict`, since when no standby has been able to acknowledge a commit. */
+  noStandbySinceMs?: number | null;
+
   // The upkeep of the replication slots and the WAL archive (see upkeep.ts).
 
   /** A problem that the upkeep has found, which the probes report. */
   warning?: string | null;
   /** The cached contents of the file that lists the slots that ha has created. */
   slotNames?: string;
+  /** The same for the slots of `physical_slots`, and since when each has had no consumer. */
+  physicalSlotNames?: readonly string[];
+  slotsInactiveSinceMs?: ReadonlyMap<string, number>;
   backlog?: Backlog;
   archive?: {readonly lagBytes: number; readonly hasGap: boolean} | null;
 

@@ -188,7 +188,7 @@ async function estimateStatus(server: Server): Promise<SyncRepStatus> {
   });
   const found = {standbys: await Promise.all(standbys), position: 0, commitLevel: 'on'};
   const mark = readMark(await dataFile(server, primaryMarkerFile));
-  return {...found, waits: false, names: namesOf(awaited), mark};
+  return {...found, waits: false, names: namesOf(awaited, server.strictFallback), mark};
 }
 
 /**
@@ -208,11 +208,11 @@ async function adjustSyncStandbys(
   here: Postmaster,
   first: SyncRepStatus,
 ): Promise<Record<'awaited' | 'wanted', Quorum>> {
-  const {context} = server;
+  const {context, strictFallback} = server;
   const {run} = server.memory;
   const before = awaitedIn(readSettings(server));
   const wanted = desiredQuorum(server, first, before);
-  const isApplied = overriddenSyncSetting(first, before) === null;
+  const isApplied = overriddenSyncSetting(first, before, strictFallback) === null;
   // `shown` is the quorum that is known to have every commit. Nothing is known if one of the user's
   // settings overrides ha's.
   const shown = isApplied ? (run.shown ?? recordedQuorum(server, before)) : noSyncStandbys;
@@ -232,7 +232,8 @@ async function adjustSyncStandbys(
   for (const node of context.roles?.out ?? []) run.paces?.delete(node);
   // The marker must be on disk BEFORE the primary acknowledges a commit that no standby has.
   if (awaited.acks === 0 || !isApplied) await updateMarker(server, first, {isAlone: true});
-  if (writeSettings(server, {awaited}) || first.names !== namesOf(awaited)) reload(here);
+  if (writeSettings(server, {awaited}) || first.names !== namesOf(awaited, strictFallback))
+    reload(here);
   return {awaited, wanted};
 }
 
@@ -245,7 +246,7 @@ async function manageReplication(
   here: Postmaster,
   first: PgStatus,
 ): Promise<string> {
-  const {others, context} = server;
+  const {others, context, strictFallback} = server;
   const {run} = server.memory;
   const told = run.told;
   watchPrimary(server, here);
@@ -254,7 +255,7 @@ async function manageReplication(
   const dead = (context.roles?.out ?? []).filter((node) => standbyOf(first, node) !== undefined);
   if (dead.length > 0) await server.sql(here, dead.map(disconnect));
   let own = first;
-  const isLoaded = (): boolean => own.names === namesOf(awaited);
+  const isLoaded = (): boolean => own.names === namesOf(awaited, strictFallback);
   if (!isLoaded())
     await server.until(briefWaitMs, async () => ((own = await server.look(here)), isLoaded()));
   const isQuorumActive = isSameQuorum(awaited, wanted) && isQuorumStreaming(own, awaited);
@@ -268,12 +269,13 @@ async function manageReplication(
   // probe.
   const isNewReport = told === undefined || !isSameQuorum(told, run.told!);
   if (isNewReport && !isSameQuorum(awaited, wanted)) return 'commits wait for a new record';
-  // An unchanged status needs no upkeep, except that the archiver progresses without changing it.
-  if (own !== run.lastMaintained || archiveSlot in own.slots)
+  // An unchanged status needs no upkeep, except that the archiver progresses without changing it,
+  // and that it does not show the slots of `physical_slots`.
+  if (own !== run.lastMaintained || archiveSlot in own.slots || server.resource.physicalSlots)
     await maintainPrimary(server, here, own);
   run.lastMaintained = own;
   // Finally, report a fault in the server's files, or a setting that overrides ha's.
-  const setting = overriddenSyncSetting(own, awaited);
+  const setting = overriddenSyncSetting(own, awaited, strictFallback);
   const fault = reviewInBackground(server, here, setting !== null, own.rules?.loaded);
   if (fault !== null) throw new PgFailure('degraded', fault);
   if (setting !== null && others.length > 0) {
@@ -284,7 +286,8 @@ async function manageReplication(
   }
   const {copies, acks} = awaited;
   const some = acks < copies.length ? `${acks} of ` : '';
-  return acks === 0 ? 'this copy writes alone' : `each commit goes to ${some}${copies.join(', ')}`;
+  if (acks > 0) return `each commit goes to ${some}${copies.join(', ')}`;
+  return strictFallback === null ? 'this copy writes alone' : 'commits wait for any standby';
 }
 
 /** Returns the quorum that commits should wait for, leaving out stuck and flapping standbys. */
@@ -297,6 +300,8 @@ function desiredQuorum(server: Server, own: SyncRepStatus, awaited: Quorum): Quo
   // If clients cannot reach this primary, dropping a stuck standby would help nobody, and would
   // prevent the service from moving to that standby.
   const isUrgent = own.waits && roles?.isCutOff !== true;
+  // A probation spares no commit a wait if strict mode makes it wait for that standby anyway.
+  const hasProbation = server.strictFallback === null || awaited.acks > 0;
   const isFit = (node: NodeName): boolean => {
     const pace = server.memory.run.paces?.get(node);
     // A synchronous standby is dropped only if it is stuck while commits wait. Any other standby is
@@ -304,7 +309,7 @@ function desiredQuorum(server: Server, own: SyncRepStatus, awaited: Quorum): Quo
     if (awaited.copies.includes(node)) return !(isUrgent && isStandbyStuck(pace, own, node));
     return (
       pace === undefined ||
-      !(isStandbyStuck(pace, own, node) || isOnProbation(pace, performance.now()))
+      !(isStandbyStuck(pace, own, node) || (hasProbation && isOnProbation(pace, performance.now())))
     );
   };
   return chooseSyncQuorum(own, {

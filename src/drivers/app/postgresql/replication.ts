@@ -24,7 +24,7 @@ export const renewSlots = (nodes: readonly string[]): readonly string[] => renew
  * Returns SQL that creates the missing slots. A slot that has exceeded `max_slot_wal_keep_size` no
  * longer retains any WAL, so it is dropped and created again.
  */
-function renew(names: readonly string[]): readonly string[] {
+export function renew(names: readonly string[]): readonly string[] {
   return [
     `select pg_drop_replication_slot(slot_name) from pg_replication_slots
       where slot_name = any(${listOf(names)}) and not active and wal_status = 'lost'`,
@@ -111,9 +111,14 @@ export async function dropFormerSlots(server: Server, here: Target, own: PgStatu
   await dropSlots(server, here, former);
   const text = [...wanted, ...former].map((name) => `${name}\n`).join('');
   if (text === noted) return;
-  const path = `${server.resource.data}/${slotsFile}`;
-  await server.run(['sh', '-c', 'printf %s "$2" >"$1.new" && mv "$1.new" "$1"', 'sh', path, text]);
+  await writeSlotList(server, slotsFile, text);
   run.slotNames = text;
+}
+
+/** Replaces a file in the data directory that lists slots. */
+export async function writeSlotList(server: Server, file: string, text: string): Promise<void> {
+  const script = 'printf %s "$2" >"$1.new" && sync "$1.new" && mv "$1.new" "$1"';
+  await server.run(['sh', '-c', script, 'sh', `${server.resource.data}/${file}`, text]);
 }
 
 /**

@@ -21,7 +21,7 @@ import {
   parsePgStatus,
   type PgStatus,
 } from './rules/status.ts';
-import type {Site} from './rules/settings.ts';
+import type {Site, StrictFallback} from './rules/settings.ts';
 import {isRefusal, remedyFor, states} from './rules/sqlstates.ts';
 import {Route} from './route.ts';
 import {stateOf} from './session.ts';
@@ -133,6 +133,12 @@ export class Server implements Site {
   /** Returns false if replication between this node and `other` is always asynchronous. */
   allowsSyncWith(other: NodeName): boolean {
     return this.resource.staysOnSite !== true || !isAcross(this.context.service, this.node, other);
+  }
+
+  /** The nodes that commits wait for in strict mode while there is no synchronous standby. */
+  get strictFallback(): StrictFallback {
+    if (this.resource.synchronousStrict !== true) return null;
+    return this.others.filter((node) => this.allowsSyncWith(node));
   }
 
   /**

@@ -8,14 +8,11 @@ import {createHash} from 'node:crypto';
 import {printable} from '../../../base/host/output.ts';
 import {reload, type Postmaster} from './postmaster.ts';
 import {dropSlots} from './replication.ts';
+import type {SlotState} from './rules/physical-slots.ts';
 import type {PgStatus} from './rules/status.ts';
 import {asPgFailure, type Server, type Target} from './server.ts';
 
-export interface Slot {
-  readonly name: string;
-  readonly isActive: boolean;
-  /** The position from which the slot retains WAL (`restart_lsn`). */
-  readonly from: number | null;
+export interface Slot extends SlotState {
   /** The position that a logical slot's consumer has confirmed. */
   readonly confirmed: number | null;
   /** True for a logical slot that is valid and not temporary. */
@@ -28,6 +25,7 @@ export interface Slot {
 
 const slotsQuery = `select coalesce(jsonb_agg(jsonb_build_object('name', slot_name,
   'isActive', active, 'from', restart_lsn - '0/0', 'confirmed', confirmed_flush_lsn - '0/0',
+  'isPhysical', slot_type = 'physical', 'isInvalid', wal_status is not distinct from 'lost',
   'isLasting', slot_type = 'logical' and not temporary and wal_status is distinct from 'lost'
     and to_jsonb(slot) ->> 'invalidation_reason' is null,
   'failsOver', to_jsonb(slot) -> 'failover', 'isSynced', to_jsonb(slot) -> 'synced')

@@ -43,6 +43,7 @@ import {whyDiskUnwritable, readSettings} from './files.ts';
 import {localPgStatus} from './health.ts';
 import {checkedSettings} from './loading.ts';
 import {whyClientsWouldFail} from './client-environment.ts';
+import {interruptedConsumers} from './physical-slots.ts';
 import {findPostmaster, type Postmaster} from './postmaster.ts';
 import {slowReplay} from './replay.ts';
 import {replicaRepairFor, streamErrorIn, type PgReplicaStatus} from './rules/following.ts';
@@ -200,7 +201,10 @@ async function readinessWithPrimary(server: Server, here: Postmaster): Promise<R
   const found = server.allowsSyncWith(leader)
     ? copyReadiness(copy, 'flowing')
     : {...ready(`its copy follows ${leader}, whose commits do not wait for it`), copy};
-  const loses = await lostSlots(server, here, primary).catch(asPgFailure);
+  const loses = await Promise.all([
+    lostSlots(server, here, primary),
+    interruptedConsumers(server, here),
+  ]).then((texts) => texts.filter(Boolean).join(', and ') || null, asPgFailure);
   if (loses instanceof PgFailure)
     return {...unknown(`it is not known which slots it lacks: ${loses.message}`), copy};
   return loses === null ? found : {...found, loses, detail: `${found.detail}; it lacks ${loses}`};

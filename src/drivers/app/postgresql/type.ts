@@ -12,6 +12,7 @@ import {
 } from '../../../config/declare/kind.ts';
 import type {Carried} from './config/carried.ts';
 import {checkDatabases, unitsOf} from './config/check-host.ts';
+import {slotNameFault} from './rules/physical-slots.ts';
 
 const keys = {
   data: key.path('The data directory.', {required: '/var/lib/postgresql/15/main', scoped: true}),
@@ -60,6 +61,15 @@ const keys = {
       'and `drpnodes`.',
     {default: true},
   ),
+  synchronous_strict: key.boolean(
+    'If `yes`, the primary never confirms a commit without a standby. Clients then cannot write ' +
+      'while no standby is available.',
+    {default: false},
+  ),
+  physical_slots: key.text(
+    'The names of physical replication slots that survive a failover, separated by spaces. They ' +
+      'are meant for consumers such as Barman and `pg_receivewal`.',
+  ),
   programs: key.path('The directory that contains `pg_ctl`.', {
     otherwise: 'derived from `data`',
     scoped: true,
@@ -85,6 +95,8 @@ const keys = {
   ),
 };
 
+type ReplicationKey = 'slot_limit' | 'await_other_site' | 'synchronous_strict' | 'physical_slots';
+
 interface Layout {
   readonly programs: string;
   readonly configFile: string;
@@ -94,7 +106,7 @@ interface Layout {
 
 export type PostgresqlResource = Resource<
   'app.postgresql',
-  Omit<typeof keys, 'address' | 'slot_limit' | 'await_other_site' | `${keyof Carried}_file`>
+  Omit<typeof keys, 'address' | ReplicationKey | `${keyof Carried}_file`>
 > &
   Layout & {
     readonly slotLimit: number;
@@ -108,6 +120,10 @@ export type PostgresqlResource = Resource<
     readonly carried?: Carried;
     /** Set if commits wait only for the standbys at the primary's site. */
     readonly staysOnSite?: true;
+    /** Set if commits wait even while there is no synchronous standby. */
+    readonly synchronousStrict?: true;
+    /** The slots that are kept on every node for external consumers. Absent if there are none. */
+    readonly physicalSlots?: readonly string[];
     /** The `address` of each of the service's nodes, which defaults to the node's name. */
     readonly addresses: ReadonlyMap<string, string>;
     /** The nodes whose `address` is explicitly set to their own name. Absent if there are none. */
@@ -122,10 +138,8 @@ export const postgresqlKind: ResourceKind<PostgresqlResource> = defineType({
   type: 'app.postgresql',
   holdsData: true,
   keys,
-  read(
-    {address: _address, awaitOtherSite, settingsFile, hbaFile, identFile, ...settings},
-    reading,
-  ) {
+  read({address: _address, settingsFile, hbaFile, identFile, ...given}, reading) {
+    const {awaitOtherSite, synchronousStrict, physicalSlots, ...settings} = given;
     const {values, nodes, drpnodes = [], base, refuse} = reading;
     const data = settings.data.replace(/\/+$/, '');
     // The path is restricted because pg_ctl passes it through a shell, and clones are made next to
@@ -150,6 +164,20 @@ export const postgresqlKind: ResourceKind<PostgresqlResource> = defineType({
       const hint = 'Write address@NODE for each node.';
       return refuse('address', {message: 'two nodes have the same "address"', hint});
     }
+    const staysOnSite = drpnodes.length > 0 && !awaitOtherSite;
+    if (synchronousStrict && nodes.length - (staysOnSite ? drpnodes.length : 0) < 2) {
+      const message =
+        'with "synchronous_strict", no commit would ever be confirmed, because the service has ' +
+        'no node for a synchronous standby';
+      return refuse('synchronous_strict', {message, hint: 'Add a node, or set the key to no.'});
+    }
+    const slots = [...new Set(physicalSlots?.match(/\S+/g))];
+    for (const name of slots) {
+      const why = slotNameFault(name, nodes);
+      if (why === null) continue;
+      const message = `"physical_slots" cannot list ${JSON.stringify(name)}, because ${why}`;
+      return refuse('physical_slots', {message, hint: 'For example: physical_slots = barman'});
+    }
     const byName = nodes.filter((node) => values.on(node).get('address') === node);
     const carried = {
       ...(settingsFile && {settings: settingsFile}),
@@ -159,7 +187,9 @@ export const postgresqlKind: ResourceKind<PostgresqlResource> = defineType({
     const isTimed = values.has('start_timeout') || values.has('timeout');
     return {
       ...settings,
-      ...(drpnodes.length > 0 && !awaitOtherSite && {staysOnSite: true as const}),
+      ...(staysOnSite && {staysOnSite: true as const}),
+      ...(synchronousStrict && {synchronousStrict: true as const}),
+      ...(slots.length > 0 && {physicalSlots: slots}),
       data,
       programs,
       configFile: settings.configFile ?? layout.configFile ?? `${data}/postgresql.conf`,

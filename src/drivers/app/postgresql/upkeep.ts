@@ -1,12 +1,14 @@
 /**
  * The maintenance of replication slots and the WAL archive that each probe performs. ha neither
  * limits nor removes the user's own slots, apart from replacing stale failover slots (see
- * slots.ts) and dropping Patroni's member slots (see handover.ts).
+ * slots.ts), dropping Patroni's member slots (see handover.ts), and maintaining the slots that
+ * `physical_slots` names (see physical-slots.ts).
  */
 
 import {maintainArchive, noteGap} from './archive.ts';
 import {adjustSettings} from './files.ts';
 import {dropMemberSlots} from './handover.ts';
+import {maintainPhysicalSlots} from './physical-slots.ts';
 import {reload, type Postmaster} from './postmaster.ts';
 import {dropFormerSlots, holdSlot, limitSlots, prepareSlots} from './replication.ts';
 import {archiveSlot} from './rules/archive.ts';
@@ -32,7 +34,8 @@ export async function maintainPrimary(
   await limitSlots(server, here, own);
   if (server.others.every((node) => streamsTo(own, node, own.checkpoint)))
     await dropMemberSlots(server, here);
-  server.memory.run.warning = await maintainArchive(server, here, own);
+  const slotWarning = await maintainPhysicalSlots(server, here, own);
+  server.memory.run.warning = (await maintainArchive(server, here, own)) ?? slotWarning;
   await dropFormerSlots(server, here, own);
 }
 
@@ -49,6 +52,7 @@ export async function maintainStandby(
   await dropMemberSlots(server, here);
   await holdSlot(server, here, own, [archiveSlot, primary.slots[archiveSlot] ?? null]);
   await noteGap(server, here, own, primary);
+  const slotWarning = await maintainPhysicalSlots(server, here, own);
   const wanted = (await slotsIfFailoverCapable(server, server.remotePrimary!, primary)).filter(
     (one) => one.failsOver,
   );
@@ -58,7 +62,7 @@ export async function maintainStandby(
   // can drop the copy of a slot that is gone from the primary.
   const hasFailoverSlots = wanted.length > 0 || slots.some(({isSynced}) => isSynced);
   if (adjustSettings(server, {hasFailoverSlots})) reload(here);
-  server.memory.run.warning = abandonedSlotWarning(server, own, slots);
+  server.memory.run.warning = slotWarning ?? abandonedSlotWarning(server, own, slots);
   await dropFormerSlots(server, here, own);
 }
 
@@ -71,7 +75,7 @@ function abandonedSlotWarning(
   own: PgStatus,
   slots: readonly Slot[],
 ): string | null {
-  const ours = new Set([archiveSlot, ...others.map(slotOf)]);
+  const ours = new Set([archiveSlot, ...others.map(slotOf), ...(resource.physicalSlots ?? [])]);
   const idle = slots.filter(
     ({name, isActive, isSynced}) => !ours.has(name) && !isActive && !isSynced,
   );

@@ -114,7 +114,7 @@ export async function probeOrReuse(
   const {run} = memory;
   const outcomes = (run.healthyOutcomes ??= new Map());
   const [last, nowMs] = [outcomes.get(resource.rid), performance.now()];
-  const grounds = JSON.stringify([context.roles, context.record]);
+  const grounds = JSON.stringify([context.roles, context.record, server.strictFallback]);
   // An outcome is reused only by a scheduled probe, and only if the roles and the replication
   // record (`grounds`) are the same as when it was produced.
   if (context.regular === true && last?.grounds === grounds && nowMs - last.atMs < fullProbeMs) {

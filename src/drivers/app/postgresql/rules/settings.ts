@@ -34,6 +34,8 @@ export function standbyOverrides(hasTrigger: boolean): readonly string[] {
 export interface SettingsInputs {
   /** The synchronous standbys, and how many of them must acknowledge a commit. */
   readonly awaited: Quorum;
+  /** With `synchronous_strict`, the standbys that commits wait for while `awaited` is empty. */
+  readonly fallback?: StrictFallback;
   /** The node from which this server streams WAL. */
   readonly follows?: string;
   /** The address at which it connects to that node. The default is the result of `hostOf`. */
@@ -96,7 +98,7 @@ export function settingsText(site: Site, inputs: SettingsInputs): string {
     wal_retrieve_retry_interval: isPromoting ? '10ms' : '500ms',
     primary_slot_name: slotOf(site.node),
     primary_conninfo: follows === undefined ? '' : `${connectionTo(site, follows, via)} ${options}`,
-    synchronous_standby_names: namesOf(awaited),
+    synchronous_standby_names: namesOf(awaited, inputs.fallback),
     ...(hasFailoverSlots === true && {
       sync_replication_slots: 'on',
       hot_standby_feedback: 'on',
@@ -137,18 +139,39 @@ export function connectionTo(site: Site, node: string, host = site.hostOf(node))
 }
 
 /**
+ * The nodes of which any one must acknowledge a commit while the primary has no synchronous
+ * standby. It is null unless the service has `synchronous_strict`, and commits then do not wait.
+ */
+export type StrictFallback = readonly string[] | null;
+
+/**
+ * This name marks the fallback in `synchronous_standby_names`, and keeps its list from being empty.
+ * No node can have it. Patroni's `*` is not used, because that would also match pg_receivewal.
+ */
+const fallbackMark = '"ha strict mode"';
+
+/** Returns true if this value of `synchronous_standby_names` is the fallback of strict mode. */
+export const isFallback = (names: string): boolean => names.includes(fallbackMark);
+
+/**
  * Formats a quorum as a value of `synchronous_standby_names`. `ANY` is omitted if all standbys must
  * acknowledge, because only then can a standby of release 0.3 see that it is synchronous.
  */
-export function namesOf({copies, acks}: Quorum): string {
-  const list = copies.map((one) => `"${one}"`).join(', ');
-  return acks === 0 ? '' : `${acks < copies.length ? 'ANY ' : ''}${acks} (${list})`;
+export function namesOf({copies, acks}: Quorum, fallback: StrictFallback = null): string {
+  const quoted = (nodes: readonly string[]): string[] => nodes.map((one) => `"${one}"`);
+  if (acks > 0)
+    return `${acks < copies.length ? 'ANY ' : ''}${acks} (${quoted(copies).join(', ')})`;
+  return fallback === null ? '' : `ANY 1 (${[...quoted(fallback), fallbackMark].join(', ')})`;
 }
 
-/** Parses the synchronous standbys from the generated settings. */
+/**
+ * Parses the synchronous standbys from the generated settings. The fallback of strict mode counts
+ * as none, because its standbys are not known to have the earlier commits.
+ */
 export function awaitedIn(settings: string): Quorum {
   const [, acks = 0, list = ''] =
     /^synchronous_standby_names = '(?:ANY )?(\d+) (.*)/m.exec(settings) ?? [];
+  if (isFallback(list)) return {copies: [], acks: 0};
   const copies = [...list.matchAll(/"([^"]+)"/g)].map(([, node]) => nodeName(node!));
   return {copies, acks: Number(acks)};
 }

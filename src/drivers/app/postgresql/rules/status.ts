@@ -5,7 +5,7 @@
  */
 
 import {primaryMarkerFile, readMark, type PrimaryMarker} from './primary-marker.ts';
-import {sharedLimits} from './settings.ts';
+import {isFallback, sharedLimits} from './settings.ts';
 
 /** Identifies the database cluster to which a replica belongs. */
 export interface Identity {
@@ -272,6 +272,7 @@ export function streamsTo(primary: PgStatus, node: string, position = 0): boolea
 
 /** Returns true if `node` is a streaming synchronous standby that has the WAL up to `position`. */
 export function isSyncStandby(primary: PgStatus, node: string, position = 0): boolean {
+  if (isFallback(primary.names)) return false;
   return streamsTo(primary, node, position) && standbyOf(primary, node)!.isAwaited;
 }
 

@@ -6,12 +6,16 @@
  * The replication record resembles Patroni's `/sync` key: the nodes use it to decide which standby
  * may be promoted. It contains a `Quorum`, which states that at least `acks` of the nodes in
  * `copies` have every commit. `implies(a, b)` is true if quorum `a` is at least as strict as `b`.
+ *
+ * `synchronous_strict` changes neither the quorum nor the record. A lost standby is still dropped
+ * from both, because it may come back with older data. Only the setting that stands for the empty
+ * quorum differs: commits then wait for any one of the other nodes (`StrictFallback`).
  */
 
 import {allOf, implies, type Quorum} from '../../../../base/common/copy-record.ts';
 import type {NodeName} from '../../../../base/common/ids.ts';
 import {isSyncStandby, standbyOf, type PgStandbysStatus, type PgStatus} from './status.ts';
-import {namesOf} from './settings.ts';
+import {namesOf, type StrictFallback} from './settings.ts';
 
 /** The quorum of a primary without synchronous standbys. */
 export const noSyncStandbys = allOf([]);
@@ -103,9 +107,28 @@ function commonGuarantee(one: Quorum, other: Quorum): Quorum {
  * Returns the name of a setting that keeps commits from waiting for `awaited`, or null if they wait
  * as ha has configured.
  */
-export function overriddenSyncSetting(primary: SyncRepStatus, awaited: Quorum): string | null {
-  if (primary.names !== namesOf(awaited)) return 'synchronous_standby_names';
+export function overriddenSyncSetting(
+  primary: SyncRepStatus,
+  awaited: Quorum,
+  fallback: StrictFallback = null,
+): string | null {
+  if (primary.names !== namesOf(awaited, fallback)) return 'synchronous_standby_names';
   return ['on', 'remote_apply'].includes(primary.commitLevel) ? null : 'synchronous_commit';
+}
+
+/**
+ * Returns true if strict mode blocks all commits, because none of the nodes in `fallback` is
+ * streaming. This holds whether or not a client is waiting at the moment.
+ */
+export function lacksStrictStandby(
+  primary: SyncRepStatus,
+  fallback: StrictFallback,
+  isStuck: (node: string) => boolean,
+): boolean {
+  // Commits do not wait at all if the user has overridden one of the settings.
+  const isWaitConfigured = primary.names !== '' && !['off', 'local'].includes(primary.commitLevel);
+  if (fallback === null || !isWaitConfigured) return false;
+  return fallback.every((node) => standbyOf(primary, node)?.streams !== true || isStuck(node));
 }
 
 /** Returns true if enough synchronous standbys are streaming, and have the WAL up to `position`. */
