@@ -83,6 +83,8 @@ interface CopyTraits<Config> {
   readonly isFencedByPromotion?: true;
   /** True if its writes never wait for a copy at the other site. */
   staysOnSite?(resource: Config): boolean;
+  /** True if it confirms no write while it has no standby. */
+  isStrict?(resource: Config): boolean;
   /** Set if the daemon itself leads each action, so that none goes on for long without it. */
   readonly endsWithDaemon?: true;
   /** Set if the instances of a promotable section copy the data after they have confirmed it. */
@@ -259,6 +261,7 @@ const traits: {readonly [Type in ResourceConfig['type']]?: Traits<ResourceOf<Typ
     keepsCopy: ({part}) => part === 'primary',
     isFencedByPromotion: true,
     staysOnSite: ({staysOnSite}) => staysOnSite === true,
+    isStrict: ({synchronousStrict}) => synchronousStrict === true,
   },
   'task': {guardReach: 'always', tracked: 'run'},
   'task.rsync': {guardReach: 'always', isCopy: true},

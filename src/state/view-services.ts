@@ -63,6 +63,8 @@ export interface ServiceView {
    * if there are none.
    */
   readonly drpnodes?: readonly NodeName[];
+  /** With `synchronous_strict`, the nodes of which two must be up for a commit. */
+  readonly strictNodes?: readonly NodeName[];
   /** Absent unless the service is a clone. */
   readonly flex?: FlexView;
   /** The node that runs the service, as far as this node knows. Null if none, and for a clone. */

@@ -1,6 +1,7 @@
 /** What happens if a node fails, in an operator's words, for `ha check` and `ha timeline`. */
 
 import {someOf} from '../../base/common/plural.ts';
+import {isStrictPair} from '../../config/times/strict-mode.ts';
 import {classMeanings, classNeeds, sourceWords} from '../../base/common/proof.ts';
 import type {Takeover} from '../../config/times/takeover.ts';
 import type {ServiceGrade} from '../../config/times/timeline.ts';
@@ -39,14 +40,18 @@ function fateOfClass(config: Config, takeover: Takeover & {readonly startMs?: nu
 
 /** What becomes of a service if the node that runs it loses power. */
 export function fateOf(config: Config, grade: ServiceGrade): Fate {
-  const {flex, orchestrate} = config.services.find(({name}) => name === grade.service)!;
+  const service = config.services.find(({name}) => name === grade.service)!;
+  const {flex, orchestrate} = service;
   if (grade.nodes.length < 2) return down('no other node can take it over');
   if (flex !== undefined && flex.target > 1) {
     return {text: 'goes on with its instances on other nodes', isDown: false};
   }
   if (orchestrate !== 'ha') return down(`orchestrate = ${orchestrate}`);
   if (flex !== undefined && flex.max > 1) return {text: 'starts on another node', isDown: false};
-  return fateOfClass(config, grade);
+  const fate = fateOfClass(config, grade);
+  if (fate.isDown || !isStrictPair(service)) return fate;
+  const limit = 'but confirms no commits until the failed node is back (synchronous_strict)';
+  return {...fate, text: `${fate.text}, ${limit}`};
 }
 
 const whichClass =

@@ -5,6 +5,7 @@
 
 import {hungFindings} from '../../operator/forecast/hung.ts';
 import {noMediumNotes} from '../../config/check/no-medium.ts';
+import {strictModeNotes} from '../../config/check/strict-mode.ts';
 import type {Inequality} from '../../config/times/inequalities.ts';
 import type {Finding} from '../../config/findings/place.ts';
 import type {Timeline} from '../../config/times/timeline.ts';
@@ -56,7 +57,8 @@ export async function check(invocation: Invocation): Promise<number> {
       ? {line: null, findings: []}
       : await assess(invocation, {config, node, weak: weakNodes}, view);
   const ofParents = config === null ? [] : await parentsNotes(config, paths.state);
-  const advice = config === null ? [] : [...hungFindings(config), ...noMediumNotes(config)];
+  const advisers = [hungFindings, noMediumNotes, strictModeNotes];
+  const advice = config === null ? [] : advisers.flatMap((findingsOf) => findingsOf(config));
   const findings = [...loaded.findings.map(withImport), ...ofGuard, ...ofParents, ...advice];
   const all = flags['all'] === true;
   const differences = view?.differences ?? {};

@@ -5,6 +5,8 @@ import {exitCodes} from '../../base/common/exit-codes.ts';
 import type {NodeName} from '../../base/common/ids.ts';
 import {isPresent} from '../../operator/status/model.ts';
 import {printable} from '../../operator/status/text.ts';
+import {stopsWritingWithout} from '../../operator/status/unguarded.ts';
+import {noWritesText} from '../../config/times/strict-mode.ts';
 import {askView, nodeFlag} from '../ask-daemon/ask.ts';
 import {confirm} from '../ask-daemon/confirm.ts';
 import {freezeInfo} from '../ask-daemon/freeze-info.ts';
@@ -42,11 +44,14 @@ export async function drain(invocation: Invocation): Promise<number> {
   if (typeof freeze === 'number') return freeze;
   const target = await nodeTarget(invocation);
   if (typeof target === 'number') return target;
-  const {node} = target;
+  const {view, node} = target;
+  const warnings = view.services
+    .filter((service) => stopsWritingWithout(view, service, node))
+    .map(({name}) => `The standby keeps running. ${noWritesText(name, node)}.\n`);
   return runSteps(
     invocation,
     drainSteps(target, {verb: 'drain', freeze}),
-    () => `To let ${node} run services again, type: ha undrain ${node}`,
+    () => `${warnings.join('')}To let ${node} run services again, type: ha undrain ${node}`,
   );
 }
 

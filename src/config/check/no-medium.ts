@@ -5,6 +5,7 @@ import {configCodes} from '../findings/codes.ts';
 import type {Finding} from '../findings/place.ts';
 import {isLeasedByMajority} from '../times/inequalities.ts';
 import {mainNodes} from '../times/sites.ts';
+import {isStrictPair} from '../times/strict-mode.ts';
 import type {ClusterConfig, ResourceConfig, ServiceConfig} from '../types.ts';
 
 const code = 'HA_CONF_NO_MEDIUM';
@@ -17,7 +18,9 @@ export function noMediumNotes(config: ClusterConfig): readonly Finding[] {
     const primary = service.resources.find(
       (one) => !one.disabled && traitsOf(one).keepsCopy?.(one) === true,
     );
-    if (primary === undefined || mainNodes(service).length !== 2) return [];
+    // A pair in strict mode needs both nodes with or without a medium.
+    if (primary === undefined || mainNodes(service).length !== 2 || isStrictPair(service))
+      return [];
     return {...primary.place, severity, code, message: risksOf(config, service, primary), hint};
   });
 }

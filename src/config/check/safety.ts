@@ -4,6 +4,7 @@
  */
 
 import {formatDuration as time} from '../../base/common/duration.ts';
+import {isStrictPair} from '../times/strict-mode.ts';
 import {someOf} from '../../base/common/plural.ts';
 import {
   classMeanings,
@@ -72,7 +73,8 @@ function checkStandbys({config}: ClusterDraft, report: Report): void {
     const primary = resources.find(
       (one) => one.part === 'primary' && !one.disabled && traitsOf(one).keepsCopy?.(one) === true,
     );
-    if (primary === undefined) continue;
+    // In a pair with strict mode, fencing the standby would not release the commits either.
+    if (primary === undefined || isStrictPair(service)) continue;
     const awaitsFar = drpnodes.length > 0 && traitsOf(primary).staysOnSite?.(primary) !== true;
     const nodes = awaitsFar ? service.nodes : mainNodes(service);
     // Of several standbys at one site, no commit waits for a particular one.

@@ -171,4 +171,10 @@ export const safetyCodes = {
     'Add a witness, a bucket or a heartbeat disk, as described in docs/choose-a-proof.md. ' +
       'Without one, action = reboot in [fence#NODE] lets a node power on its missing peer.',
   ),
+  HA_CONF_STRICT_NO_SPARE: note(
+    'A database with synchronous_strict has no spare standby, so it confirms no commits while ' +
+      'one node is down.',
+    'Add a node. Alternatively, set synchronous_strict = no and run ha apply whenever you would ' +
+      'rather accept commits that only one node has.',
+  ),
 } as const satisfies Record<string, CodeEntry>;

@@ -12,6 +12,7 @@ import {serviceClasses} from '../types.ts';
 import type {ClusterConfig, ResourceConfig, ServiceConfig} from '../types.ts';
 import {leasedResources, reachOf, resetBarrier} from './guard.ts';
 import {mainNodes} from './sites.ts';
+import {isStrictPair, strictResource} from './strict-mode.ts';
 import {proofsOf, takeoverOf} from './takeover.ts';
 
 /** By the text that names its loss: how much there is of a protection. */
@@ -156,6 +157,10 @@ function ofChecks(service: ServiceConfig): Measures {
     ['a failed check has no effect', service.monitorActions[0] !== 'none'],
     ['it does not follow its clients', track !== undefined],
     ['a [track#N] check is gone', trackChecks.length],
+    ...only(strictResource(service) !== undefined, [
+      'with synchronous_strict, clients cannot write while either node is down',
+      !isStrictPair(service),
+    ]),
     ...enabled.map((one): Measure => [
       `${one.rid} has no check`,
       hasCheck(one) && (isChecked(one) || !hasChecks),

@@ -5,7 +5,12 @@
  */
 
 import type {PatchEcho, PatchRequest} from '../../operator/control/parse-patch.ts';
-import {patchOrder, patchRefusal, servicesOn} from '../../engine/orders/patch-obstacles.ts';
+import {
+  patchOrder,
+  patchRefusal,
+  servicesOn,
+  whyPatchStopsWrites,
+} from '../../engine/orders/patch-obstacles.ts';
 import type {PatchClusterStatus} from '../../engine/orders/patch-obstacles.ts';
 import {nextPatchDecision, resume, type Job} from '../../engine/orders/patch-steps.ts';
 import {exitCodes} from '../../base/common/exit-codes.ts';
@@ -222,11 +227,14 @@ export class Patcher {
     const refused = patchRefusal(scene);
     if (refused !== null) return refusal(refusalCodes[refused.reason], refused.text);
     if (discord !== null) return refusal(exitCodes.busy, discord);
+    // A reboot is certain to stop the writes, whereas the command may leave the standby running.
+    const warning = whyPatchStopsWrites(scene);
+    if (warning !== null && order.reboot) return refusal(exitCodes.unsafe, warning);
     const nodes = patchOrder(scene);
     if (action === 'plan') {
       const namesOn = (node: NodeName) => servicesOn(scene, node).map(({name}) => name);
       const data = nodes.map((node) => ({node, services: namesOn(node)}));
-      return {exit: exitCodes.done, text: '', data};
+      return {exit: exitCodes.done, text: warning ?? '', data};
     }
     const serial = (before?.serial ?? 0) + 1;
     const by = recordLine(`${actor} on ${this.#ports.node}`);
@@ -234,7 +242,7 @@ export class Patcher {
     const first = {version: 0, turn: 0, step: 'wait', attempt: 0, life: '', bootId: ''} as const;
     const patch = {id: `${this.#ports.life}.${serial}`, serial, order, by, since, nodes, ...first};
     await this.#adopt({...patch, stop: null, isAborted: false}, `ordered by ${actor}: `);
-    return this.#report();
+    return {...this.#report(), text: warning ?? ''};
   }
 
   async #abort(patch: Patch, actor: string): Promise<PatchEnd> {

@@ -12,7 +12,9 @@
 
 import {exitCodes} from '../../base/common/exit-codes.ts';
 import type {NodeName} from '../../base/common/ids.ts';
-import {lacksCurrentReplica} from '../service/replication-status.ts';
+import {commitsNeedNode, noWritesText, strictNodesOf} from '../../config/times/strict-mode.ts';
+import {peerRunningService} from '../service/whereabouts.ts';
+import {isReachable, lacksCurrentReplica} from '../service/replication-status.ts';
 import {lossOn, unreadyOn, unreadyText} from '../placement/ready-nodes.ts';
 import {companionsOf} from '../placement/relations.ts';
 import {targetsOf} from '../service/hand-over.ts';
@@ -248,7 +250,18 @@ export function shutdownRefusal(engine: Engine, move: Move): Answer | null {
   const losses = servicesToMove(engine, move).flatMap((service) =>
     candidates(engine, service, move).flatMap(({name}) => lossOn(service, name)),
   );
-  return move.command.acceptsLoss === true ? null : lossRefusal(losses);
+  if (move.command.acceptsLoss === true) return null;
+  return lossRefusal([...losses, ...writesStoppedByShutdown(engine)]);
+}
+
+/** Describes each running database in strict mode that cannot commit without this node. */
+function writesStoppedByShutdown(engine: Engine): readonly string[] {
+  const {node, services, peers} = engine;
+  const up = [node, ...[...peers.keys()].filter((name) => isReachable(engine, name))];
+  return services
+    .filter(({config}) => commitsNeedNode(strictNodesOf(config), up, node))
+    .filter((one) => one.state === 'STARTED' || peerRunningService(engine, one) !== null)
+    .map(({config}) => noWritesText(config.name, node));
 }
 
 /**

@@ -154,6 +154,21 @@ export function patchRefusal(scene: PatchClusterStatus): PatchStopReason | null 
 }
 
 /**
+ * Says which running database cannot commit while one of its two nodes is down, because it has
+ * `synchronous_strict`. Returns null if there is none.
+ */
+export function whyPatchStopsWrites({services}: PatchClusterStatus): string | null {
+  const strict = services.find((one) => one.strictNodes?.length === 2 && firstNodeRunning(one));
+  if (strict === undefined) return null;
+  return (
+    `${strict.name} has synchronous_strict and only one standby, so its clients cannot write ` +
+    'while a node reboots or its standby is stopped. To let them write, first set ' +
+    'synchronous_strict = no and run ha apply. To accept the downtime, first run ' +
+    `ha stop ${strict.name}`
+  );
+}
+
+/**
  * Returns why the service is neither running nor deliberately stopped, or null if it is one of
  * these.
  */

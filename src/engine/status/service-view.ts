@@ -8,6 +8,7 @@
  */
 
 import {isUpState, needsOf, placementSummary} from '../placement/relations.ts';
+import {strictNodesOf} from '../../config/times/strict-mode.ts';
 import type {NodeName, ServiceName} from '../../base/common/ids.ts';
 import {unguardedOn} from '../../state/guard.ts';
 import type {ServiceRuntime} from '../../state/service.ts';
@@ -43,6 +44,7 @@ export function serviceView(engine: Engine, service: ServiceRuntime, inFull = fa
   const placement = placementSummary(engine, service);
   const orders = orderViews(engine, service.config.name);
   const needs = needsOf(service.config);
+  const strictNodes = strictNodesOf(service.config);
   return {
     name: service.config.name,
     ...(placement === null ? {} : {placement}),
@@ -57,6 +59,7 @@ export function serviceView(engine: Engine, service: ServiceRuntime, inFull = fa
     ...noTakeoverView(engine, service),
     nodes: service.config.nodes,
     ...(service.config.drpnodes.length === 0 ? {} : {drpnodes: service.config.drpnodes}),
+    ...(strictNodes.length > 0 && {strictNodes}),
     owner: running?.node ?? null,
     epoch: service.epoch,
     frozen: service.freeze !== null || instances.some((entry) => entry.state.startsWith('FROZEN')),

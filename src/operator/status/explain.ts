@@ -99,7 +99,7 @@ export function explain(explanation: Explanation): readonly Line[] {
   const isNeedShown =
     all === true || isFree || service.noTakeover === 'manual' || leasesMatter(explanation.view);
   const isLeftDown = unguarded(view).names.includes(service.name);
-  const forecast = isLeftDown ? null : forecastText(service);
+  const forecast = isLeftDown ? null : forecastText(view, service);
   const head: readonly Line[] = [
     [strong(service.name), ` ${whereItRuns(explanation)}; class ${service.serviceClass}${epoch}`],
     ...(instances === null ? [] : paragraph(instances, 0)),

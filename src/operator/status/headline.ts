@@ -28,7 +28,13 @@ import type {Stale} from './model.ts';
 import {problemsOf, type Problem} from './problems.ts';
 import {firstClauses, unreadyNodes, weakestText} from './readiness.ts';
 import {servingOf} from './serving.ts';
-import {slowestText, isProtected, needsNoTakeover, unguarded} from './unguarded.ts';
+import {
+  slowestText,
+  stopsWritingWithout,
+  isProtected,
+  needsNoTakeover,
+  unguarded,
+} from './unguarded.ts';
 
 export {levels, type Level} from '../../base/common/levels.ts';
 
@@ -128,7 +134,12 @@ function takeoverText(view: DaemonView): string {
   const worst = times === null ? '' : `, ${times}`;
   const except = names.length === 0 ? '' : `, except for ${someOf(names)}`;
   const by = sourceWords(takeover.source, diskWord(view.media)).replace(' lease', '');
-  return `takeover possible (by ${by}${worst})${except}${dampingText(view)}`;
+  const strict = view.services
+    .filter((one) => stopsWritingWithout(view, one))
+    .map(({name}) => name);
+  const noWrites =
+    strict.length === 0 ? '' : `, but ${someOf(strict)} would then confirm no commits`;
+  return `takeover possible (by ${by}${worst})${except}${noWrites}${dampingText(view)}`;
 }
 
 function dampingText({takeover: {damping}}: DaemonView): string {

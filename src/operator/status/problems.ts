@@ -15,7 +15,7 @@ import {nodeSentences} from './freeze.ts';
 import {bySeverity, type Graded, type Item} from './item.ts';
 import {worstLevel, type Level} from '../../base/common/levels.ts';
 import {isOfAbsence} from '../../base/common/outage.ts';
-import {runningNodes} from './model.ts';
+import {isPresent, runningNodes} from './model.ts';
 
 export interface Problem extends Graded {
   /**
@@ -88,7 +88,10 @@ function commitAdvice(
   {code, service, remedies}: AlarmView,
 ): Pick<Item, 'sentences' | 'commands'> | null {
   if (code !== 'COMMITS_WAITING') return null;
-  const members = services.find(({name}) => name === service)?.nodes ?? [];
+  const {nodes: members = [], strictNodes} = services.find(({name}) => name === service) ?? {};
+  // In strict mode, knowing that a node is off helps only if another standby is left.
+  const present = nodes.filter((one) => isPresent(one) && strictNodes?.includes(one.name));
+  if (strictNodes !== undefined && present.length < 2) return null;
   const silent = nodes.filter(({name, state}) => state === 'silent' && members.includes(name));
   if (silent.length === 0) return null;
   const names = silent.map(({name}) => name).join(' or ');

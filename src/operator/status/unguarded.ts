@@ -3,8 +3,10 @@
 import type {DaemonView} from '../control/daemon-view.ts';
 import type {ServiceView} from '../../state/view-services.ts';
 import type {TakeoverView} from '../../state/view.ts';
-import type {ServiceName} from '../../base/common/ids.ts';
-import {formatWait, isFrozenInstance, isRunning, mainInstances, movesByItself} from './model.ts';
+import type {NodeName, ServiceName} from '../../base/common/ids.ts';
+import {commitsNeedNode} from '../../config/times/strict-mode.ts';
+import {formatWait, isFrozenInstance, isPresent, isRunning} from './model.ts';
+import {mainInstances, movesByItself} from './model.ts';
 import {ableNodes, isReadyThere, unreadyNodes} from './readiness.ts';
 
 /**
@@ -84,13 +86,27 @@ export function slowestText({takeover, services}: DaemonView): string | null {
   return timesText(usualMs && longest('usualMs', usualMs), longest('worstMs', worstMs));
 }
 
+/** Returns true if strict mode would stop the writes of this running service without `node`. */
+export function stopsWritingWithout(
+  {nodes}: Pick<DaemonView, 'nodes'>,
+  {owner, strictNodes = []}: ServiceView,
+  node: NodeName | null = owner,
+): boolean {
+  const up = nodes.filter(isPresent).map(({name}) => name);
+  return owner !== null && commitsNeedNode(strictNodes, up, node!);
+}
+
 /** Says how long the takeover of a running service would take. Null if there is no forecast. */
-export function forecastText({name, owner, forecast}: ServiceView): string | null {
+export function forecastText(view: DaemonView, service: ServiceView): string | null {
+  const {name, owner, forecast} = service;
   if (forecast === undefined || owner === null) return null;
   const {by, usualMs, worstMs, dampedMs, startMs} = forecast;
   const damped = dampedMs > 0 ? `, because damping applies for ${formatWait(dampedMs)}` : '';
   const times = timesText(usualMs + startMs, worstMs + startMs);
-  return `If ${owner} fails, ${by} takes ${name} over (${times}${damped}).`;
+  const strict = stopsWritingWithout(view, service)
+    ? ` Because of synchronous_strict, clients then cannot write until ${owner} is back.`
+    : '';
+  return `If ${owner} fails, ${by} takes ${name} over (${times}${damped}).${strict}`;
 }
 
 /** True if all services are clones that go on without a takeover. */

@@ -68,7 +68,7 @@ export async function drill(invocation: Invocation): Promise<number> {
   const {option, id} = plan.value.fault;
   for (const service of option === 'pause' ? view.services : []) {
     const isTimed = forecast.services.some((one) => one.service === service.name && one.movedMs);
-    const text = service.owner === id && !isTimed ? forecastText(service) : null;
+    const text = service.owner === id && !isTimed ? forecastText(view, service) : null;
     if (text !== null) world.stderr.write(`forecast: ${printable(text)}\n`);
   }
   const late = forecastWithoutRestart(config, view, {plan: plan.value, afterMs});

@@ -2,6 +2,7 @@ import {expect, test} from 'vitest';
 import {
   changesOnPrimary,
   changesOnStandby,
+  impersonatedNodes,
   inactiveMsMax,
   slotFaultOf,
   slotsWithGap,
@@ -47,6 +48,18 @@ test('a standby drops a slot that was removed from the key, and no other one', (
   const own = [...slot(10), ...slot(10, {name: 'mine'})];
   const found = changesOnStandby({names: [], former: [name]}, {own, primary: slot(50)}, 100);
   expect(found).toEqual({...none, drop: [name]});
+});
+
+test('a consumer that connects under the name of a node is found', () => {
+  const on = (node: string, used: string) => ({
+    node,
+    slot: used,
+    streams: true,
+    isAwaited: true,
+    position: 1,
+  });
+  const standbys = [on('b', 'ha_b'), on('c', 'ha_c'), on('C', name), on('pg_receivewal', 'other')];
+  expect(impersonatedNodes({standbys}, ['b', 'c'], [name, 'other'])).toEqual(['c']);
 });
 
 const facts: SlotFacts = {

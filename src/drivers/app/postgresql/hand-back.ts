@@ -61,7 +61,8 @@ export async function handBack(server: Server, isDry: boolean): Promise<HandedBa
   const source = isFollower ? (server.lastRun?.node ?? null) : null;
   const files = await persistManagedFiles(server);
   const names = await persistSettings(server, source);
-  await dropSlots(server);
+  // Nothing would advance a standby's copies of the slots in `physical_slots` any more.
+  await dropSlots(server, role === 'standby' ? server.resource.physicalSlots : []);
   // The marker is removed last. If a crash comes in between, it still shows that this was the
   // primary.
   const removeMarker = `rm -f ${primaryMarkerFile} && sync .`;
@@ -169,11 +170,11 @@ async function standaloneConninfo(server: Server, source: string): Promise<strin
  * Removes ha's slots from the stopped server's files. Like PostgreSQL, it first renames each slot
  * to `NAME.tmp`, and the server deletes any such leftovers when it starts.
  */
-async function dropSlots(server: Server): Promise<void> {
+async function dropSlots(server: Server, more: readonly string[] = []): Promise<void> {
   // Without `slotsFile`, the data counts as unmanaged once another tool has started it.
   const script = `rm -f "$1/${slotsFile}" && cd "$1/pg_replslot" && shift &&
     for slot in "$@" ha__*; do
     [ ! -e "$slot" ] || { mv "$slot" "$slot.tmp" && sync . && rm -r "$slot.tmp"; } || exit; done`;
-  const slots = server.context.service.nodes.map(slotOf);
+  const slots = [...server.context.service.nodes.map(slotOf), ...more];
   await server.run(['sh', '-c', script, 'sh', server.resource.data, ...slots]);
 }

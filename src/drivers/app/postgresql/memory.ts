@@ -206,6 +206,8 @@ interface Run {
   /** The start time of the oldest waiting commit, and when a probe first saw it. */
   waiting?: {readonly since: string; readonly seenMs: number} | null;
 
+  /** The nodes that must not be synchronous, because a slot's consumer uses their name. */
+  impersonated?: readonly string[];
   /** With `synchronous_strict`, since when no standby has been able to acknowledge a commit. */
   noStandbySinceMs?: number | null;
 

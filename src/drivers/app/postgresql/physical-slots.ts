@@ -65,6 +65,13 @@ async function maintain(server: Server, here: Postmaster, own: PgStatus): Promis
     ? changesOnPrimary(names, slots)
     : changesOnStandby({names, former}, {own: slots, primary}, own.applied);
   await change(server, here, changes);
+  const [impersonated] = run.impersonated ?? [];
+  if (impersonated !== undefined) {
+    return (
+      `a consumer of a slot in physical_slots connects as ${impersonated}, so that node cannot ` +
+      'be a synchronous standby. Give the consumer another application_name'
+    );
+  }
   const wanted = slots.filter(({name}) => names.includes(name));
   const warning = await warningAbout(server, own, wanted);
   const unused = slots.find(({name, isActive}) => former.includes(name) && !isActive);
@@ -140,7 +147,7 @@ export async function interruptedConsumers(
 ): Promise<string | null> {
   const names = server.resource.physicalSlots ?? [];
   if (names.length === 0) return null;
-  // The standby is queried first. Its oldest WAL could otherwise be newer than the primary's answer.
+  // The standby is queried first, because it may remove WAL as soon as the consumer has advanced.
   const [{oldest}, own] = [await server.look(here), await slotsOn(server, here)];
   const primary = await slotsOn(server, server.remotePrimary!);
   const lacking = slotsWithGap(names, {own, primary}, oldest);

@@ -38,6 +38,7 @@ import {findPostmaster, reload, type Postmaster} from './postmaster.ts';
 import {ensureReplicationRole} from './replication.ts';
 import {archiveSlot} from './rules/archive.ts';
 import {isStandbyStuck, isOnProbation, withLoss} from './rules/pace.ts';
+import {impersonatedNodes} from './rules/physical-slots.ts';
 import {standbyOf, streamsTo, type PgStatus} from './rules/status.ts';
 import {
   primaryMarkerFile,
@@ -246,8 +247,10 @@ async function manageReplication(
   here: Postmaster,
   first: PgStatus,
 ): Promise<string> {
-  const {others, context, strictFallback} = server;
+  const {others, context, resource} = server;
   const {run} = server.memory;
+  run.impersonated = impersonatedNodes(first, others, resource.physicalSlots ?? []);
+  const {strictFallback} = server;
   const told = run.told;
   watchPrimary(server, here);
   const {awaited, wanted} = await adjustSyncStandbys(server, here, first);
@@ -271,7 +274,7 @@ async function manageReplication(
   if (isNewReport && !isSameQuorum(awaited, wanted)) return 'commits wait for a new record';
   // An unchanged status needs no upkeep, except that the archiver progresses without changing it,
   // and that it does not show the slots of `physical_slots`.
-  if (own !== run.lastMaintained || archiveSlot in own.slots || server.resource.physicalSlots)
+  if (own !== run.lastMaintained || archiveSlot in own.slots || resource.physicalSlots)
     await maintainPrimary(server, here, own);
   run.lastMaintained = own;
   // Finally, report a fault in the server's files, or a setting that overrides ha's.
@@ -303,6 +306,7 @@ function desiredQuorum(server: Server, own: SyncRepStatus, awaited: Quorum): Quo
   // A probation spares no commit a wait if strict mode makes it wait for that standby anyway.
   const hasProbation = server.strictFallback === null || awaited.acks > 0;
   const isFit = (node: NodeName): boolean => {
+    if (server.memory.run.impersonated?.includes(node) === true) return false;
     const pace = server.memory.run.paces?.get(node);
     // A synchronous standby is dropped only if it is stuck while commits wait. Any other standby is
     // added only if it is neither stuck nor on probation after flapping.

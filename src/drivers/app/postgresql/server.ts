@@ -138,7 +138,8 @@ export class Server implements Site {
   /** The nodes that commits wait for in strict mode while there is no synchronous standby. */
   get strictFallback(): StrictFallback {
     if (this.resource.synchronousStrict !== true) return null;
-    return this.others.filter((node) => this.allowsSyncWith(node));
+    const {impersonated = []} = this.memory.run;
+    return this.others.filter((node) => this.allowsSyncWith(node) && !impersonated.includes(node));
   }
 
   /**

@@ -12,7 +12,7 @@ import {
 } from '../../../config/declare/kind.ts';
 import type {Carried} from './config/carried.ts';
 import {checkDatabases, unitsOf} from './config/check-host.ts';
-import {slotNameFault} from './rules/physical-slots.ts';
+import {slotNameFault} from './config/slot-names.ts';
 
 const keys = {
   data: key.path('The data directory.', {required: '/var/lib/postgresql/15/main', scoped: true}),

@@ -4,7 +4,6 @@
  * *copy*) that follows the primary's slot, so the consumer can continue there after a promotion.
  */
 
-import {slotOf} from './settings.ts';
 import type {PgStatus} from './status.ts';
 
 /** The part of a row of `pg_replication_slots` that these rules need. */
@@ -27,16 +26,6 @@ export interface SlotChanges {
 
 /** A slot without a consumer is reported after this time. */
 export const inactiveMsMax = 600_000;
-
-/** Returns why a name cannot be listed in `physical_slots`, or null if it can. */
-export function slotNameFault(name: string, nodes: readonly string[]): string | null {
-  if (!/^[a-z0-9_]{1,63}$/.test(name))
-    return 'a slot name consists of at most 63 lower-case letters, digits and underscores';
-  if (name === 'pg_conflict_detection') return 'PostgreSQL reserves that name';
-  if (name.startsWith('ha__')) return 'ha reserves the names that begin with ha__';
-  const node = nodes.find((one) => slotOf(one) === name);
-  return node === undefined ? null : `ha uses that slot for the standby on ${node}`;
-}
 
 const named = (slots: readonly SlotState[], name: string): SlotState | undefined =>
   slots.find((one) => one.name === name);
@@ -76,6 +65,22 @@ export function changesOnStandby(
     else if (from < Math.min(to, replayed)) advance.push([name, to]);
   }
   return {drop, create, advance};
+}
+
+/**
+ * Returns the nodes whose name a consumer of these slots uses as its `application_name`. PostgreSQL
+ * identifies a synchronous standby only by that name, in any letter case, so it would accept the
+ * consumer's acknowledgements in place of the standby's.
+ */
+export function impersonatedNodes(
+  {standbys}: Pick<PgStatus, 'standbys'>,
+  nodes: readonly string[],
+  names: readonly string[],
+): readonly string[] {
+  const consumers = standbys.filter(({slot}) => names.includes(slot ?? ''));
+  return nodes.filter((node) =>
+    consumers.some((one) => one.node.toLowerCase() === node.toLowerCase()),
+  );
 }
 
 /** What is known about the server on which the slots are judged. */

@@ -5,7 +5,10 @@
 
 import type {Quorum} from '../../../../base/common/copy-record.ts';
 import {nodeName} from '../../../../base/common/ids.ts';
+import {slotOf} from '../config/slot-names.ts';
 import type {PostgresqlResource} from '../type.ts';
+
+export {slotOf};
 
 /**
  * The limits that must be at least as high on a standby as on its primary. Each one is mapped to
@@ -174,15 +177,4 @@ export function awaitedIn(settings: string): Quorum {
   if (isFallback(list)) return {copies: [], acks: 0};
   const copies = [...list.matchAll(/"([^"]+)"/g)].map(([, node]) => nodeName(node!));
   return {copies, acks: Number(acks)};
-}
-
-/**
- * Returns the name of a node's replication slot. Slot names allow only lower-case letters, digits
- * and `_`, so other characters are encoded in hexadecimal. PostgreSQL allows 63 characters.
- */
-export function slotOf(node: string): string {
-  return `ha_${node.replaceAll(/[^a-z0-9]/g, (one) => `_${one.charCodeAt(0).toString(16)}`)}`.slice(
-    0,
-    63,
-  );
 }

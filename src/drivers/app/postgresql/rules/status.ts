@@ -110,6 +110,8 @@ export interface Standby {
   readonly streams: boolean;
   /** True for a synchronous standby, that is, if its `sync_state` is `sync` or `quorum`. */
   readonly isAwaited: boolean;
+  /** The replication slot that the connection uses, if any. */
+  readonly slot?: string | null;
   readonly position: number;
 }
 
@@ -188,7 +190,8 @@ export function pgStatusQueries(role: string | null): readonly string[] {
     'isPaused', case when reads then pg_is_wal_replay_paused() else false end,
     'standbys', array(select jsonb_build_object('node', application_name,
       'streams', state = 'streaming', 'isAwaited', sync_state in ('sync', 'quorum'),
-      'position', least(sent_lsn, flush_lsn) - '0/0')
+      'position', least(sent_lsn, flush_lsn) - '0/0',
+      'slot', (select min(slot_name::text) from pg_replication_slots where active_pid = pid))
       from pg_stat_replication where flush_lsn is not null),
     'waits', exists(select ${syncWaits}),
     'waitsSince', (select min(query_start) ${syncWaits} and query_start < now() - interval '1s'),
