@@ -23,6 +23,8 @@ export interface ReachRuntime {
   isUnreachableNow: boolean;
   /** When `isUnreachableNow` last became false. Undefined while it is true, or if it never was. */
   endedMs?: number | undefined;
+  /** When the last outage for the clients began. A brief recovery does not end an outage. */
+  cutMs?: number;
   /**
    * True if clients cannot reach this node specifically because a network interface has failed, as
    * opposed to unanswered pings, for example.

@@ -154,6 +154,7 @@ function applyObservation(engine: Engine, reach: ReachRuntime, seen: Observation
   if (isInterfaceDown && !reach.isInterfaceDown) countInterfaceFailure(engine, reach);
   if (!isInterfaceDown && reach.isInterfaceDown) reach.backMs = nowMs;
   reach.isInterfaceDown = isInterfaceDown;
+  if (isUnreachable && (reach.sinceMs === null || hasRecovered(engine, reach))) reach.cutMs = nowMs;
   if (isUnreachable) reach.endedMs = undefined;
   else if (reach.isUnreachableNow) reach.endedMs = nowMs;
   reach.isUnreachableNow = isUnreachable;
@@ -181,6 +182,14 @@ function holdDownMs({config}: Engine, {losses}: ReachRuntime): number {
   if (losses === 0) return 0;
   const shortestMs = beatsToRise * config.timing.beatMs;
   return backoff(shortestMs, losses - 1, Math.max(config.timing.holdDownMsMax, shortestMs));
+}
+
+/**
+ * True if clients have been able to reach this node for as long as the shortest hold-down time.
+ * After repeated failures the node is distrusted for longer, but its clients are being served.
+ */
+export function hasRecovered({nowMs, config}: Engine, {endedMs}: ReachRuntime): boolean {
+  return endedMs !== undefined && nowMs - endedMs >= beatsToRise * config.timing.beatMs;
 }
 
 /**

@@ -13,6 +13,7 @@ import {doubleText} from '../../config/service/claims.ts';
 import {rivalriesOf} from '../../config/service/rivals.ts';
 import type {ServiceRuntime} from '../../state/service.ts';
 import type {Engine} from '../../state/state.ts';
+import {hasRecovered} from '../placement/client-reach.ts';
 import {isUpState} from '../placement/relations.ts';
 import {hasStandbyResourceUp} from '../service/removed.ts';
 import {successorsOf} from './inventory-view.ts';
@@ -81,9 +82,16 @@ export function addSharedResourceAlarm(
  * cannot move to another node, the alarm says why. If a move is scheduled, the alarm does not say
  * so, because other nodes show a copy of its text, which would be wrong if the move were cancelled.
  */
-export function reachAlarm({node}: Engine, {state, reach, config}: ServiceRuntime): Alarm | null {
+export function reachAlarm(engine: Engine, {state, reach, config}: ServiceRuntime): Alarm | null {
   if (reach.reported !== 'unreachable' || !isUpState(state)) return null;
+  const {node} = engine;
   const {name} = config;
+  if (hasRecovered(engine, reach)) {
+    const text =
+      `clients can reach ${name} on ${node} again, but its network link has failed ` +
+      `repeatedly (${reach.detail}). Check the cable and the switch port`;
+    return {...alarmOf('CLIENTS_CUT_OFF', text, ['ha hb']), severity: 'warning', service: name};
+  }
   const held = reach.dueMs === null ? reach.waiting : null;
   const text = `clients can not reach ${name} on ${node}: ${held?.detail ?? reach.detail}`;
   return {...alarmOf('CLIENTS_CUT_OFF', text, [`ha explain ${name}`, 'ha hb']), service: name};

@@ -111,11 +111,16 @@ function logAlarm(
     isResourceFault &&
     about !== null && {severity, ...failingOf(engine, about)};
   // This alarm outlasts the fault, because a recovered interface is not trusted at once.
-  const isHeldDown = !raised && code === 'CLIENTS_CUT_OFF' && about?.reach.endedMs !== undefined;
-  const endDetails = isHeldDown && {endedAgoMs: Math.round(engine.nowMs - about.reach.endedMs)};
+  const reach = code === 'CLIENTS_CUT_OFF' ? about?.reach : undefined;
+  const isCut = raised && severity !== 'warning';
+  const endedMs = isCut ? undefined : reach?.endedMs;
+  const endDetails = endedMs !== undefined && {
+    ...(raised && {severity}),
+    endedAgoMs: Math.round(engine.nowMs - endedMs),
+  };
   // It is raised only at the next heartbeat after the fault was seen.
-  const cutMs = raised && code === 'CLIENTS_CUT_OFF' ? (about?.reach.sinceMs ?? null) : null;
-  const cutDetails = cutMs !== null && {failingMs: Math.round(engine.nowMs - cutMs)};
+  const cutMs = isCut ? reach?.cutMs : undefined;
+  const cutDetails = cutMs !== undefined && {failingMs: Math.round(engine.nowMs - cutMs)};
   const data = {code, raised, ...outageDetails, ...faultDetails, ...cutDetails, ...endDetails};
   record(engine, {kind: 'alarm', service: name ?? null, cause: why, data});
   const level = severity === 'critical' ? 'alarm' : 'warning';
