@@ -63,6 +63,7 @@ export const wanted = {
   'crmsh': 'the other one',
   'postgresql': 'a database under its agent, and in the recipes',
   'pgbackrest': 'its backup, in a recipe',
+  'pgbouncer': 'the pooler that is paused in a switchover',
   'mariadb-server': 'a database of the recipes',
   'bc': 'its agent compares positions with it',
   'resource-agents-paf': 'pgsqlms, another agent for PostgreSQL',

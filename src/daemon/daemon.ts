@@ -306,6 +306,7 @@ export class Daemon {
       runCommand: (effect) => this.#services.runCommand(effect),
       adopt: (effect) => this.#services.adopt(effect),
       expectStart: this.#services.expectStart,
+      poolers: this.#services.poolers,
       tryTransfers: (asked) => this.#copies.tryTransfers(asked),
       give,
       drain: () => this.#loop.drain(this.#release),

@@ -35,6 +35,7 @@ import {urlCode} from './url/lazy.ts';
 import type {HostFacts} from '../config/host-facts.ts';
 import type {Tried} from './app/postgresql/config/carried.ts';
 import type {HandedBack} from '../base/common/hand-back.ts';
+import type {PauseResult} from '../base/common/pause.ts';
 import type {AgentNews} from '../base/common/agent-news.ts';
 
 export interface DriverRegistry extends ReplicaFencing {
@@ -61,6 +62,9 @@ export interface DriverRegistry extends ReplicaFencing {
   readonly tryFiles: (service: ServiceConfig, facts: HostFacts) => Promise<readonly Tried[]>;
   /** Gives each database the files of the configuration in force. */
   readonly useFiles: (service: ServiceConfig) => void;
+  /** Pauses the connection poolers of each database, until `releasePoolers` is called. */
+  readonly pausePoolers: (service: ServiceConfig) => Promise<PauseResult>;
+  readonly releasePoolers: (service: ServiceConfig) => void;
   /** Gives the processes of a resource to the one that has adopted it. */
   readonly pass: (from: Subject, to: Subject) => Promise<void>;
   /** Closes the connections that drivers keep, such as those to storage arrays. */
@@ -195,6 +199,14 @@ function registryOf(
       ),
     useFiles: (service) =>
       databasesOf(service).forEach((one) => driverOf(one).useFiles(one, service)),
+    async pausePoolers(service) {
+      const asked = databasesOf(service).map((one) => driverOf(one).pausePoolers(one, service));
+      const ends = await Promise.all(asked);
+      const obstacle = ends.flatMap((end) => end.obstacle ?? []).join('; ') || null;
+      return {obstacle, warnings: ends.flatMap(({warnings}) => warnings)};
+    },
+    releasePoolers: (service) =>
+      databasesOf(service).forEach((one) => driverOf(one).releasePoolers(one, service)),
     copierOf: (copy) => driverOf(copy),
     runCopy: (copy, ...order) =>
       (driverOf(copy) as {run: DriverRegistry['runCopy']}).run(copy, ...order),

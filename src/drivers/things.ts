@@ -192,6 +192,7 @@ const rows: {readonly [Type in ResourceConfig['type']]: Row<ResourceOf<Type>>} =
       'synchronousStrict',
       'physicalSlots',
       'fetchCommand',
+      'poolers',
     ],
   },
   'task': nothing,

@@ -63,6 +63,8 @@ interface ProgramTraits<Config> {
   readonly namesProcesses?: true;
   /** Set if other resources can run inside of it. */
   readonly encloses?: true;
+  /** How long the pause of its connection poolers may take. Undefined if it has none. */
+  pauseMs?(resource: Config): number | undefined;
   /** The ports at which clients of a share are held back during a start or stop. */
   sharePorts?(resource: Config): readonly number[];
 }
@@ -260,6 +262,7 @@ const traits: {readonly [Type in ResourceConfig['type']]?: Traits<ResourceOf<Typ
     endsWithDaemon: true,
     keepsCopy: ({part}) => part === 'primary',
     isFencedByPromotion: true,
+    pauseMs: ({poolers}) => poolers?.timeoutMs,
     staysOnSite: ({staysOnSite}) => staysOnSite === true,
     isStrict: ({synchronousStrict}) => synchronousStrict === true,
   },

@@ -122,6 +122,7 @@ function emptyEngine(options: EngineOptions): Engine {
     moves: [],
     drains: [],
     preparing: [],
+    pauses: [],
     facts: options.facts.node,
     storedFacts: new Map(options.facts.services),
     standing: createStanding(options.facts.node.orders),

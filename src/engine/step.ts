@@ -82,6 +82,7 @@ import {onDiskState} from './turn/disk-state.ts';
 import {saveTrustIfDue} from './media/saved-trust.ts';
 import {onConfigChangeInput, advanceConfigChange} from './change/change.ts';
 import {beginFailbacks} from './commands/failback.ts';
+import {onPoolersPaused, releasePauses} from './commands/pause-poolers.ts';
 import {tendPlannedMoves} from './commands/planned-moves.ts';
 import {checkInvariants} from '../ownership/invariants.ts';
 import {doubtRecordsIfLeaseLost} from './proof/adopt-records.ts';
@@ -135,8 +136,7 @@ function dispatchInput(engine: Engine, input: Input): void {
     case 'drained':
       return onDrained(engine);
     case 'command':
-      if (isRecoveringFromStall(engine)) return deferCommand(engine, input);
-      return onCommand(engine, input.command, input);
+      return onCommandInput(engine, input);
     case 'record-requested':
     case 'plan-progress':
     case 'plan-result':
@@ -151,7 +151,8 @@ function dispatchInput(engine: Engine, input: Input): void {
       return onCommandResult(engine, input);
     case 'transfers':
     case 'copied':
-      return input.type === 'copied' ? onCopied(engine, input) : onTransfers(engine, input);
+    case 'poolers-paused':
+      return onMoveReport(engine, input);
     case 'peer-checks':
       return onPeerChecks(engine, input);
     case 'leftover':
@@ -189,6 +190,21 @@ function dispatchInput(engine: Engine, input: Input): void {
     default:
       return unreachable(input);
   }
+}
+
+function onCommandInput(engine: Engine, input: Extract<Input, {readonly type: 'command'}>): void {
+  if (isRecoveringFromStall(engine)) deferCommand(engine, input);
+  else onCommand(engine, input.command, input);
+}
+
+/** Handles a report about the work that comes just before or after the stop of a switchover. */
+function onMoveReport(
+  engine: Engine,
+  input: Extract<Input, {readonly type: 'transfers' | 'copied' | 'poolers-paused'}>,
+): void {
+  if (input.type === 'transfers') onTransfers(engine, input);
+  else if (input.type === 'copied') onCopied(engine, input);
+  else onPoolersPaused(engine, input);
 }
 
 /** Handles a report about a running start or stop. */
@@ -302,6 +318,7 @@ function decideAndSend(engine: Engine): readonly ServiceRuntime[] {
   const reviewed = reviewDirty(engine, evidence);
   if (!isRecoveringFromStall(engine)) processOrders(engine);
   continueMoves(engine);
+  releasePauses(engine);
   if (engine.config.fences.length > 0) driveFencing(engine, () => new TurnEvidence(engine));
   if (beat) {
     dropRemovedServices(engine);

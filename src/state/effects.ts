@@ -96,6 +96,10 @@ export type Effect =
       readonly service: ServiceName;
       readonly nodes: readonly NodeName[];
     }
+  /** Pauses the service's connection poolers. The result is the input `poolers-paused`. */
+  | {readonly type: 'pause-poolers'; readonly service: ServiceName; readonly untilMs: number}
+  /** Lets the poolers be resumed as soon as no start or stop is in progress. There is no result. */
+  | {readonly type: 'release-poolers'; readonly service: ServiceName}
   /** Tells the resources that a start is likely. There is no result. */
   | ({readonly type: 'expect-start'; readonly service: ServiceName} & Expectation)
   /** Asks the resources whether they could start. The result is the input `ready-result`. */

@@ -18,6 +18,7 @@
 
 import type {ArbiterAnswer} from '../arbitration/arbiter.ts';
 import type {WatchdogReport} from '../arbitration/watchdog.ts';
+import type {PauseResult} from '../base/common/pause.ts';
 import type {ClusterConfig} from '../config/types.ts';
 import type {
   FenceReport,
@@ -107,6 +108,13 @@ type News =
     }
   /** A scheduled transfer has brought a replica up to date. */
   | ({readonly type: 'copied'} & Copied)
+  /** The response to the effect `pause-poolers` that had this `untilMs`. */
+  | {
+      readonly type: 'poolers-paused';
+      readonly service: ServiceName;
+      readonly untilMs: number;
+      readonly result: PauseResult;
+    }
   /** A response to `try-transfers`. It reports progress, and the final one has `faults`. */
   | ({readonly type: 'transfers'; readonly service: ServiceName} & Transfers)
   /**

@@ -8,6 +8,7 @@
  * node writes its heartbeats. The guard is the process that enforces the node's lease.
  */
 
+import type {PauseResult} from '../base/common/pause.ts';
 import type {Alarm} from '../base/common/problem-codes.ts';
 import type {Contests} from '../config/service/rivals.ts';
 import type {ClusterConfig} from '../config/types.ts';
@@ -289,6 +290,8 @@ export interface Engine {
    * not wait.
    */
   preparing: readonly Preparation[] | null;
+  /** The services whose poolers a planned operation needs paused (commands/pause-poolers.ts). */
+  pauses: readonly Pause[];
   /** The saved state of the node. Only ownership/epoch.ts changes this field. */
   readonly facts: NodeFacts;
   /** The cluster-wide directives, such as freezes and drains, that all nodes store. */
@@ -451,7 +454,15 @@ export interface Drain {
   awaitsArrivalUntilMs: number;
 }
 
-/** A switchover, drain or shutdown that has not stopped anything yet (commands/prepare-move.ts). */
+/** A request to pause the poolers of a service. `result` is null until the driver has answered. */
+interface Pause {
+  readonly service: ServiceName;
+  /** When the command stops waiting for the result. This also identifies the request. */
+  readonly untilMs: number;
+  readonly result: PauseResult | null;
+}
+
+/** A planned operation that has not stopped anything yet (commands/prepare-move.ts). */
 export interface Preparation {
   /**
    * The id of the waiting command. Null if no client waits on this node, in which case a `switch`
@@ -460,7 +471,11 @@ export interface Preparation {
   readonly id: number | null;
   readonly actor: string;
   readonly command:
-    (Command & {readonly verb: 'switch' | 'shutdown'}) | (Accepting & {readonly verb: 'drain'});
+    | (Command & {readonly verb: 'switch' | 'shutdown'})
+    | (Command & {readonly verb: 'restart'})
+    | (Accepting & {readonly verb: 'drain'});
+  /** The services whose poolers are being paused. Absent during the wait for readiness. */
+  readonly pausing?: readonly ServiceName[];
   readonly sinceMs: number;
   /** What the preparation is waiting for. `changedMs` is when that last changed. */
   waiting: string;

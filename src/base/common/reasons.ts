@@ -222,6 +222,7 @@ export const reasons = {
   'outcome-unknown': 'an action ended without a clear result',
   'move-waits': 'a planned move waits until the other node is ready',
   'move-refused': 'a planned move was refused, and has stopped nothing',
+  'pause-failed': 'a connection pooler could not be paused before a planned stop',
   'shutdown': 'this daemon was asked to shut down',
   'waiting-for-probe': "the service's checks have not given a clear result yet",
   'left-running': 'a start or stop begun by the previous daemon might still be running',

@@ -8,6 +8,7 @@ import {noMediumNotes} from '../../config/check/no-medium.ts';
 import {strictModeNotes} from '../../config/check/strict-mode.ts';
 import type {Inequality} from '../../config/times/inequalities.ts';
 import type {Finding} from '../../config/findings/place.ts';
+import type {ClusterConfig} from '../../config/types.ts';
 import type {Timeline} from '../../config/times/timeline.ts';
 import {checkGuard, type Guarded, type GuardQuestion} from '../../operator/forecast/guard-check.ts';
 import {asKnown} from '../../operator/forecast/guard-known.ts';
@@ -59,7 +60,8 @@ export async function check(invocation: Invocation): Promise<number> {
   const ofParents = config === null ? [] : await parentsNotes(config, paths.state);
   const advisers = [hungFindings, noMediumNotes, strictModeNotes];
   const advice = config === null ? [] : advisers.flatMap((findingsOf) => findingsOf(config));
-  const findings = [...loaded.findings.map(withImport), ...ofGuard, ...ofParents, ...advice];
+  const ofHost = [...ofGuard, ...ofParents, ...(await ofPoolers(config, node))];
+  const findings = [...loaded.findings.map(withImport), ...ofHost, ...advice];
   const all = flags['all'] === true;
   const differences = view?.differences ?? {};
   const hostIds = config === null ? [] : await poolFaults(config, node, view);
@@ -102,6 +104,16 @@ export async function check(invocation: Invocation): Promise<number> {
     ]);
   }
   return valid ? exitCodes.done : exitCodes.configuration;
+}
+
+/** Logs in to the poolers of this node's services. The client library is loaded only for that. */
+async function ofPoolers(config: ClusterConfig | null, node: NodeName): Promise<Finding[]> {
+  const pooled = (config?.services ?? []).filter(
+    ({nodes, resources}) => nodes.includes(node) && resources.some((one) => 'poolers' in one),
+  );
+  if (pooled.length === 0) return [];
+  const {poolerFindings} = await import('../../drivers/app/postgresql/poolers/check.ts');
+  return (await Promise.all(pooled.map(poolerFindings))).flat();
 }
 
 /** If there is no configuration, but one of OpenHA or OpenSVC, the hint is to import that. */

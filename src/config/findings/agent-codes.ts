@@ -131,6 +131,11 @@ export const agentCodes = {
       'or lets DRBD promote a node by itself. Both nodes could then write at once.',
     remedy: 'Remove this setting from drbd.conf on both nodes, then type "drbdadm adjust all".',
   },
+  HA_CONF_POOLER: {
+    severity: 'warning',
+    sentence: 'This node cannot pause a PgBouncer that is listed in "poolers".',
+    remedy: 'Start the pooler, or correct the user, password or database that the finding names.',
+  },
   HA_CONF_DATABASE: {
     severity: 'warning',
     sentence: 'A PostgreSQL setting or file on this host endangers the service or its data.',

@@ -64,6 +64,7 @@ export interface EffectPorts {
   adopt(effect: Extract<Effect, {readonly type: 'adopt'}>): void;
   expectStart(effect: Extract<Effect, {readonly type: 'expect-start'}>): void;
   tryTransfers(effect: Extract<Effect, {readonly type: 'try-transfers'}>): void;
+  poolers(effect: Extract<Effect, {readonly type: `${string}-poolers`}>): void;
   runCommand(effect: RunCommand): void;
   useConfig(digest: string): void;
   give(input: Input): void;
@@ -121,6 +122,9 @@ function carryOut(effect: OutwardEffect, ports: EffectPorts): void {
       return ports.runCommand(effect);
     case 'try-transfers':
       return ports.tryTransfers(effect);
+    case 'pause-poolers':
+    case 'release-poolers':
+      return ports.poolers(effect);
     case 'run-plan':
       return runPlan(effect.plan, ports);
     case 'abort-plan':
@@ -134,13 +138,10 @@ function carryOut(effect: OutwardEffect, ports: EffectPorts): void {
     case 'guard':
       return ports.guard.order(effect.order);
     case 'fence':
-      return ports.fencer.begin(effect);
     case 'fence-word':
-      return ports.fencer.hear(effect);
     case 'switch-on':
-      return ports.fencer.switchOn(effect.node, effect.level);
     case 'look-power':
-      return ports.fencer.look(effect.node, effect.attempt, effect.level);
+      return callFencer(effect, ports);
     case 'ask-arbiter':
       return ports.arbiter.ask(effect.id, effect.question);
     case 'drain':
@@ -162,6 +163,16 @@ function carryOut(effect: OutwardEffect, ports: EffectPorts): void {
     default:
       unreachable(effect);
   }
+}
+
+function callFencer(
+  effect: Extract<Effect, {readonly type: 'fence' | 'fence-word' | 'switch-on' | 'look-power'}>,
+  {fencer}: EffectPorts,
+): void {
+  if (effect.type === 'fence') fencer.begin(effect);
+  else if (effect.type === 'fence-word') fencer.hear(effect);
+  else if (effect.type === 'switch-on') fencer.switchOn(effect.node, effect.level);
+  else fencer.look(effect.node, effect.attempt, effect.level);
 }
 
 function tendWatchdog(
@@ -230,6 +241,8 @@ function drop(effect: OutwardEffect, error: HaError, ports: EffectPorts): void {
     case 'check-ready':
     case 'run-command':
     case 'try-transfers':
+    case 'pause-poolers':
+    case 'release-poolers':
     case 'drain':
     case 'notice':
     case 'progress':
@@ -295,6 +308,8 @@ function failEffect(effect: OutwardEffect, why: string, ports: EffectPorts): voi
     case 'open-beside':
     case 'confirm-saved': // The peers merely stay bound by their promise.
     case 'run-command': // The engine's wait for its result has a limit.
+    case 'pause-poolers': // So has this wait.
+    case 'release-poolers': // The driver limits the length of a pause.
     case 'use-config':
     case 'write-slot':
     case 'read-slots':

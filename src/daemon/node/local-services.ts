@@ -61,6 +61,7 @@ export interface LocalServices {
   runCommand(effect: Extract<Effect, {readonly type: 'run-command'}>): void;
   adopt(effect: Extract<Effect, {readonly type: 'adopt'}>): void;
   readonly expectStart: (effect: Extract<Effect, {readonly type: 'expect-start'}>) => void;
+  readonly poolers: (effect: Extract<Effect, {readonly type: `${string}-poolers`}>) => void;
   /**
    * Probes the first resource of a start plan early, while the decision to start is still being
    * written to disk. The probe and the write overlap, which makes the start faster.
@@ -128,6 +129,7 @@ export function createLocalServices(ports: LocalServicesPorts): LocalServices {
     },
     adopt: (effect) => apart('adopting processes', () => passOn(effect, {registry, known})),
     expectStart: (effect) => expect(registry, known.get(effect.service), effect),
+    poolers: poolerEffects({registry, known}, give),
     lookAhead(plan) {
       const service = known.get(plan.service);
       if (service) apart('a check before a start', () => runner.lookAhead(plan, service));
@@ -156,6 +158,22 @@ function asStarted(registry: DriverRegistry, known: KnownServices): DriverRegist
     ...registry,
     processesOf: (service) => registry.processesOf(known.asStarted(service)),
     hearAgent: (service, news) => registry.hearAgent(known.asStarted(service), news),
+  };
+}
+
+/** Passes the engine's requests to pause and release connection poolers on to the drivers. */
+function poolerEffects(
+  {registry, known}: Pick<LocalServices, 'registry' | 'known'>,
+  give: LocalServicesPorts['give'],
+): LocalServices['poolers'] {
+  return (effect) => {
+    const service = known.get(effect.service);
+    if (service === undefined) return;
+    if (effect.type === 'release-poolers') return registry.releasePoolers(known.asStarted(service));
+    apart('pausing the poolers', async () => {
+      const result = await registry.pausePoolers(known.asStarted(service));
+      give({...effect, type: 'poolers-paused', result});
+    });
   };
 }
 

@@ -20,6 +20,7 @@ import {exitCodes} from '../../base/common/exit-codes.ts';
 import type {ResourceId} from '../../base/common/ids.ts';
 import {answer, cause, reply} from '../../state/emit.ts';
 import {TurnEvidence} from '../../ownership/evidence.ts';
+import {beginPause, pauseObstacles} from './pause-poolers.ts';
 import {busy, redirect} from './refusals.ts';
 import {sendEvent} from '../service/machine.ts';
 import {trackCommand} from '../service/commands-in-progress.ts';
@@ -96,11 +97,14 @@ function commandToAllowStart(
   return facts.drained === null ? null : `ha undrain ${node}`;
 }
 
-/** Handles `ha restart`, which stops the service and then starts it again on this node. */
+/**
+ * Handles `ha restart`, which stops the service and then starts it again on this node. If the
+ * service has poolers, this is called a second time, with `isPaused`, once they have been paused.
+ */
 export function onRestart(
   engine: Engine,
   service: ServiceRuntime,
-  {force}: PartCommand,
+  {force, isPaused}: PartCommand & {readonly isPaused?: true},
   asked: CommandSender,
 ): void {
   if (service.state !== 'STARTED') {
@@ -112,6 +116,14 @@ export function onRestart(
   if (obstacle !== null) {
     reply(engine, asked.id, obstacle);
     return;
+  }
+  const {name} = service.config;
+  const command = {verb: 'restart', service: name, force: force === true} as const;
+  if (isPaused !== true && beginPause(engine, {...asked, command})) return;
+  const [blocked] = command.force ? [] : pauseObstacles(engine, service);
+  if (blocked !== undefined) {
+    const text = `${name} was not restarted: ${blocked}. To restart it anyway, add --force`;
+    return reply(engine, asked.id, answer(exitCodes.unsafe, text));
   }
   const why = cause('operator-order', `restart by ${asked.actor}`);
   service.pendingStart.give('restart');

@@ -14,6 +14,7 @@ import {cause, notice, persistChanged, record} from '../../state/emit.ts';
 import type {ServiceRuntime} from '../../state/service.ts';
 import {markDirty, type Engine} from '../../state/state.ts';
 import type {Command} from '../../state/commands.ts';
+import {pauseObstacles} from './pause-poolers.ts';
 import {beginMovePreparation} from './prepare-move.ts';
 
 const actor = 'understudy';
@@ -60,9 +61,10 @@ export function failBack(engine: Engine, command: Command & {readonly verb: 'swi
   if (dueTarget(engine, service) !== to) return;
   // `chooseTarget` returns the node's index if it accepts the move, and otherwise the refusal.
   const target = chooseTarget(engine, service, to, 'ready');
-  if (typeof target !== 'number') {
-    noteFailback(service, target.text);
-    return notice(engine, 'warning', service, cause('move-refused', target.text));
+  const [refusal] = typeof target === 'number' ? pauseObstacles(engine, service) : [target.text];
+  if (refusal !== undefined) {
+    noteFailback(service, refusal);
+    return notice(engine, 'warning', service, cause('move-refused', refusal));
   }
   // `candidate.sinceMs` is since when the target has been ready without interruption.
   const readyMs = Math.round(engine.nowMs - failback.candidate!.sinceMs);

@@ -18,6 +18,8 @@ import {answer, cause, notice, reply} from '../../state/emit.ts';
 import type {ServiceRuntime} from '../../state/service.ts';
 import {markDirty, type Engine} from '../../state/state.ts';
 import type {CommandSender, Command} from '../../state/commands.ts';
+import {onRestart} from './command-start.ts';
+import {beginPause} from './pause-poolers.ts';
 import {drainServices} from './drain.ts';
 import {failBack} from './failback.ts';
 import {beginLeave} from './leave.ts';
@@ -34,6 +36,7 @@ import {busy, refuseIfNeeded, redirect} from './refusals.ts';
 import {moveInstance, whyDependentNeedsInstance} from '../clones/retire.ts';
 
 type Switch = Command & {readonly verb: 'switch'};
+type Restart = Command & {readonly verb: 'restart'};
 type Shutdown = Command & {readonly verb: 'shutdown'};
 
 /** Handles `ha switch`. With `--force`, it does not wait for a readiness check. */
@@ -51,8 +54,9 @@ export function onSwitch(
     markDirty(engine, service);
   }
   const waits = command.force !== true && isWorthWaiting(engine, service, command);
-  if (!waits || !beginMovePreparation(engine, {...asked, command}))
-    switchNow(engine, service, command, asked);
+  const move = {...asked, command};
+  if ((waits && beginMovePreparation(engine, move)) || beginPause(engine, move)) return;
+  switchNow(engine, service, command, asked);
 }
 
 /**
@@ -158,23 +162,26 @@ function shutDownNow(engine: Engine, command: Shutdown, asked: CommandSender): v
 /** Carries out the planned moves whose wait is over. Called once per turn. */
 export function tendPlannedMoves(engine: Engine): void {
   if (engine.preparing === null || engine.preparing.length === 0) return;
-  for (const {id, actor, command} of endedPreparations(engine)) {
+  for (const {id, actor, command, pausing} of endedPreparations(engine)) {
+    if (pausing === undefined && beginPause(engine, {id, actor, command})) continue;
     const before = engine.out.length;
     if (command.verb === 'drain') drainServices(engine, {id, actor}, command);
     else if (command.verb === 'shutdown') shutDownNow(engine, command, {id: id!, actor});
     // A switchover without a request id is an automatic failback.
-    else if (id !== null) resumeSwitch(engine, command, {id, actor});
-    else failBack(engine, command);
+    else if (id === null && command.verb === 'switch') failBack(engine, command);
+    else resumeCommand(engine, command, {id: id!, actor});
     logRefusal(engine, before);
   }
   updateReadinessRequests(engine);
 }
 
-/** Carries out a switchover after its wait, unless the service was removed in the meantime. */
-function resumeSwitch(engine: Engine, command: Switch, asked: CommandSender): void {
+/** Carries out a switchover or restart after its wait, unless the service has been removed. */
+function resumeCommand(engine: Engine, command: Switch | Restart, asked: CommandSender): void {
   const service = engine.byName.get(command.service);
-  if (service !== undefined) return switchNow(engine, service, command, asked);
-  reply(engine, asked.id, answer(exitCodes.noSuch, `no service is called ${command.service} now`));
+  const missing = answer(exitCodes.noSuch, `no service is called ${command.service} now`);
+  if (service === undefined) reply(engine, asked.id, missing);
+  else if (command.verb === 'switch') switchNow(engine, service, command, asked);
+  else onRestart(engine, service, {...command, isPaused: true}, asked);
 }
 
 /**

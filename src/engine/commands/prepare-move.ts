@@ -11,6 +11,7 @@
  */
 
 import {exitCodes} from '../../base/common/exit-codes.ts';
+import type {Accepting} from '../../base/common/readiness.ts';
 import type {NodeName} from '../../base/common/ids.ts';
 import {commitsNeedNode, noWritesText, strictNodesOf} from '../../config/times/strict-mode.ts';
 import {peerRunningService} from '../service/whereabouts.ts';
@@ -26,6 +27,7 @@ import type {Answer} from '../../state/commands.ts';
 import type {Input} from '../../state/inputs.ts';
 import {stayingOthers} from '../clones/instance-count.ts';
 import {isDataCopy} from '../../drivers/traits.ts';
+import {isPausing, pauseObstacles} from './pause-poolers.ts';
 
 /** The wait ends after this long without progress, and after `waitMsMax` in any case. */
 const stalledMsMax = 60_000;
@@ -111,7 +113,7 @@ export function updateReadinessRequests(engine: Engine): void {
 /** Returns the running services that the command would move off this node. */
 function servicesToMove(engine: Engine, {command}: Move): readonly ServiceRuntime[] {
   const runs = ({state}: ServiceRuntime): boolean => state === 'STARTED';
-  if (engine.leaving !== 'no') return [];
+  if (engine.leaving !== 'no' || command.verb === 'restart') return [];
   if (command.verb === 'drain') {
     return engine.facts.drained === null ? [] : engine.services.filter(runs);
   }
@@ -153,6 +155,7 @@ export function isReconnecting({nowMs, viewSinceMs, config}: Engine, peer: PeerR
 
 /** Returns true while the move should keep waiting, and reports its progress to the operator. */
 function keepsWaiting(engine: Engine, move: Preparation): boolean {
+  if (move.pausing !== undefined) return isPausing(engine, move);
   const {nowMs} = engine;
   let found: Wait | null = null;
   for (const service of servicesToMove(engine, move))
@@ -236,7 +239,10 @@ function whatMoveWaitsFor(engine: Engine, service: ServiceRuntime, move: Prepara
  * Returns a refusal if a shutdown would leave a service to nodes that are not known to be ready, or
  * would lose data. Otherwise returns null.
  */
-export function shutdownRefusal(engine: Engine, move: Move): Answer | null {
+export function shutdownRefusal(
+  engine: Engine,
+  move: Move & {readonly command: Accepting},
+): Answer | null {
   for (const service of servicesToMove(engine, move)) {
     const reasons = candidates(engine, service, move).map(({name: node}) =>
       unreadyText(engine, service, {node, worst: 'unknown', isLeaving: true}),
@@ -265,11 +271,12 @@ function writesStoppedByShutdown(engine: Engine): readonly string[] {
 }
 
 /**
- * Describes the data that a move to `to` would lose, for the service and for those that move with
- * it.
+ * Describes the data and the pooled connections that a move to `to` would lose, for the service and
+ * for those that move with it.
  */
 export function lossesOf(engine: Engine, service: ServiceRuntime, to: NodeName): readonly string[] {
-  return [service, ...companionsOf(engine, service)].flatMap((one) => lossOn(one, to));
+  const group = [service, ...companionsOf(engine, service)];
+  return group.flatMap((one) => [...lossOn(one, to), ...pauseObstacles(engine, one)]);
 }
 
 /**

@@ -71,8 +71,6 @@ export class SimShell {
         return this.#helperOf(effect.disk)?.read();
       case 'probe':
         return this.#probe(effect);
-      case 'expect-start':
-        return; // The network of the clients is not simulated.
       case 'check-ready':
         return this.#checkReady(effect);
       case 'run-command':
@@ -121,6 +119,10 @@ export class SimShell {
       case 'learn-address':
       case 'notice':
       case 'progress':
+      // The clients' network and their poolers are not simulated.
+      case 'expect-start':
+      case 'pause-poolers':
+      case 'release-poolers':
     }
   }
 
@@ -220,6 +222,8 @@ export class SimShell {
       case 'check-ready':
       case 'run-command':
       case 'try-transfers':
+      case 'pause-poolers':
+      case 'release-poolers':
       case 'drain':
       case 'adopt':
       case 'open-beside':

@@ -74,6 +74,7 @@ beforeEach(() => {
     expectStart: () => undefined,
     runCommand: () => undefined,
     tryTransfers: () => undefined,
+    poolers: () => undefined,
     useConfig: () => undefined,
     guard: {order: () => undefined},
     fencer: {

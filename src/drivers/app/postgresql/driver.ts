@@ -25,6 +25,8 @@ import {unqueryableStandbyStatus, localReplicaStatus, staysShutDown} from './dis
 import {unavailabilityOf, localPgStatus, trackUnresponsiveness} from './health.ts';
 import {checkNewClients, expectNotStopped} from './new-clients.ts';
 import {Memory} from './memory.ts';
+import {PoolerKeepers} from './poolers/keeper.ts';
+import type {PauseResult} from '../../../base/common/pause.ts';
 import {probePrimary} from './primary.ts';
 import {demote, promote, stopInstance} from './promote.ts';
 import {asPgFailure, Server, PgFailure} from './server.ts';
@@ -65,6 +67,9 @@ interface PostgresqlDriver extends DefinedDriver<PostgresqlResource> {
   tryFiles(texts: Carried | undefined, ...asked: ResourceAndService): Promise<Tried>;
   /** Installs the managed files of the active configuration, in the background. */
   useFiles(...asked: ResourceAndService): void;
+  /** Pauses the poolers before a planned stop (see poolers/keeper.ts). */
+  pausePoolers(...asked: ResourceAndService): Promise<PauseResult>;
+  releasePoolers(...asked: ResourceAndService): void;
   close(): void;
 }
 
@@ -74,6 +79,7 @@ const callLimitMs = {stored: 5_000, handBack: 100_000, files: 45_000};
 /** Creates the driver. Both resources of a database share one `Memory`. */
 export function createPostgresqlDriver(host: DriverHost): PostgresqlDriver {
   const memories = new Map<string, Memory>();
+  const poolers = new PoolerKeepers();
   const serverOf = (act: Act<PostgresqlResource>): Server => {
     const {resource, context} = act;
     const key = `${resource.user} ${resource.data}`;
@@ -91,7 +97,7 @@ export function createPostgresqlDriver(host: DriverHost): PostgresqlDriver {
         ? `${programs}/pg_ctl promote -D ${data}`
         : `${programs}/pg_ctl ${action} -D ${data}`,
     ],
-    probe: (act) => probePart(serverOf(act)),
+    probe: (act) => poolers.probe(serverOf(act), probePart),
     async ready(act) {
       if (act.resource.part === 'primary') return unmeasured('the check of the standby covers it');
       const server = serverOf(act);
@@ -100,16 +106,11 @@ export function createPostgresqlDriver(host: DriverHost): PostgresqlDriver {
       // The check itself has failed, so `bars` forbids the promotion of this instance.
       return {...(found.code === 'cancelled' ? unknown : refusal)(found.message), bars: true};
     },
-    async start(act) {
-      const server = serverOf(act);
-      const outcome = await runAction(server, partOf(act.resource).start);
-      const failure = outcome.kind === 'done' ? null : outcome.detail;
-      if (act.resource.part === 'instance') server.memory.failure = failure;
-      return outcome;
-    },
+    start: (act) => startPart(serverOf(act), poolers),
     stop: (act) => runAction(serverOf(act), partOf(act.resource).stop),
   });
   const close = (): void => {
+    poolers.close();
     for (const memory of memories.values()) memory.close();
   };
   const serverFor = (deadlineMs: number, ...[resource, service]: ResourceAndService): Server => {
@@ -120,6 +121,8 @@ export function createPostgresqlDriver(host: DriverHost): PostgresqlDriver {
   return {
     ...driver,
     close,
+    pausePoolers: (...asked) => poolers.pause(serverFor(callLimitMs.stored, ...asked)),
+    releasePoolers: (...asked) => poolers.of(serverFor(callLimitMs.stored, ...asked))?.release(),
     async stored(...asked) {
       const server = serverFor(callLimitMs.stored, ...asked);
       const told = await withOrigin(server, reportDataDirectory).catch(asPgFailure);
@@ -176,6 +179,17 @@ async function probePart(server: Server): Promise<ProbeOutcome> {
   if (seen instanceof PgFailure) return answer('unknown', seen.message, seen.code);
   const isUnused = seen.detail === foreignText && (await isUnusedServer(server).catch(asPgFailure));
   return isUnused === true ? answer('down', 'only the empty database of a package runs') : seen;
+}
+
+/** Starts either resource. After a promotion, the poolers are resumed in the background. */
+async function startPart(server: Server, poolers: PoolerKeepers): Promise<Untimed> {
+  const {resource, memory} = server;
+  const start = runAction(server, partOf(resource).start);
+  if (resource.part === 'primary') poolers.follow(server, start);
+  const outcome = await start;
+  if (resource.part === 'instance')
+    memory.failure = outcome.kind === 'done' ? null : outcome.detail;
+  return outcome;
 }
 
 /**

@@ -80,6 +80,8 @@ export class Memory {
    * shutdown would hang in this state, so it is skipped.
    */
   cannotCommit = false;
+  /** When the last checkpoint that was run ahead of a planned stop has ended. */
+  checkpointedMs = -Infinity;
   /**
    * The cached status of each primary, with the result of the change-detection query that preceded
    * it. The key is the node's name, or the empty string for the local server.

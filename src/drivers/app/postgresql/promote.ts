@@ -30,6 +30,8 @@ import {shortFiles} from './timelines.ts';
 
 /** The longest time for which the checkpoint before a shutdown may delay it. */
 const checkpointMs = 10_000;
+/** A checkpoint that is at most this old makes another one before the shutdown unnecessary. */
+const checkpointFreshMs = 1_000;
 /** The default size of a WAL segment, for when the server cannot be asked. */
 const usualSegmentBytes = 16 * 2 ** 20;
 /** A promotion that takes longer than this may be blocked by something. */
@@ -211,12 +213,22 @@ export async function demote(server: Server): Promise<string> {
   // Clients can keep working during this checkpoint, and it leaves little for the shutdown
   // checkpoint to write.
   const withinMs = Math.min(checkpointMs, server.remainingMs / 8);
-  if (!server.memory.cannotCommit) {
+  const isCheckpointed = performance.now() - server.memory.checkpointedMs < checkpointFreshMs;
+  if (!server.memory.cannotCommit && !isCheckpointed) {
     const end = await server.sql(here, ['checkpoint'], {withinMs}).catch(asPgFailure);
     if (end instanceof PgFailure && (await hasCrashedOnFullDisk(server, end)))
       server.memory.cannotCommit = true;
   }
   return stopInstance(server);
+}
+
+/** Runs the checkpoint of `demote` in advance, so that paused clients need not wait for it. */
+export async function checkpointAhead(server: Server): Promise<void> {
+  const ahead = server.forBackground(checkpointMs);
+  const here = await findPostmaster(ahead).catch(asPgFailure);
+  if (here === null || here instanceof PgFailure) return;
+  const end = await ahead.sql(here, ['checkpoint'], {withinMs: checkpointMs}).catch(asPgFailure);
+  if (!(end instanceof PgFailure)) server.memory.checkpointedMs = performance.now();
 }
 
 /**

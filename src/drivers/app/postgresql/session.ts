@@ -32,9 +32,10 @@ export interface Remote {
 /**
  * The kind of connection. A `replication` connection also accepts SQL, and counts against
  * `max_wal_senders` instead of `max_connections`. A `physical` one logs in exactly as a standby
- * does, and accepts no SQL. A `trial` is an ordinary one that is closed right after the login.
+ * does, and accepts no SQL. A `trial` is an ordinary one that is closed right after the login. A
+ * `pooler` connection goes to the admin console of a PgBouncer.
  */
-export type Kind = 'ordinary' | 'trial' | 'replication' | 'physical';
+export type Kind = 'ordinary' | 'trial' | 'replication' | 'physical' | 'pooler';
 
 const replicationOf = {
   ordinary: 'false',
@@ -119,15 +120,20 @@ export class Session {
       host: 'host' in place ? place.host : 'localhost',
       user: place.user,
       password: 'host' in place ? () => place.password() : noPassword,
-      database: ('path' in place && place.database) || 'postgres',
-      replication: replicationOf[how.kind],
+      // PgBouncer rejects a login that has the parameter `replication` or `options`.
+      ...(how.kind === 'pooler'
+        ? {database: 'pgbouncer'}
+        : {
+            database: ('path' in place && place.database) || 'postgres',
+            replication: replicationOf[how.kind],
+            options: options.join(' '),
+          }),
       ssl: how.hasTls && {
         rejectUnauthorized: false,
         ...(identity && {cert: identity, key: identity}),
       },
       sslnegotiation: 'postgres' as const,
       application_name: 'ha check',
-      options: options.join(' '),
       types: {getTypeParser: () => String},
     };
     this.#client = new pg.Client(config);
@@ -161,6 +167,13 @@ export class Session {
     return results.flatMap(({rows}) => rows.map((row) => `${row.join('|')}\n`)).join('');
   }
 
+  /** Runs a single command like `ask`, but returns each row's values by column name. */
+  async rows(command: string, signal: AbortSignal): Promise<Record<string, string | null>[]> {
+    this.#bytes = 0;
+    const answer = this.#client.query<Record<string, string | null>>(command);
+    return (await this.#awaitUnlessAborted(answer, signal)).rows;
+  }
+
   /**
    * Closes the session without waiting. It sends a Terminate message first, because the server
    * would otherwise log a complaint.
@@ -173,7 +186,8 @@ export class Session {
   async #logIn(signal: AbortSignal): Promise<Session> {
     try {
       await this.#awaitUnlessAborted(this.#client.connect(), signal);
-      if (this.kind !== 'physical' && this.kind !== 'trial') await this.ask(newerOptions, signal);
+      if (this.kind === 'ordinary' || this.kind === 'replication')
+        await this.ask(newerOptions, signal);
       return this;
     } catch (error) {
       this.#socket.destroy();

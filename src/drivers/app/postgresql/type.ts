@@ -13,6 +13,8 @@ import {
 import type {Carried} from './config/carried.ts';
 import {checkDatabases, unitsOf} from './config/check-host.ts';
 import {slotNameFault} from './config/slot-names.ts';
+import {noPoolerPassword, poolerKeys, withPoolerSettings} from './poolers/config/keys.ts';
+import type {PoolerSettings} from './poolers/config/keys.ts';
 
 const keys = {
   data: key.path('The data directory.', {required: '/var/lib/postgresql/15/main', scoped: true}),
@@ -93,6 +95,7 @@ const keys = {
           : mustBe('replication_user', 'a name such as ha_replica', text),
     },
   ),
+  ...poolerKeys,
 };
 
 type ReplicationKey = 'slot_limit' | 'await_other_site' | 'synchronous_strict' | 'physical_slots';
@@ -106,10 +109,12 @@ interface Layout {
 
 export type PostgresqlResource = Resource<
   'app.postgresql',
-  Omit<typeof keys, 'address' | ReplicationKey | `${keyof Carried}_file`>
+  Omit<typeof keys, 'address' | ReplicationKey | keyof typeof poolerKeys | `${keyof Carried}_file`>
 > &
   Layout & {
     readonly slotLimit: number;
+    /** The PgBouncer instances in front of the database. Absent if there are none. */
+    readonly poolers?: PoolerSettings;
     /** Set if the section names `configFile`. Otherwise an adopted server keeps its own file. */
     readonly isConfigFileSet?: true;
     /** The default location of an adopted server's pg_hba.conf, if not next to `configFile`. */
@@ -139,8 +144,10 @@ export const postgresqlKind: ResourceKind<PostgresqlResource> = defineType({
   holdsData: true,
   keys,
   read({address: _address, settingsFile, hbaFile, identFile, ...given}, reading) {
-    const {awaitOtherSite, synchronousStrict, physicalSlots, ...settings} = given;
     const {values, nodes, drpnodes = [], base, refuse} = reading;
+    const pooled = withPoolerSettings(given);
+    if (pooled === null) return refuse('poolers', noPoolerPassword);
+    const {awaitOtherSite, synchronousStrict, physicalSlots, ...settings} = pooled;
     const data = settings.data.replace(/\/+$/, '');
     // The path is restricted because pg_ctl passes it through a shell, and clones are made next to
     // it.
@@ -209,7 +216,7 @@ export const postgresqlKind: ResourceKind<PostgresqlResource> = defineType({
     // have.
     if (part === 'primary') return {};
     const scripts = [`${programs}/pg_ctl`, `${programs}/pg_waldump`];
-    const secrets = [passwordFile];
+    const secrets = [passwordFile, ...(resource.poolers ? [resource.poolers.passwordFile] : [])];
     const foreignConfigs = Object.values(carried);
     return {scripts, secrets, foreignConfigs, units: unitsOf(data), databases: [resource]};
   },
