@@ -11,7 +11,6 @@ import {fuzz} from './lib/fuzz.mjs';
 import {install} from './lib/install.mjs';
 import {lint} from './lib/lint.mjs';
 import {
-  benchPackages,
   documentPackages,
   installPackages,
   machinePackages,
@@ -76,7 +75,7 @@ const verbs = {
   'format': () => run(prettier),
   'docs': remakeDocs,
   'chaos': (args) => program('chaos', args),
-  'bench': (args) => program('bench', args, {...machinePackages, ...benchPackages}),
+  'bench': (args) => program('bench', args, machinePackages),
   'sim': async (args) => (await build()) || run(['bin/ha', 'simulate', ...args]),
   'sim:planted': (args) => run(['node', 'test/planted/main.ts', ...args]),
   fuzz,

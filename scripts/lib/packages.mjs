@@ -62,6 +62,8 @@ export const wanted = {
   'pcs': 'one of its shells',
   'crmsh': 'the other one',
   'postgresql': 'a database under its agent, and in the recipes',
+  'patroni': 'the cluster that an import takes over, and what the benchmark compares with',
+  'python3-etcd': 'its way to etcd',
   'pgbackrest': 'its backup, in a recipe',
   'pgbouncer': 'the pooler that is paused in a switchover',
   'mariadb-server': 'a database of the recipes',
@@ -109,12 +111,6 @@ export const providerPackages = {
   'azure-cli': 'that of Azure',
   'openssl': 'a certificate for its mock',
   'python3-openstackclient': 'that of OpenStack',
-};
-
-/** For `npm run bench` beside the others. */
-export const benchPackages = {
-  'patroni': 'what the type postgresql is compared with',
-  'python3-etcd': 'its way to etcd',
 };
 
 /** For `npm run test:packages` beside the others. */

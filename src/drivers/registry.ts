@@ -36,6 +36,7 @@ import type {HostFacts} from '../config/host-facts.ts';
 import type {Tried} from './app/postgresql/config/carried.ts';
 import type {HandedBack} from '../base/common/hand-back.ts';
 import type {PauseResult} from '../base/common/pause.ts';
+import type {HandoverState, HandoverStep} from '../base/common/handover.ts';
 import type {AgentNews} from '../base/common/agent-news.ts';
 
 export interface DriverRegistry extends ReplicaFencing {
@@ -58,6 +59,11 @@ export interface DriverRegistry extends ReplicaFencing {
   readonly storedData: (service: ServiceConfig, rid: string) => Promise<unknown>;
   /** Leaves the data of a stopped service to the system's own start. */
   readonly handBack: (service: ServiceConfig, isDry: boolean) => Promise<readonly HandedBack[]>;
+  /** Runs one step of the handover from Patroni. */
+  readonly handOver: (
+    service: ServiceConfig,
+    step: HandoverStep,
+  ) => Promise<readonly HandoverState[]>;
   /** Lets each database check the files that a change brings for it. */
   readonly tryFiles: (service: ServiceConfig, facts: HostFacts) => Promise<readonly Tried[]>;
   /** Gives each database the files of the configuration in force. */
@@ -189,6 +195,8 @@ function registryOf(
     },
     handBack: (service, isDry) =>
       Promise.all(databasesOf(service).map((one) => driverOf(one).handBack(isDry, one, service))),
+    handOver: (service, step) =>
+      Promise.all(databasesOf(service).map((one) => driverOf(one).handOver(step, one, service))),
     tryFiles: (service, {databases}) =>
       Promise.all(
         databasesOf(service).flatMap((one) =>

@@ -219,6 +219,11 @@ export interface ProbeOutcome {
    * next check follows at once.
    */
   readonly silent?: true;
+  /**
+   * True if another cluster manager still runs the resource, so that ha only watches it. The state
+   * is `unknown`, but that is no fault.
+   */
+  readonly watched?: true;
   /** True if a check that has timed out has spent its time in a queue of ours. */
   readonly waited?: true;
   /**

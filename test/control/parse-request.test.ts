@@ -67,6 +67,7 @@ describe('a request', () => {
     ['storage-ids', {...base, op: 'storage-ids', service: 'web'}],
     ['stored-data', {...base, op: 'stored-data', service: 'db', rid: 'app#1'}],
     ['hand-back', {...base, op: 'hand-back', service: 'db', dryRun: true}],
+    ['hand-over', {...base, op: 'hand-over', service: 'db', step: 'look'}],
     ['processes', {...base, op: 'processes', service: 'web'}],
     ['connections', {...base, op: 'connections'}],
     ['ssh-keys', {...base, op: 'ssh-keys'}],
@@ -140,8 +141,8 @@ describe('a request', () => {
         'fence-copy, outdate-copy, hint, drill, drill-notice, ' +
         'alert-notes, apply, apply-edits, config-history, config-diff, files-state, ' +
         'files-history, files-contents, files-step, patch, patch-record, reload, processes, ' +
-        'storage-ids, stored-data, hand-back, agent-news, connections, hardware, still-asked, ' +
-        'forget, hello, found "reboot"',
+        'storage-ids, stored-data, hand-back, hand-over, agent-news, connections, hardware, ' +
+        'still-asked, forget, hello, found "reboot"',
     ],
     ['an unknown field', {...base, op: 'view', x: 1}, 'request: "x" is not a known field'],
     [

@@ -45,6 +45,7 @@ const places: Readonly<Record<string, RegExp>> = {
   'ssh2': /^src\/base\/host\//,
   'aws4': /^src\/heartbeat\/io\/bucket\/dialects\.ts$/,
   'pg': /^src\/drivers\/app\/postgresql\/session\.ts$/,
+  'yaml': /^src\/tools\/import\/patroni\/yaml\.ts$/,
   'node:dgram': /^src\/heartbeat\/io\//,
   'node:child_process': /^src\/base\/(?:host|os)\//,
 };

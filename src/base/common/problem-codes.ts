@@ -124,6 +124,7 @@ const conditions = {
   START_FAILED: {severity: 'critical'},
   UNGUARDED: {severity: 'warning', ends: 'run'},
   UNPROTECTED: {severity: 'warning', level: 'UNPROTECTED'},
+  WATCHING: {severity: 'note', level: 'UNPROTECTED'},
 } as const satisfies Readonly<Record<string, Meaning>>;
 
 export type AlarmCode = keyof typeof alarms;

@@ -225,6 +225,7 @@ export const reasons = {
   'pause-failed': 'a connection pooler could not be paused before a planned stop',
   'shutdown': 'this daemon was asked to shut down',
   'waiting-for-probe': "the service's checks have not given a clear result yet",
+  'only-watching': 'another cluster manager still runs the service, so ha only watches it',
   'left-running': 'a start or stop begun by the previous daemon might still be running',
   'cleared': 'an operator cleared the failure',
   'failure-forgotten': 'the failure is older than failure_memory, so it was cleared automatically',

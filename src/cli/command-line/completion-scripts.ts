@@ -21,7 +21,7 @@ const actions: Readonly<Record<string, readonly string[]>> = {
   carp: ['watch'],
   web: ['token', 'certificate', 'openapi'],
   proxy: ['check', 'import'],
-  import: ['heartbeat', 'keepalived', 'opensvc', 'pacemaker'],
+  import: ['heartbeat', 'keepalived', 'opensvc', 'pacemaker', 'patroni'],
   config: [
     'create',
     'print',

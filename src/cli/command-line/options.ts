@@ -157,6 +157,10 @@ export const options = {
     takes: 'nothing',
     help: 'print the value that applies on this node, with references resolved',
   },
+  'handover': {
+    takes: 'nothing',
+    help: 'with patroni: stop Patroni on all nodes, and restart PostgreSQL under ha',
+  },
   'hand-back': {
     takes: 'nothing',
     help: "with remove: leave the data of PostgreSQL to the system's own start",

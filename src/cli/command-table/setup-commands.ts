@@ -104,7 +104,7 @@ export const setupCommands: readonly CommandSpec[] = [
     summary: 'convert the configuration of another cluster manager',
     operands: ['KIND', 'PATH'],
     needed: 1,
-    options: [...base, 'dry-run', 'nodes'],
+    options: [...base, 'dry-run', 'nodes', 'handover', 'yes'],
     examples: [
       [
         'ha import opensvc --dry-run',
@@ -116,6 +116,8 @@ export const setupCommands: readonly CommandSpec[] = [
       ],
       ['ha import openha', 'convert the files of OpenHA'],
       ['ha import keepalived --nodes node1,node2', 'convert /etc/keepalived/keepalived.conf'],
+      ['ha import patroni', 'convert the configuration of the running Patroni cluster'],
+      ['ha import patroni --handover', 'take the database over from Patroni, with one restart'],
     ],
     load: async () => (await import('../../tools/import/command/import.ts')).importFrom,
   },

@@ -9,6 +9,8 @@ import {alarmOf} from '../../base/common/problem-codes.ts';
 import type {ClusterConfig} from '../../config/types.ts';
 import {apart} from '../../base/host/faults.ts';
 import {programUrl} from '../../base/host/start-helper.ts';
+import {localFiles} from '../../base/host/local-files.ts';
+import {belongsToPatroni} from '../../drivers/app/postgresql/config/origin.ts';
 import type {AlarmView} from '../../engine/index.ts';
 import type {Caller} from '../../operator/control/io/caller.ts';
 import {Errands} from '../../operator/control/io/errands.ts';
@@ -43,6 +45,8 @@ export class WebProcess {
   /** The port with the previous settings. It answers until its successor does. */
   #former: Gate | null = null;
   #settings = '';
+  /** The data directory of the service for which Patroni's health checks are answered. */
+  #patronisData: string | null = null;
   #isOpen = false;
   #fault: {readonly why: string; readonly sinceMs: number} | null = null;
 
@@ -52,9 +56,11 @@ export class WebProcess {
     this.#errands = new Errands({script, stayMs, say: ports.say});
   }
 
-  apply({web, name: cluster}: ClusterConfig): void {
+  apply({web, name: cluster, services}: ClusterConfig): void {
     const {node, options, call, say} = this.#ports;
     const own = web!.get(node)!;
+    const resources = services.find(({name}) => name === own.patroni)?.resources;
+    this.#patronisData = resources?.find((one) => one.type === 'app.postgresql')?.data ?? null;
     // A section that has only moved in its file needs no new process.
     const settings = JSON.stringify([cluster, {...own, place: null}]);
     if (settings === this.#settings) return;
@@ -71,6 +77,8 @@ export class WebProcess {
       say,
       perform: (command) => this.#perform(command),
       makeTls: () => this.#makeTls(place),
+      isReserved: async () =>
+        this.#patronisData !== null && belongsToPatroni(localFiles, this.#patronisData),
       report: (why) => settings === this.#settings && this.#note(why),
     });
   }

@@ -50,6 +50,7 @@ export interface RequestPorts {
     | 'hearAgent'
     | 'storedData'
     | 'handBack'
+    | 'handOver'
   >;
   readonly log: Log;
   /**

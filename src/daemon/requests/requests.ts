@@ -69,10 +69,18 @@ const slowReads: readonly Request['op'][] = [
 ];
 
 type PlainRequest = Exclude<Request, ApplyRequest | PatchRequest>;
-type ServiceRequest = Extract<
-  Request,
-  {readonly op: 'processes' | 'storage-ids' | 'stored-data' | 'hand-back' | 'agent-news'}
->;
+/** The requests that the drivers of one service answer. */
+const serviceOps = [
+  'processes',
+  'storage-ids',
+  'stored-data',
+  'hand-back',
+  'hand-over',
+  'agent-news',
+] as const;
+type ServiceRequest = Extract<Request, {readonly op: (typeof serviceOps)[number]}>;
+const isAboutService = (request: Request): request is ServiceRequest =>
+  serviceOps.some((op) => op === request.op);
 type TaskRequest = Extract<Request, {readonly op: 'run-task'}>;
 type SyncRequest = Extract<Request, {readonly op: 'sync'}>;
 type PlanRequest = Extract<Request, {readonly op: 'plan'}>;
@@ -180,6 +188,7 @@ export class Requests {
   #handle(request: PlainRequest, exchange: Exchange, origin: Origin): Answering {
     const done = (text: string, data: unknown): void =>
       exchange.reply({kind: 'end', exit: exitCodes.done, text, data});
+    if (isAboutService(request)) return this.#ofService(request).then((found) => done('', found));
     switch (request.op) {
       case 'still-asked': // `still-asked.ts` intercepts it from a peer; no client has a use for it.
       case 'forget': // The session of the client has already handled `forget`.
@@ -189,12 +198,6 @@ export class Requests {
         return done('', this.#viewFor(request));
       case 'ready-checks':
         return done('', this.checks.own(request.services));
-      case 'processes':
-      case 'storage-ids':
-      case 'stored-data':
-      case 'hand-back':
-      case 'agent-news':
-        return this.#ofService(request).then((found) => done('', found));
       case 'connections':
         return this.#ports.wake.serve(origin.peer!, exchange);
       case 'hardware':
@@ -263,6 +266,7 @@ export class Requests {
     const {processesOf, storageIdsOf, hearAgent, storedData, handBack} = this.#ports.registry;
     if (request.op === 'stored-data') return storedData(service, request.rid);
     if (request.op === 'hand-back') return handBack(service, request.dryRun);
+    if (request.op === 'hand-over') return this.#ports.registry.handOver(service, request.step);
     if (request.op === 'agent-news') return hearAgent(service, request);
     return request.op === 'processes' ? processesOf(service) : storageIdsOf(service);
   }

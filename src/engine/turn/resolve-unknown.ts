@@ -62,6 +62,8 @@ export function resolveUnknownState(
 ): void {
   // `leftover` is set while processes of the previous daemon may still run.
   if (service.leftover !== null) return;
+  // A service that another cluster manager runs must not count as started here, even if frozen.
+  if (probe.resources.some(({watched}) => watched)) return;
   if (mustStayUnknownWhileHeld(engine, service, probe)) return;
   if (mayStillChange(engine, service, probe)) return;
   if (finishInterrupted(engine, service, probe)) return;

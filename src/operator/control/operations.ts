@@ -3,6 +3,7 @@
 import {diskCharsMax, hostCharsMax} from '../../base/common/copy-fate.ts';
 import {drillFaults, drillMsMax} from '../../base/common/drill.ts';
 import {roundsMax, type FolderStep} from '../../base/common/folder-step.ts';
+import {handoverSteps} from '../../base/common/handover.ts';
 import {hintCharsMax, hintSources, hintWordsMax} from '../../base/common/hint.ts';
 import type {ResourceId, ServiceName} from '../../base/common/ids.ts';
 import {limits} from '../../base/common/limit-table.ts';
@@ -202,6 +203,8 @@ export const operations = {
   'stored-data': {service, rid},
   /** Leaves the data of a stopped service to the system's own start (`HandedBack[]`). */
   'hand-back': {service, dryRun: flag},
+  /** Runs one step of the handover of a database from Patroni (`HandoverState[]`). */
+  'hand-over': {service, step: choice(handoverSteps)},
   /** Exchanges the values of a promotable agent, and notifies it. Only between daemons. */
   'agent-news': {
     service,

@@ -27,14 +27,15 @@ import {copySentences, lacksCompleteCopy} from './copy-states.ts';
 import {progressText} from './progress.ts';
 import {unreadyNodes} from './readiness.ts';
 import {remediesFor} from './remedies.ts';
-import {unwellItems, asKnown, whereaboutsText} from './serving.ts';
+import {unwellItems, asKnown, watchingItem, whereaboutsText} from './serving.ts';
 import {isOfAbsence} from '../../base/common/outage.ts';
 
 export function serviceItems(view: DaemonView): readonly Item[] {
   return view.services.flatMap((service) => [
     ...dualItem(service),
     ...failedItems(view, service),
-    ...downItem(view, service).flatMap((item) => asKnown(view, service, item)),
+    ...(watchingItem(service) ??
+      downItem(view, service).flatMap((item) => asKnown(view, service, item))),
     ...countItems(view, service),
     ...standbyItems(service),
     ...service.instances.filter(isMoving).map((instance) => movingItem(service, instance)),

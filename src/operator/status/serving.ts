@@ -141,6 +141,23 @@ export function asKnown(view: DaemonView, service: ServiceView, down: Item): rea
   return [{...unprobed, level: 'CHANGING', severity: 'note', sentences, commands}];
 }
 
+/** Returns the note that another cluster manager still runs the service, or null if none does. */
+export function watchingItem({name, instances}: ServiceView): readonly Item[] | null {
+  const waiting = instances.find(({local}) => local !== null)?.local?.waiting;
+  if (waiting?.reason !== 'only-watching') return null;
+  return [
+    {
+      code: 'WATCHING',
+      node: null,
+      subject: name,
+      title: `${name} has not been handed over to ha yet`,
+      ageMs: null,
+      sentences: [waiting.detail],
+      commands: [],
+    },
+  ];
+}
+
 /** Another node tells only that a check has not passed. For this node there is a fuller item. */
 export function unwellItems(view: DaemonView, service: ServiceView): readonly Item[] {
   const {name, instances} = service;

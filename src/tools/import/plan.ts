@@ -29,6 +29,8 @@ export interface PlannedSection {
    * commented out.
    */
   readonly incomplete?: string;
+  /** True if braces in its values are references such as `{etc}`, and must not be escaped. */
+  readonly hasReferences?: true;
 }
 
 export interface PlannedService {
@@ -85,7 +87,7 @@ function textOf(head: string, sections: readonly PlannedSection[], refers: boole
 
 function sectionText(section: PlannedSection, refers: boolean): string {
   const {name, keys, comment, remarks = [], incomplete} = section;
-  const lines = [`[${name}]`, ...keys.map((key) => keyLine(key, refers))];
+  const lines = [`[${name}]`, ...keys.map((key) => keyLine(key, refers && !section.hasReferences))];
   const isDraft = incomplete !== undefined;
   const texts = [...(comment === undefined ? [] : [comment]), ...remarks];
   const comments = [...texts, ...(isDraft ? [incomplete] : [])].flatMap(commentLines);

@@ -36,7 +36,13 @@ export interface Imported {
   /** The files of the services. Their names are relative to the configuration directory. */
   readonly services: readonly Bundle[];
   /** Other files for the configuration directory, which the daemon reads as they are. */
-  readonly copies?: readonly {readonly name: string; readonly text: string}[];
+  readonly copies?: readonly {
+    readonly name: string;
+    readonly text: string;
+    readonly isSecret?: boolean;
+  }[];
+  /** What to do once all nodes have the files. */
+  readonly afterwards?: string;
   readonly notes: readonly ImportNote[];
   /**
    * The text of the new files for display on a terminal, with possible passwords left out. Absent

@@ -30,11 +30,13 @@ import type {PauseResult} from '../../../base/common/pause.ts';
 import {probePrimary} from './primary.ts';
 import {demote, promote, stopInstance} from './promote.ts';
 import {asPgFailure, Server, PgFailure} from './server.ts';
+import {runHandoverStep} from './retire-patroni.ts';
 import {readiness} from './standby-readiness.ts';
 import {followInBackground} from './standby.ts';
 import {startInstance, foreignText, restingText} from './start.ts';
 import type {PostgresqlResource} from './type.ts';
 import type {HandedBack} from '../../../base/common/hand-back.ts';
+import type {HandoverState, HandoverStep} from '../../../base/common/handover.ts';
 import {seemsStandby} from './files.ts';
 import {whyLimitsNeedRestart} from './limits.ts';
 import {findPostmaster, isOutdated, survivorsOf, type Postmaster} from './postmaster.ts';
@@ -61,6 +63,8 @@ interface PostgresqlDriver extends DefinedDriver<PostgresqlResource> {
   stored(...asked: ResourceAndService): Promise<unknown>;
   /** Prepares the data of a stopped service for running without ha (see hand-back.ts). */
   handBack(isDry: boolean, ...asked: ResourceAndService): Promise<HandedBack>;
+  /** Runs one step of the handover from Patroni (see retire-patroni.ts). */
+  handOver(step: HandoverStep, ...asked: ResourceAndService): Promise<HandoverState>;
   /**
    * Has PostgreSQL validate new contents of the managed files, before `ha apply` activates them.
    */
@@ -74,7 +78,7 @@ interface PostgresqlDriver extends DefinedDriver<PostgresqlResource> {
 }
 
 /** The time limits of those calls. A hand-back may spend half of its limit waiting for the stop. */
-const callLimitMs = {stored: 5_000, handBack: 100_000, files: 45_000};
+const callLimitMs = {stored: 5_000, handBack: 100_000, handOver: 150_000, files: 45_000};
 
 /** Creates the driver. Both resources of a database share one `Memory`. */
 export function createPostgresqlDriver(host: DriverHost): PostgresqlDriver {
@@ -132,6 +136,7 @@ export function createPostgresqlDriver(host: DriverHost): PostgresqlDriver {
       withOrigin(serverFor(callLimitMs.files, ...asked), (one) => validateManagedFiles(one, texts)),
     useFiles: (...asked) =>
       void withOrigin(serverFor(callLimitMs.files, ...asked), installFilesInBackground),
+    handOver: (step, ...asked) => runHandoverStep(serverFor(callLimitMs.handOver, ...asked), step),
     async handBack(isDry, ...asked) {
       const server = serverFor(callLimitMs.handBack, ...asked);
       const end = await withOrigin(server, (one) => handBack(one, isDry)).catch(asPgFailure);
@@ -157,13 +162,15 @@ async function withOrigin<Value>(
  * Returns why ha only watches data that it has not adopted yet, or null. A probe reports this as
  * "unknown", so that the engine waits instead of using up its attempts to start the server.
  */
-async function whyOnlyWatching(server: Server): Promise<string | null> {
+async function whyOnlyWatching(server: Server): Promise<ProbeOutcome | null> {
   const {origin, runningActions} = server.memory;
   if (origin === null || origin.isManaged || runningActions > 0) return null;
   const manager = await whyManagedElsewhere(server);
-  if (server.resource.part === 'primary') return manager;
-  if (manager === null && (await isUnusedServer(server))) return null;
-  return [manager, await whySettingsWouldChange(server)].filter(Boolean).join(' ') || null;
+  const hasSettings =
+    server.resource.part !== 'primary' && (manager !== null || !(await isUnusedServer(server)));
+  const why = [manager, hasSettings && (await whySettingsWouldChange(server))].filter(Boolean);
+  if (why.length === 0) return null;
+  return {...answer('unknown', why.join(' '), 'busy'), ...(manager !== null && {watched: true})};
 }
 
 /**
@@ -174,7 +181,7 @@ async function probePart(server: Server): Promise<ProbeOutcome> {
   const why = await withOrigin(server, whyOnlyWatching).catch(asPgFailure);
   void installFilesInBackground(server);
   if (why instanceof PgFailure) return answer('unknown', why.message, why.code);
-  if (why !== null) return answer('unknown', why, 'busy');
+  if (why !== null) return why;
   const seen = await probeOrReuse(server, partOf(server.resource).probe).catch(asPgFailure);
   if (seen instanceof PgFailure) return answer('unknown', seen.message, seen.code);
   const isUnused = seen.detail === foreignText && (await isUnusedServer(server).catch(asPgFailure));

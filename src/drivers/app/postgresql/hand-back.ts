@@ -12,12 +12,12 @@
  * primary. `server.lastRun` names the node that last ran the service, and is null if none has.
  */
 
-import {dirname} from 'node:path';
+import {basename, dirname} from 'node:path';
 import type {HandedBack} from '../../../base/common/hand-back.ts';
 import {autoFile} from './adopt.ts';
 import {installFilesForStart} from './managed-files.ts';
 import {carriedKinds, copyNames} from './config/carried.ts';
-import {slotsFile} from './config/former-start.ts';
+import {patroniFile, slotsFile} from './config/former-start.ts';
 import {
   dataFile,
   hasFile,
@@ -60,7 +60,10 @@ export async function handBack(server: Server, isDry: boolean): Promise<HandedBa
   const isFollower = role === 'standby' && !(await hasFile(server, primaryMarkerFile));
   const source = isFollower ? (server.lastRun?.node ?? null) : null;
   const files = await persistManagedFiles(server);
-  const names = await persistSettings(server, source);
+  // Patroni rewrites postgresql.conf, but could never override a line in postgresql.auto.conf.
+  const isPatronis = await hasFile(server, patroniFile);
+  const file = isPatronis ? server.resource.configFile : `${data}/${autoFile}`;
+  const names = await persistSettings(server, source, file);
   // Nothing would advance a standby's copies of the slots in `physical_slots` any more.
   await dropSlots(server, role === 'standby' ? server.resource.physicalSlots : []);
   // The marker is removed last. If a crash comes in between, it still shows that this was the
@@ -69,7 +72,7 @@ export async function handBack(server: Server, isDry: boolean): Promise<HandedBa
   const makePrimary = `cd "$1" && rm -f standby.signal && sync . && ${removeMarker}`;
   if (role === 'primary') await server.run(['sh', '-c', makePrimary, 'sh', data]);
   const what = role === 'primary' ? 'the primary' : `a standby of ${source ?? 'no node'}`;
-  const added = names.length === 0 ? '' : `, and ${autoFile} has got ${names.join(', ')}`;
+  const added = names.length === 0 ? '' : `, and ${basename(file)} has got ${names.join(', ')}`;
   return {role, text: `${data} starts as ${what}; the slots of ha are gone${added}${files}`};
 }
 
@@ -119,11 +122,15 @@ async function persistManagedFiles(server: Server): Promise<string> {
 }
 
 /**
- * Appends to `postgresql.auto.conf` the settings that the server would lack without ha's generated
+ * Appends to `file` the settings that the server would lack without ha's generated
  * file. Returns their names. `source` is the node from which a standby will stream, or null.
  */
-async function persistSettings(server: Server, source: string | null): Promise<readonly string[]> {
-  const {data, configFile} = server.resource;
+async function persistSettings(
+  server: Server,
+  source: string | null,
+  file: string,
+): Promise<readonly string[]> {
+  const {configFile} = server.resource;
   writeSettings(server, {awaited: noSyncStandbys});
   const wanted = new Map([['synchronous_standby_names', '']]);
   for (const name of inherited) wanted.set(name, await settingOf(server, name));
@@ -143,7 +150,7 @@ async function persistSettings(server: Server, source: string | null): Promise<r
   const lines = [...wanted].map(([name, value]) => `${name} = ${quoted(value, '$&$&')}\n`);
   const script =
     'umask 077 && touch "$1" && cat "$1" - >"$1.new" && sync "$1.new" && mv "$1.new" "$1"';
-  await server.run(['sh', '-c', script, 'sh', `${data}/${autoFile}`], {
+  await server.run(['sh', '-c', script, 'sh', file], {
     input: `\n${lines.join('')}`,
   });
   return [...wanted.keys()];

@@ -14,12 +14,12 @@ import {localFiles, namesIn, realPath, textOf} from '../../../base/host/local-fi
 import {printable} from '../../../base/host/output.ts';
 import {system} from '../../../base/os/system.ts';
 import {adoptionChanges, layoutFile, layoutText, originOf} from './config/origin.ts';
-import {changeRemedy, changeText, type ConfigLayout} from './config/former-start.ts';
+import {changeRemedy, changeText, patroniFile, type ConfigLayout} from './config/former-start.ts';
 import {dataFile, hasFile, onDisk, readControl} from './files.ts';
 import {findPostmaster, type Postmaster} from './postmaster.ts';
 import {dropSlots} from './replication.ts';
 import {dataDirectoryIn, managerCommand, memberNameIn} from './rules/former-manager.ts';
-import {memberSlots, patroniFile} from './rules/former-manager.ts';
+import {memberSlots, type ManagerCommand} from './rules/former-manager.ts';
 import {dataDirectoryReportField, type DataDirectoryReport} from './rules/original.ts';
 import {asPgFailure, PgFailure, type Server} from './server.ts';
 import {isUnusedData} from './unused.ts';
@@ -48,27 +48,45 @@ const isManaged = ({memory}: Server): boolean => memory.origin?.isManaged === tr
 
 /** Returns the name of a cluster manager that runs here for data that ha has not adopted. */
 export async function localManager(server: Server): Promise<string | null> {
-  if (isManaged(server)) return null;
-  const {data} = server.resource;
-  const real = async (path: string): Promise<string> =>
-    (await onDisk(`resolve ${path}`, () => realPath(path)).catch(() => null)) ?? path;
+  return isManaged(server) ? null : ((await managerProcesses(server))[0]?.name ?? null);
+}
+
+/** Returns the processes of other cluster managers that run on this data directory. */
+export async function managerProcesses(
+  server: Server,
+): Promise<readonly {readonly name: string; readonly pid: number}[]> {
+  const found = [];
   for (const {pid, commandLine} of await system.processes.commandLines()) {
     const command = managerCommand(commandLine);
     if (command === null) continue;
     const listed = (await system.processes.list('ready')).find((one) => one.pid === pid);
-    const files = await Promise.all(command.words.map(configTexts));
-    const texts = [commandLine, ...(listed?.variables ?? []), ...files.flat()];
-    const directory = dataDirectoryIn(texts);
-    // A manager whose configuration is unknown counts if the data could be its own.
-    const isForThisData =
-      directory === null
-        ? await hasFile(server, command.name === 'patroni' ? patroniFile : 'PG_VERSION')
-        : (await real(directory)) === (await real(data));
-    if (!isForThisData) continue;
-    if (command.name === 'patroni') server.memory.member = memberNameIn(texts);
-    return command.name;
+    if (await isForThisData(server, command, [commandLine, ...(listed?.variables ?? [])]))
+      found.push({name: command.name, pid});
   }
-  return null;
+  return found;
+}
+
+/**
+ * Returns true if a manager's command is for this data directory, and remembers Patroni's member
+ * name. `overrides` are its command line and variables, which take precedence over its files.
+ */
+export async function isForThisData(
+  server: Server,
+  command: ManagerCommand,
+  overrides: readonly string[],
+): Promise<boolean> {
+  const real = async (path: string): Promise<string> =>
+    (await onDisk(`resolve ${path}`, () => realPath(path)).catch(() => null)) ?? path;
+  const texts = [...overrides, ...(await Promise.all(command.words.map(configTexts))).flat()];
+  const directory = dataDirectoryIn(texts);
+  // A manager whose configuration is unknown counts if the data could be its own.
+  const isOwn =
+    directory === null
+      ? await hasFile(server, command.name === 'patroni' ? patroniFile : 'PG_VERSION')
+      : (await real(directory)) === (await real(server.resource.data));
+  if (isOwn && command.name === 'patroni')
+    server.memory.member = memberNameIn(texts) ?? server.memory.member;
+  return isOwn;
 }
 
 /** Reads a manager's argument as a configuration file, or as a directory of YAML files. */
@@ -101,7 +119,13 @@ export async function askOtherNodes(
 
 const watchingText = (manager: string, node: string): string =>
   `ha only watches, because ${manager} still manages PostgreSQL on ${node}. ` +
-  `To hand the database over, stop ${manager} on all nodes.`;
+  (manager === 'patroni'
+    ? 'To hand the database over, run ha import patroni --handover.'
+    : `To hand the database over, stop ${manager} on all nodes.`);
+
+const unfinishedText = (node: string): string =>
+  `ha only watches, because PostgreSQL on ${node} was started by Patroni, which has stopped. ` +
+  'Nothing fails over until you run ha import patroni --handover, or start Patroni again.';
 
 /**
  * Returns why ha only watches because of another cluster manager, or null. With `needsAnswers`,
@@ -117,7 +141,10 @@ export async function whyManagedElsewhere(
   const isDecided = server.remotePrimary !== null || server.context.forced === true;
   if (isDecided || !server.memory.origin?.former || server.host.dataOn === undefined) return null;
   // A server that still runs keeps ha from starting anyway, so the other nodes need not be asked.
-  if ((await findPostmaster(server)) !== null) return null;
+  if ((await findPostmaster(server)) !== null) {
+    const isUnfinished = server.lastRun === null && (await hasFile(server, patroniFile));
+    return isUnfinished ? unfinishedText(server.node) : null;
+  }
   const reports = [...(await askOtherNodes(server))];
   for (const [node, report] of reports)
     if (report?.manager !== undefined) return watchingText(report.manager, node);

@@ -63,7 +63,7 @@ export async function findPostmaster(server: Server): Promise<Postmaster | null>
   };
 }
 
-async function isAlive(pid: number): Promise<boolean> {
+export async function isAlive(pid: number): Promise<boolean> {
   const facts = await system.processes.factsOf(pid);
   return facts !== null && exists(facts);
 }
@@ -116,12 +116,12 @@ async function childTitles(pid: number): Promise<readonly (readonly [number, str
 
 /**
  * Stops the server, and throws if it does not exit. A clean shutdown is tried first, because it
- * sends all remaining WAL to the standbys.
+ * sends all remaining WAL to the standbys. `archivingMs` is how long archiving may delay it.
  */
-export async function halt(server: Server): Promise<void> {
+export async function halt(server: Server, archivingMs?: number): Promise<void> {
   const found = await findPostmaster(server);
   server.isTouched = true;
-  if (found !== null) await terminate(server, found.pid);
+  if (found !== null) await terminate(server, found.pid, archivingMs);
   const left = await survivorsOf(server);
   if (left !== null) throw new PgFailure('timed-out', left);
   server.memory.isPromoting = false;
@@ -143,14 +143,15 @@ export async function survivorsOf({memory}: Server): Promise<string | null> {
  * Escalates from a fast shutdown (SIGINT) to an immediate one (SIGQUIT) and then to SIGKILL. It
  * starts with SIGQUIT if the server cannot commit, and with SIGKILL if the server hangs.
  */
-async function terminate(server: Server, pid: number): Promise<void> {
+async function terminate(server: Server, pid: number, archivingMs?: number): Promise<void> {
   const steps = [
     ['INT', cleanStopMs],
     ['QUIT', quickStopMs],
     ['KILL', quickStopMs],
   ] as const;
   // `heir` is the target of a switchover.
-  const graceMs = server.context.roles?.heir === undefined ? archiveMs.stop : archiveMs.move;
+  const graceMs =
+    archivingMs ?? archiveMs[server.context.roles?.heir === undefined ? 'stop' : 'move'];
   const skippedSteps = server.context.hangs === true ? 2 : server.memory.cannotCommit ? 1 : 0;
   for (const [signal, withinMs] of steps.slice(skippedSteps)) {
     const pids = [pid, ...(signal === 'KILL' ? await system.processes.childrenOf(pid) : [])];

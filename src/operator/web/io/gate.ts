@@ -4,6 +4,7 @@
  * few reads, and needs a token for an order. All heavy work is left to other processes.
  */
 
+import {setTimeout as sleep} from 'node:timers/promises';
 import {RateLimit} from '../../../base/common/rate-limit.ts';
 import {apart, settled} from '../../../base/host/faults.ts';
 import {KeptHelper} from '../../../base/host/kept-helper.ts';
@@ -31,6 +32,8 @@ export interface GatePorts {
   readonly call: Caller;
   readonly perform: (command: Command) => Promise<Answer>;
   readonly makeTls: TlsPorts['make'];
+  /** Returns true while Patroni may still need the port, which stays closed for that long. */
+  readonly isReserved?: () => Promise<boolean>;
   /** Without a level the line is a warning. */
   readonly say: (text: string, level?: 'info') => void;
   /** Called with the reason when the port has closed, and with null when it has opened. */
@@ -45,6 +48,8 @@ const unreadBytesMax = 64 * 1_024 * 1_024;
 const openMax = {checks: 64, others: 40};
 const logLinesPerMinute = 100;
 const readMs = 5_000;
+/** The port has to open before the first start of the database has finished. */
+const reservedPollMs = 250;
 
 export class Gate {
   readonly #place: GatePlace;
@@ -109,7 +114,12 @@ export class Gate {
     const {makeTls: make, say} = this.#ports;
     const made = web.tls !== null && this.#tls === null ? await make() : null;
     const groups = await (process.getuid?.() === 0 ? groupsOf(name) : null);
-    if (front.pid === null || front.pid !== this.pid) return;
+    const isCurrent = (): boolean => front.pid !== null && front.pid === this.pid;
+    if (await this.#ports.isReserved?.()) {
+      say('the port stays closed until Patroni has handed the database over', 'info');
+      while (isCurrent() && (await this.#ports.isReserved?.())) await sleep(reservedPollMs);
+    }
+    if (!isCurrent()) return;
     if (made?.ok === false) return this.#front.refuse(made.error);
     if (typeof groups === 'string') return this.#front.refuse(`user = ${name}: ${groups}`);
     if (made?.value) {

@@ -34,6 +34,7 @@ export function importLines(report: Report): readonly Line[] {
     ...findingLines(conf, findings),
     blank,
     [isDry ? 'To write these files, type the command without --dry-run.' : nextStep(report)],
+    ...(isDry || imported.afterwards === undefined ? [] : [[imported.afterwards]]),
   ];
 }
 

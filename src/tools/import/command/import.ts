@@ -47,21 +47,31 @@ export async function importFrom(invocation: Invocation): Promise<number> {
   const {world, paths, operands, command, flags} = invocation;
   const [kind = '', given] = operands;
   const source = Object.hasOwn(sources, kind) ? sources[kind] : undefined;
-  if (source === undefined) {
-    const kinds = Object.keys(sources).join(', ');
+  if (source === undefined && kind !== 'patroni') {
+    const kinds = [...Object.keys(sources), 'patroni'].join(', ');
     return misuse(world, command, `expected one of ${kinds}, found "${kind}"`);
   }
   const ownNode = paths.nodeName ?? hostname();
   const nodes = wordsOf(flags['nodes']);
   const fault = nodes === null ? null : faultOfNodes(nodes);
   if (fault !== null) return misuse(world, command, fault);
-  const path = await firstPlace(given === undefined ? source.places : [resolve(given)]);
-  if (path === null) {
-    const places = given ?? source.places.join(' or ');
-    world.stderr.write(`ha: no ${kind} configuration was found in ${places}\n`);
+  const isHandover = flags['handover'] === true;
+  if (isHandover && kind !== 'patroni')
+    return misuse(world, command, '--handover is only for patroni');
+  // Patroni has no fixed places, because its process or its unit names its configuration.
+  const places = given === undefined ? (source?.places ?? []) : [resolve(given)];
+  const path = await firstPlace(places);
+  if (path === null && places.length > 0) {
+    world.stderr.write(
+      `ha: no ${kind} configuration was found in ${given ?? places.join(' or ')}\n`,
+    );
     return exitCodes.noSuch;
   }
-  const read = await source.read({path, ownNode, nodes});
+  if (isHandover) return (await import('./handover.ts')).handOver(invocation, path);
+  const conf = resolve(paths.conf);
+  const read = await (source === undefined
+    ? (await import('../io/read-patroni.ts')).readPatroni({path, ownNode, nodes, conf})
+    : source.read({path: path!, ownNode, nodes}));
   if (!read.ok) {
     world.stderr.write(`ha: ${read.error}\n`);
     return exitCodes.failed;
@@ -71,8 +81,7 @@ export async function importFrom(invocation: Invocation): Promise<number> {
   try {
     const {written, findings} = isDry
       ? await tryOut(invocation, imported)
-      : await carryOut(invocation, resolve(paths.conf), imported);
-    const conf = resolve(paths.conf);
+      : await carryOut(invocation, conf, imported);
     printLines(world, importLines({imported, written, findings, conf, isDry}));
     const isRefused = findings.some(({severity}) => severity === 'error');
     return isRefused || written.some(({isNew}) => !isNew) ? exitCodes.failed : exitCodes.done;
@@ -108,8 +117,12 @@ async function carryOut({paths}: Invocation, conf: string, imported: Imported): 
 async function tryOut(invocation: Invocation, imported: Imported): Promise<Outcome> {
   const folder = await mkdtemp(join(tmpdir(), 'ha-import-'));
   try {
-    const {written, findings} = await carryOut(invocation, folder, imported);
     const conf = resolve(invocation.paths.conf);
+    // cluster.conf names the other new files by their absolute paths.
+    let {cluster} = imported;
+    for (const {name} of imported.copies ?? [])
+      cluster = cluster.replaceAll(join(conf, name), () => join(folder, name));
+    const {written, findings} = await carryOut(invocation, folder, {...imported, cluster});
     const named = written.map(({path}) => join(conf, path.slice(folder.length)));
     const there = await Promise.all(named.map((path) => stat(path).catch(() => null)));
     return {written: named.map((path, at) => ({path, isNew: there[at] === null})), findings};

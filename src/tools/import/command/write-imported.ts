@@ -25,9 +25,9 @@ export async function writeImported(
   const path = join(directory, 'cluster.conf');
   const mode = hasSecret(cluster) ? 0o600 : 0o644;
   const written: Written[] = [{path, isNew: await createFile(path, cluster, mode)}];
-  for (const {name, text} of copies) {
+  for (const {name, text, isSecret} of copies) {
     const copy = join(directory, name);
-    written.push({path: copy, isNew: await createFile(copy, text, 0o644)});
+    written.push({path: copy, isNew: await createFile(copy, text, isSecret ? 0o600 : 0o644)});
   }
   for (const bundle of services) written.push(await writeService(directory, bundle));
   return written;

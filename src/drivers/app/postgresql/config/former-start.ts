@@ -14,6 +14,9 @@ export const primaryMarkerFile = 'ha-wrote';
  */
 export const slotsFile = 'ha-slots';
 
+/** The file in which Patroni keeps a copy of its dynamic configuration, in the data directory. */
+export const patroniFile = 'patroni.dynamic.json';
+
 /** Where a server's configuration files are. */
 export interface ConfigLayout {
   readonly configFile: string;

@@ -8,6 +8,7 @@ import {
   commandLineOf,
   formerCommandLine,
   isStartByHa,
+  patroniFile,
   primaryMarkerFile,
   settingChanges,
   slotsFile,
@@ -83,18 +84,31 @@ export interface Origin {
 /** Finds out who has run a data directory, and with which configuration files ha has to run it. */
 export async function originOf(files: Files, paths: DatabasePaths): Promise<Origin> {
   const {data} = paths;
-  // A managed server may have been started by hand, so ha's own files count as evidence too.
-  const names = ['postmaster.opts', primaryMarkerFile, slotsFile, layoutFile];
-  const [opts, marker, slots, recorded] = await Promise.all(
-    names.map((name) => files.textOf(`${data}/${name}`)),
-  );
-  const isManaged = isStartByHa(opts ?? '') || marker !== null || slots !== null;
+  const [{opts, isManaged}, recorded] = await Promise.all([
+    lastStart(files, data),
+    files.textOf(`${data}/${layoutFile}`),
+  ]);
   const former = isManaged || !opts ? null : await formerStart(files, data, opts);
   const found = former === null ? await recordedLayout(files, data, recorded) : layoutOf(former);
   const isConfigured = found?.configFile === paths.configFile;
   // The key `config_file` takes precedence over what was found.
   const applies = isConfigured ? found.authDirectory !== undefined : !paths.isConfigFileSet;
   return {isManaged, former, layout: applies ? found : null};
+}
+
+async function lastStart(files: Files, data: string) {
+  // A managed server may have been started by hand, so ha's own files count as evidence too.
+  const names = ['postmaster.opts', primaryMarkerFile, slotsFile];
+  const [opts, marker, slots] = await Promise.all(
+    names.map((name) => files.textOf(`${data}/${name}`)),
+  );
+  return {opts, isManaged: isStartByHa(opts ?? '') || marker !== null || slots !== null};
+}
+
+/** Returns true if Patroni has run this data directory, and ha has not adopted it yet. */
+export async function belongsToPatroni(files: Files, data: string): Promise<boolean> {
+  if ((await files.textOf(`${data}/${patroniFile}`)) === null) return false;
+  return !(await lastStart(files, data)).isManaged;
 }
 
 async function formerStart(files: Files, data: string, opts: string): Promise<FormerStart | null> {

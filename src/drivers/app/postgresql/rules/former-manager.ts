@@ -5,9 +5,6 @@
 
 import {isObject, parseJson} from '../../../../base/common/fields.ts';
 
-/** The file in which Patroni keeps a copy of its dynamic configuration, in the data directory. */
-export const patroniFile = 'patroni.dynamic.json';
-
 export interface ManagerCommand {
   readonly name: string;
   readonly words: readonly string[];
@@ -23,6 +20,55 @@ const managerPattern = new RegExp(
 export function managerCommand(commandLine: string): ManagerCommand | null {
   const [, name, rest = ''] = managerPattern.exec(commandLine) ?? [];
   return name === undefined ? null : {name, words: rest.split(/[ =]/).filter(Boolean)};
+}
+
+/** The arguments of `systemctl` whose output `managerUnits` reads. */
+export const showUnits = [
+  'show',
+  '--all',
+  '--property=Id,MainPID,ExecStart,Environment,EnvironmentFiles',
+  '*.service',
+] as const;
+
+export interface ManagerUnit {
+  readonly name: string;
+  /** The unit's main process, or 0 if it does not run. */
+  readonly pid: number;
+  /** The cluster manager that the unit starts directly, or null. */
+  readonly command: ManagerCommand | null;
+  /** True if the unit's name or command mentions Patroni, so it may start that through a script. */
+  readonly isWrapper: boolean;
+  /** The unit's `Environment=` settings, as `NAME=VALUE`. */
+  readonly variables: readonly string[];
+  readonly environmentFiles: readonly string[];
+}
+
+/** Parses the properties of all service units. */
+export function managerUnits(shown: string): readonly ManagerUnit[] {
+  return shown.split(/\n\n+/).flatMap((block) => {
+    const values = (key: string): readonly string[] =>
+      block
+        .split('\n')
+        .flatMap((line) => (line.startsWith(`${key}=`) ? line.slice(key.length + 1) : []));
+    const [name = ''] = values('Id');
+    if (!/^[\w:@.\\-]+\.service$/.test(name)) return [];
+    const [, line = ''] = /argv\[\]=(.*?) ; /.exec(values('ExecStart')[0] ?? '') ?? [];
+    // systemd puts an assignment in double quotes if it contains a space or a special character.
+    const words =
+      values('Environment')
+        .join(' ')
+        .match(/"(?:\\.|[^"\\])*"|\S+/g) ?? [];
+    return {
+      name,
+      pid: Number(values('MainPID')[0] ?? 0),
+      command: managerCommand(line),
+      isWrapper: /patroni/i.test(`${name} ${line}`),
+      variables: words.map((one) =>
+        one.startsWith('"') ? one.slice(1, -1).replaceAll(/\\(.)/g, '$1') : one,
+      ),
+      environmentFiles: values('EnvironmentFiles').flatMap((one) => /^\/.*(?= \()/.exec(one) ?? []),
+    };
+  });
 }
 
 /**
@@ -43,7 +89,7 @@ export function memberNameIn(texts: readonly string[]): string | null {
 }
 
 /** Returns the name that Patroni gives to a member's slot (`slot_name_from_member_name`). */
-function slotOfMember(member: string): string {
+export function slotOfMember(member: string): string {
   const escaped = (one: string): string =>
     '-.'.includes(one) ? '_' : `u${String(one.codePointAt(0)).padStart(4, '0')}`;
   return member
