@@ -89,11 +89,11 @@ test.each<[SlotState[], Partial<SlotFacts>, string | null]>([
 
 test.each<[SlotState[], SlotState[], boolean]>([
   [slot(40), slot(50), false],
-  [slot(60), slot(32), false],
-  [slot(60), slot(31), true],
+  [slot(60), slot(48), false],
+  [slot(60), slot(47), true],
   [[], slot(50), true],
   [invalid, slot(50), true],
   [[], invalid, false],
 ])('with %j here and %j on the primary, a promotion leaves a gap: %s', (own, primary, hasGap) => {
-  expect(slotsWithGap([name], {own, primary}, 32)).toEqual(hasGap ? [name] : []);
+  expect(slotsWithGap([name], {own, primary}, 16)).toEqual(hasGap ? [name] : []);
 });

@@ -144,13 +144,14 @@ const faultTexts: Readonly<Record<SlotFault, (name: string) => string>> = {
 export async function interruptedConsumers(
   server: Server,
   here: Postmaster,
+  {segmentBytes}: PgStatus,
 ): Promise<string | null> {
   const names = server.resource.physicalSlots ?? [];
   if (names.length === 0) return null;
-  // The standby is queried first, because it may remove WAL as soon as the consumer has advanced.
-  const [{oldest}, own] = [await server.look(here), await slotsOn(server, here)];
+  // The standby is queried first, because its copies could otherwise pass the primary's answer.
+  const own = await slotsOn(server, here);
   const primary = await slotsOn(server, server.remotePrimary!);
-  const lacking = slotsWithGap(names, {own, primary}, oldest);
+  const lacking = slotsWithGap(names, {own, primary}, segmentBytes);
   if (lacking.length === 0) return null;
   const slots = `slot${lacking.length > 1 ? 's' : ''} ${lacking.join(', ')}`;
   return `the WAL for the physical ${slots}, whose consumer must first catch up to avoid a gap`;

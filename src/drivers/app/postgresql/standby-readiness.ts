@@ -203,7 +203,7 @@ async function readinessWithPrimary(server: Server, here: Postmaster): Promise<R
     : {...ready(`its copy follows ${leader}, whose commits do not wait for it`), copy};
   const loses = await Promise.all([
     lostSlots(server, here, primary),
-    interruptedConsumers(server, here),
+    interruptedConsumers(server, here, primary),
   ]).then((texts) => texts.filter(Boolean).join(', and ') || null, asPgFailure);
   if (loses instanceof PgFailure)
     return {...unknown(`it is not known which slots it lacks: ${loses.message}`), copy};

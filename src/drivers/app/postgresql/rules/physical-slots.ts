@@ -112,17 +112,18 @@ export function slotFaultOf(slot: SlotState, facts: SlotFacts): SlotFault | null
 }
 
 /**
- * Returns the slots whose consumers could not continue on a standby after its promotion. Either the
- * standby has no copy of the slot, or it lacks WAL that the consumer has not confirmed, as happens
- * if it was cloned while the consumer was behind. `oldest` is the start of its oldest WAL segment.
+ * Returns the slots whose consumers could not continue on a standby after its promotion, because
+ * the standby does not retain all WAL that they have yet to confirm. A new copy begins at the
+ * standby's last checkpoint, so that happens if a consumer is behind during a clone or a rewind.
+ * Segments before the copy do not count even if they still exist, because a promotion removes them.
  */
 export function slotsWithGap(
   names: readonly string[],
   {own, primary}: Readonly<Record<'own' | 'primary', readonly SlotState[]>>,
-  oldest: number,
+  segmentBytes: number,
 ): readonly string[] {
   return names.filter((name) => {
-    const needed = retainedFrom(named(primary, name));
-    return needed !== null && (needed < oldest || retainedFrom(named(own, name)) === null);
+    const [needed, kept] = [retainedFrom(named(primary, name)), retainedFrom(named(own, name))];
+    return needed !== null && (kept === null || needed < kept - (kept % segmentBytes));
   });
 }
