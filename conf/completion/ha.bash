@@ -58,7 +58,7 @@ _ha() {
     node) flags="--conf --state --run --nodename --help --json --dry-run --yes --kw" words="add replace remove $(ha completion nodes 2>/dev/null) $(ha completion nodes 2>/dev/null)" ;;
     key) flags="--conf --state --run --nodename --help --json --dry-run --yes" words="change" ;;
     witness) flags="--conf --state --run --nodename --help --json --yes --dry-run --force" words="" ;;
-    import) flags="--conf --state --run --nodename --help --dry-run --nodes" words="heartbeat keepalived opensvc pacemaker" ;;
+    import) flags="--conf --state --run --nodename --help --dry-run --nodes --handover --yes" words="heartbeat keepalived opensvc pacemaker patroni" ;;
     check) flags="--conf --state --run --nodename --help --json --all" words="" ;;
     array) flags="--conf --state --run --nodename --help --json --yes --dry-run" words="check" ;;
     proxy) flags="--conf --state --run --nodename --help" words="check import" ;;
