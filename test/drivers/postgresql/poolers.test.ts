@@ -73,6 +73,10 @@ test('a service is moving only while no node is its primary', () => {
     [...changes, {demoting: there}, {}].map((one) => whereaboutsOf({...vacant, ...one}, here)),
   ).toEqual(['here', 'elsewhere', 'moving', 'moving', 'nowhere']);
   expect(whereaboutsOf(undefined, here)).toBe('nowhere');
+  const serving = [here, there].map((one) =>
+    whereaboutsOf({...vacant, promoting: one}, here, true),
+  );
+  expect(serving).toEqual(['here', 'moving']);
 });
 
 test.each<[Partial<Duty>, string]>([

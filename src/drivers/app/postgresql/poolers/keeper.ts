@@ -27,7 +27,7 @@ import {asPgFailure, type Server} from '../server.ts';
 import {inspect, isAnyPaused, pause, resume, targetsOf} from './actions.ts';
 import type {Promotion, Target} from './actions.ts';
 import {logInEarly, PoolerFault, type EarlyLogin} from './console.ts';
-import {nextStep, whereaboutsOf} from './rules.ts';
+import {nextStep, whereaboutsOf, type Whereabouts} from './rules.ts';
 
 /** How often a duty looks at the service's state. Clients wait for up to this much longer. */
 const pollMs = 10;
@@ -213,7 +213,7 @@ class PoolerKeeper {
       await sleep(restMs, null, {ref: false});
       if (signal.aborted) return;
       const nowMs = performance.now();
-      const whereabouts = whereaboutsOf(this.#roles, this.#server.node);
+      const whereabouts = this.#whereaboutsFor(duty);
       if (whereabouts !== last.whereabouts) last = {whereabouts, sinceMs: nowMs};
       const times = {ageMs: nowMs - duty.sinceMs, unchangedMs: nowMs - last.sinceMs};
       const step = nextStep({isHeld: this.#hold !== null, whereabouts, ...times});
@@ -251,8 +251,19 @@ class PoolerKeeper {
     return retryMs;
   }
 
-  #promotionOf({isPromoted, sinceMs}: Duty): Promotion | null {
-    if (!isPromoted || this.#roles?.primary !== this.#server.node) return null;
+  /** Clients need not wait for the end of the start if the promotion was its last action. */
+  #whereaboutsFor({isPromoted}: Duty): Whereabouts {
+    const {node, context, resource} = this.#server;
+    const {resources, triggers = []} = context.service;
+    const isLast =
+      [...triggers, ...(resource.triggers ?? [])].every(({action}) => action !== 'start') &&
+      resources.every(({type, starts}) => !starts || type === 'ip' || type === 'app.postgresql');
+    return whereaboutsOf(this.#roles, node, isPromoted && isLast);
+  }
+
+  #promotionOf(duty: Duty): Promotion | null {
+    const {isPromoted, sinceMs} = duty;
+    if (!isPromoted || this.#whereaboutsFor(duty) !== 'here') return null;
     const backends = async (): Promise<ReadonlySet<string>> => {
       const server = this.#server.forBackground(backendsMs);
       const here = await findPostmaster(server);

@@ -26,7 +26,13 @@ export function selectDatabases(rows: readonly Row[], wanted: Selection): readon
 /** Where the service runs, as this node sees it. It is `moving` during a start or stop. */
 export type Whereabouts = 'here' | 'elsewhere' | 'moving' | 'nowhere';
 
-export function whereaboutsOf(roles: Roles | undefined, node: string): Whereabouts {
+/** `isServing` is true if this node's start has nothing left to do but its final check. */
+export function whereaboutsOf(
+  roles: Roles | undefined,
+  node: string,
+  isServing = false,
+): Whereabouts {
+  if (isServing && roles?.promoting === node) return 'here';
   if (roles?.primary != null) return roles.primary === node ? 'here' : 'elsewhere';
   return (roles?.promoting ?? roles?.demoting ?? null) === null ? 'nowhere' : 'moving';
 }
