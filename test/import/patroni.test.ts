@@ -1,11 +1,16 @@
 /** The conversion of a Patroni cluster. A small local server stands in for its REST API. */
 
+import {execFileSync} from 'node:child_process';
 import {once} from 'node:events';
+import {readFileSync} from 'node:fs';
 import {createServer} from 'node:http';
+import {createServer as createTlsServer} from 'node:https';
 import type {AddressInfo} from 'node:net';
+import {join} from 'node:path';
 import {afterEach, describe, expect, onTestFinished, test, vi} from 'vitest';
 import {managerUnits} from '../../src/drivers/app/postgresql/rules/former-manager.ts';
 import {IniView} from '../../src/tools/import/ini-view.ts';
+import {askPatroni} from '../../src/tools/import/io/patroni-api.ts';
 import {readPatroni} from '../../src/tools/import/io/read-patroni.ts';
 import {variablesIn} from '../../src/tools/import/patroni/environment.ts';
 import {whyNotReady, whyNotStoppable} from '../../src/tools/import/patroni/handover-rules.ts';
@@ -221,6 +226,35 @@ postgresql: {callbacks: {on_start: 'vip ${secret}'}, recovery_conf: {restore_com
     const {service} = await converted({...site, nodes: ['localhost', 'node1']});
     expect(service.get('DEFAULT', 'nodes')).toBe('localhost node1');
     expect(await read({...site, nodes: ['node1']})).toContain('--nodes');
+  });
+});
+
+test('the REST API is reached with TLS, a client certificate and a login', async () => {
+  const pem = join(folderOf(), 'rest.pem');
+  const subject = ['-subj', '/CN=patroni', '-addext', 'subjectAltName=IP:127.0.0.1'];
+  const kind = ['-newkey', 'ec', '-pkeyopt', 'ec_paramgen_curve:P-256', '-nodes'];
+  execFileSync('openssl', ['req', '-x509', ...kind, ...subject, '-keyout', pem, '-out', pem], {
+    stdio: 'ignore',
+  });
+  const both = readFileSync(pem);
+  const server = createTlsServer(
+    {cert: both, key: both, ca: both, requestCert: true},
+    (request, response) =>
+      response.end(JSON.stringify({login: request.headers.authorization, method: request.method})),
+  );
+  await once(server.listen(0, '127.0.0.1'), 'listening');
+  onTestFinished(() => void server.close());
+  const restapi = {
+    listen: `127.0.0.1:${(server.address() as AddressInfo).port}`,
+    certfile: pem,
+    authentication: {username: 'me', password: secret},
+  };
+  expect((await askPatroni({restapi}, '/config')).ok).toBe(false);
+  expect(
+    await askPatroni({restapi: {...restapi, verify_client: 'required'}}, '/config', {}),
+  ).toEqual({
+    ok: true,
+    value: {login: `Basic ${btoa(`me:${secret}`)}`, method: 'PATCH'},
   });
 });
 

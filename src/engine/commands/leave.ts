@@ -89,11 +89,12 @@ function orderKeep(engine: Engine, by: string): void {
 
 /**
  * Stops a service before the daemon exits. A frozen service is left alone, because only an operator
- * may start or stop it.
+ * may start or stop it, and so is one that another cluster manager still runs.
  */
 function stopForLeave(engine: Engine, service: ServiceRuntime): void {
   const why = cause('shutdown', 'the daemon on this node is shutting down');
   service.pendingStart.end();
+  if (service.state === 'UNKNOWN' && service.probe?.resources.some(({watched}) => watched)) return;
   if (service.plan?.kind === 'start') abortPlan(engine, service);
   const frozen = service.state === 'UNKNOWN' && service.freeze !== null;
   if (service.state !== 'STOP_FAILED' && !frozen)

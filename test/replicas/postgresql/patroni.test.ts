@@ -8,7 +8,7 @@ import {waitFor} from '../../cluster/harness/wait-for.ts';
 import {askView} from '../../cluster/kit/status.ts';
 import type {Machine} from '../../recipes/kit/machine.ts';
 import {readyMs, untilReady} from '../../recipes/kit/ready.ts';
-import {patroniConf, patroniData, patroniProgram, patroniSecrets} from './patroni.ts';
+import {patroniConf, patroniData, patroniSecrets} from './patroni.ts';
 import {PatroniCluster, restLogin, segmentOf, segmentsIn} from './patroni.ts';
 import {callsOf, daemonLogOf, untilStatus} from './story.ts';
 
@@ -51,11 +51,17 @@ async function expectNothingLost(site: PatroniCluster, primary: Machine): Promis
 }
 
 async function importAndWatch(site: PatroniCluster, shared: string): Promise<string> {
-  const [one, two] = site.machines as [Machine, Machine];
+  const one = site.machines[0]!;
   const said = await one.type(`ha import patroni --dry-run; [ -z "$(ls /etc/ha)" ]
     ha import patroni; ha init --yes; cp -a /etc/ha ${shared}/etc-ha`);
-  await two.type(`cp -a ${shared}/etc-ha/. /etc/ha`);
+  for (const machine of site.machines.slice(1))
+    await machine.type(`cp -a ${shared}/etc-ha/. /etc/ha`);
   for (const machine of site.machines) await machine.type('ha check; systemctl enable --now ha');
+  // A daemon that only watches can be stopped without any effect on the database.
+  for (const machine of site.machines)
+    await untilStatus(machine, ({level}) => level === 'UNPROTECTED');
+  for (const machine of site.machines) await machine.type('ha daemon stop --yes');
+  for (const machine of site.machines) await machine.type('systemctl start ha');
   for (const machine of site.machines) {
     await untilStatus(machine, ({level}) => level === 'UNPROTECTED');
     const {services, alarms} = await askView(machine.node);
@@ -79,7 +85,7 @@ async function goBack(site: PatroniCluster, primary: Machine, standby: Machine):
     await site.untilHealthy(machine, machine === primary ? 'primary' : 'health');
   }
   await primary.type(`${restLogin} \\
-    ${patroniProgram('patronictl')} -c ${patroniConf} resume --wait`);
+    ${site.program('patronictl')} -c ${patroniConf} resume --wait`);
   await site.untilHealthy(standby, 'synchronous');
   const sync =
     'select application_name, sync_state from pg_stat_replication where sync_priority > 0';
@@ -121,6 +127,7 @@ clusterTest('a Patroni cluster comes to ha, and goes back', {disk: 'none'}, asyn
   expect(site.machines.map((machine) => callsOf(machine, 'pg_basebackup'))).toEqual([0, 0]);
   await two.type(`grep -qx 'disable patroni.service' /run/systemctl.calls
     test -e ${unitsBlocker}`);
+  await one.type(`test -e ${patroniData}/ha-slots`);
   const written = said + site.machines.map(daemonLogOf).join('');
   expect(patroniSecrets.filter((secret) => written.includes(secret))).toEqual([]);
 

@@ -23,9 +23,7 @@ const programs = '/usr/lib/postgresql/15/bin';
 const proxyAddress = '10.50.0.77';
 
 /** `PATRONI_ROOT` is a directory into which another release's Debian package has been unpacked. */
-const root = process.env['PATRONI_ROOT'] ?? '';
-export const patroniProgram = (name: string): string =>
-  `env PYTHONPATH=${root}/usr/lib/python3/dist-packages ${root}/usr/bin/${name}`;
+const otherRelease = process.env['PATRONI_ROOT'];
 
 /** The members are not named like their hosts, and listen only on their own addresses. */
 const configOf = ({node}: Machine, archive: string): string => `scope: db
@@ -109,6 +107,8 @@ export class PatroniCluster {
       mkdirSync(directory);
       chmodSync(directory, 0o777);
     }
+    // The machines have their own /tmp, so they may not see the original.
+    if (otherRelease) await must(['cp', '-a', otherRelease, join(cluster.shared, 'patroni')]);
     const primary = site.machines.at(-1)!;
     for (const machine of site.machines.toReversed()) {
       const text = configOf(machine, site.archive);
@@ -121,11 +121,17 @@ export class PatroniCluster {
     return site;
   }
 
+  /** Returns the command for `patroni` or `patronictl`. */
+  program(name: string): string {
+    const root = otherRelease === undefined ? '' : join(this.#cluster.shared, 'patroni');
+    return `env PYTHONPATH=${root}/usr/lib/python3/dist-packages ${root}/usr/bin/${name}`;
+  }
+
   /** The password of the REST API is only in Patroni's environment. */
   async startPatroni(machine: Machine): Promise<void> {
     await machine.type(`cd /; ${restLogin} HOME=/var/lib/postgresql LC_ALL=C.UTF-8 \\
       setsid setpriv --reuid=postgres --regid=postgres --init-groups \\
-      ${patroniProgram('patroni')} ${patroniConf} >>/run/logs/patroni.log 2>&1 </dev/null &
+      ${this.program('patroni')} ${patroniConf} >>/run/logs/patroni.log 2>&1 </dev/null &
       echo $! >/run/patroni.pid`);
   }
 
@@ -156,7 +162,10 @@ export class PatroniCluster {
     );
     const source = `host=${proxyAddress} user=replicator target_session_attrs=primary`;
     const receiver = [`${programs}/pg_receivewal`, '-d', source, '-S', 'receiver', '--no-sync'];
-    this.#startOnClient([...receiver, '-D', this.received], {PGPASSWORD: patroniSecrets[1]});
+    // It exits if its first connection reaches a standby, before HAProxy has checked the servers.
+    const again = ['sh', '-c', 'while :; do "$@"; sleep 1; done', 'sh'];
+    const argv = [...again, ...receiver, '-D', this.received];
+    this.#startOnClient(argv, {PGPASSWORD: patroniSecrets[1]});
     writeFileSync(join(shared, 'commits'), '');
     const client = new URL('../../chaos/postgresql/client-process.ts', import.meta.url);
     await startOnStation(this.#namespace, client, [

@@ -89,10 +89,10 @@ async function unitsOf(server: Server, pids: readonly number[]): Promise<readonl
     if (existsSync('/run/systemd/system')) throw shown;
     return [];
   }
-  // A unit may start Patroni through a shell script.
-  const parents = await Promise.all(
-    pids.map(async (pid) => (await system.processes.factsOf(pid))?.parent),
-  );
+  // A unit may start Patroni through a shell script, through `su`, or through both.
+  const parentOf = async (pid: number) => (await system.processes.factsOf(pid))?.parent || [];
+  const parents = (await Promise.all(pids.map(parentOf))).flat();
+  parents.push(...(await Promise.all(parents.map(parentOf))).flat());
   const names: string[] = [];
   for (const unit of managerUnits(shown)) {
     const runs = pids.includes(unit.pid) || (unit.isWrapper && parents.includes(unit.pid));
@@ -105,10 +105,12 @@ async function unitsOf(server: Server, pids: readonly number[]): Promise<readonl
 
 async function prepare(server: Server, units: readonly string[]): Promise<void> {
   // Disabling is not enough, because another unit or a package upgrade can still start the unit.
-  // The condition holds again after `--hand-back`, which removes that file.
+  // The condition holds again after `--hand-back`, which removes that file. With any other
+  // KillMode, stopping the unit would also signal PostgreSQL, before the right moment.
   const input =
     '# Written by ha. Patroni must not start while ha manages this database.\n' +
-    `[Unit]\nConditionPathExists=!${server.resource.data}/${slotsFile}\n`;
+    `[Unit]\nConditionPathExists=!${server.resource.data}/${slotsFile}\n` +
+    '[Service]\nKillMode=process\n';
   const script = 'umask 022 && mkdir -p "${1%/*}" && cat >"$1" && sync "$1"';
   for (const unit of units) {
     const path = `${server.host.root ?? ''}/etc/systemd/system/${unit}.d/understudy.conf`;

@@ -8,6 +8,7 @@ import {setTimeout as sleep} from 'node:timers/promises';
 import {exitCodes} from '../../../base/common/exit-codes.ts';
 import type {HandoverState, HandoverStep} from '../../../base/common/handover.ts';
 import type {NodeName} from '../../../base/common/ids.ts';
+import {realPath} from '../../../base/host/local-files.ts';
 import {Deadline} from '../../../base/os/deadline.ts';
 import {refuse, say} from '../../../cli/apply/edits.ts';
 import {ask, askPart, askView, viewOf} from '../../../cli/ask-daemon/ask.ts';
@@ -20,7 +21,7 @@ import {readSettings} from '../io/read-patroni.ts';
 import {serviceNameOf} from '../patroni/convert.ts';
 import {whyNotReady, whyNotStoppable, type NodeState} from '../patroni/handover-rules.ts';
 import {membersIn} from '../patroni/members.ts';
-import type {Tree} from '../patroni/yaml.ts';
+import {textAt, type Tree} from '../patroni/yaml.ts';
 
 const limitMs = {step: 160_000, pause: 90_000, start: 120_000};
 const pollMs = 250;
@@ -51,6 +52,11 @@ export async function handOver(invocation: Invocation, path: string | null): Pro
     return no(`the daemon has no PostgreSQL service ${name}`, 'Run ha import patroni first.');
   const job = {invocation, service, settings};
   const states = await runStep(job, 'look', service.nodes);
+  // The node may run several Patroni clusters, and the wrong one must not be paused.
+  const own = states.find(({node}) => node === view.node)?.data;
+  const data = textAt(settings, 'postgresql.data_dir')!;
+  if (own && (await realPath(own)) !== (await realPath(data)))
+    return no(`${service.name} has its data in ${own}, but this Patroni runs ${data}`);
   const isDone = ({patroni, server}: NodeState): boolean =>
     patroni === 'stopped' && (server === 'adopted' || server === 'stopped');
   if (states.every(isDone) && states.some(({server}) => server === 'adopted'))

@@ -125,7 +125,13 @@ async function tryOut(invocation: Invocation, imported: Imported): Promise<Outco
     const {written, findings} = await carryOut(invocation, folder, {...imported, cluster});
     const named = written.map(({path}) => join(conf, path.slice(folder.length)));
     const there = await Promise.all(named.map((path) => stat(path).catch(() => null)));
-    return {written: named.map((path, at) => ({path, isNew: there[at] === null})), findings};
+    return {
+      written: named.map((path, at) => ({path, isNew: there[at] === null})),
+      findings: findings.map((one) => ({
+        ...one,
+        message: one.message.replaceAll(folder, () => conf),
+      })),
+    };
   } finally {
     await rm(folder, {recursive: true, force: true});
   }
