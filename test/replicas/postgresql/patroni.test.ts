@@ -1,7 +1,7 @@
 /** A Patroni cluster is migrated under load as docs/migration.md describes, and goes back again. */
 
 import {expect} from 'vitest';
-import {sql, untilSql} from '../../chaos/postgresql/database.ts';
+import {cutPower, sql, untilSql} from '../../chaos/postgresql/database.ts';
 import {gapOf, lostOf, nowMs} from '../../chaos/postgresql/sightings.ts';
 import {clusterTest} from '../../cluster/harness/cluster-test.ts';
 import {waitFor} from '../../cluster/harness/wait-for.ts';
@@ -138,4 +138,21 @@ clusterTest('a Patroni cluster comes to ha, and goes back', {disk: 'none'}, asyn
   await goBack(site, one, two);
   await two.type(`test ! -e ${unitsBlocker}`);
   await expectNothingLost(site, one);
+});
+
+const three = {disk: 'none', nodes: ['node1', 'node2', 'node3']} as const;
+
+clusterTest('three imported nodes fail over on the lease in their etcd', three, async (cluster) => {
+  const site = await PatroniCluster.start(cluster);
+  const [one, two, primary] = site.machines as [Machine, Machine, Machine];
+  await importAndWatch(site, cluster.shared);
+  const sinceMs = nowMs();
+  await primary.type('ha import patroni --handover --yes');
+  await site.served();
+  expect((await untilReady(site.machines, 'db')).name).toBe(primary.name);
+  console.log(`the longest time without commits: ${gapOf(site.commits(), sinceMs)} ms`);
+  await cutPower(cluster, primary);
+  await site.served();
+  const isOne = (await sql(one, 'select pg_is_in_recovery()')) === 'f';
+  await expectNothingLost(site, isOne ? one : two);
 });
