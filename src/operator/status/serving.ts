@@ -59,6 +59,9 @@ function answerOf(view: DaemonView, service: ServiceView, one: InstanceView): 'y
     if (codes.length > 0 || isUnwell) return 'check';
     return node?.isOverdue ? 'late' : 'yes';
   }
+  // A node whose heartbeats are overdue may have taken over what this node had to suspend.
+  if (node?.isOverdue && state === 'STOPPED' && service.instances.some(isSuspended))
+    return 'silent';
   if (isUnwell || (state !== 'UNKNOWN' && state !== 'STOP_FAILED')) return 'no';
   if (state === 'STOP_FAILED') return 'stop-failed';
   if (node === undefined || one.isOut || node.state === 'dead' || node.state === 'left')
