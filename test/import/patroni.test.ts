@@ -106,6 +106,15 @@ describe('the conversion', () => {
     expect(file('db.settings')!.text).toMatch(/^#.*\n$/);
   });
 
+  test.each([
+    [true, false],
+    [false, true],
+  ])('three nodes with synchronous_mode %s get class exclusive: %s', async (isOn, isExclusive) => {
+    const members = [1, 2, 3].map((number) => member(number));
+    const {service} = await converted({members, dynamic: {synchronous_mode: isOn}});
+    expect(service.get('DEFAULT', 'class') === 'exclusive').toBe(isExclusive);
+  });
+
   test('a server that listens on its own address must not pass that on to a clone', async () => {
     const {service, file} = await converted({
       local: 'postgresql: {listen: "10.0.0.1,127.0.0.1:5433"}',

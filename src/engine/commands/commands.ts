@@ -24,6 +24,7 @@ import {onFenceCommand} from '../proof/fencing.ts';
 import {onShutdown, onSwitch} from './planned-moves.ts';
 import {refuseIfNeeded} from './refusals.ts';
 import {exceedsCommandLimit, tooManyCommandsAnswer} from '../service/commands-in-progress.ts';
+import {isOnlyWatched} from '../service/machine.ts';
 import {probeAfterRunning} from '../service/plans.ts';
 import type {Engine} from '../../state/state.ts';
 import type {ServiceRuntime} from '../../state/service.ts';
@@ -94,6 +95,8 @@ function onNodeCommand(engine: Engine, command: Command, asked: CommandSender): 
   }
 }
 
+const stoppingVerbs = ['restart', 'stop', 'freeze-stop', 'switch'];
+
 /** Dispatches a command about one service. */
 function onServiceCommand(
   engine: Engine,
@@ -102,6 +105,12 @@ function onServiceCommand(
   asked: CommandSender,
 ): void {
   if (handleDeclareIfSuspended(engine, service, command, asked)) return;
+  if (stoppingVerbs.includes(command.verb) && isOnlyWatched(service)) {
+    const text =
+      `Another cluster manager still runs ${service.config.name}, so ha has changed nothing. ` +
+      `Use that manager's commands, or see how to hand it over: ha status ${service.config.name}`;
+    return reply(engine, asked.id, answer(exitCodes.unsafe, text));
+  }
   switch (command.verb) {
     case 'start':
     case 'takeover':

@@ -18,7 +18,7 @@ import {exitCodes} from '../../base/common/exit-codes.ts';
 import {formatAge} from '../../base/common/duration.ts';
 import {arePeersInformed, courtesyMs, hasEnded, unmetConditions} from './leave-waits.ts';
 import {answer, cause, notice, record, reply} from '../../state/emit.ts';
-import {sendEvent} from '../service/machine.ts';
+import {isOnlyWatched, sendEvent} from '../service/machine.ts';
 import {abortPlan} from '../service/plans.ts';
 import {runsRoleCommand} from '../service/role-commands.ts';
 import {stopStandby} from '../resources/standby.ts';
@@ -94,7 +94,7 @@ function orderKeep(engine: Engine, by: string): void {
 function stopForLeave(engine: Engine, service: ServiceRuntime): void {
   const why = cause('shutdown', 'the daemon on this node is shutting down');
   service.pendingStart.end();
-  if (service.state === 'UNKNOWN' && service.probe?.resources.some(({watched}) => watched)) return;
+  if (isOnlyWatched(service)) return;
   if (service.plan?.kind === 'start') abortPlan(engine, service);
   const frozen = service.state === 'UNKNOWN' && service.freeze !== null;
   if (service.state !== 'STOP_FAILED' && !frozen)

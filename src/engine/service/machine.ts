@@ -216,6 +216,11 @@ export function ranHere(engine: Engine, service: ServiceRuntime): boolean {
   return service.owner && wasStartedHere(engine, service);
 }
 
+/** True if another cluster manager still runs the service, so that ha must leave it alone. */
+export function isOnlyWatched({state, probe}: ServiceRuntime): boolean {
+  return state === 'UNKNOWN' && probe?.resources.some(({watched}) => watched) === true;
+}
+
 /**
  * Notes whether a service that has become STARTED was merely found running by a probe, and whether
  * somebody started it by hand.

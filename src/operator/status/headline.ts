@@ -27,7 +27,7 @@ import {
 import type {Stale} from './model.ts';
 import {problemsOf, type Problem} from './problems.ts';
 import {firstClauses, unreadyNodes, weakestText} from './readiness.ts';
-import {servingOf} from './serving.ts';
+import {servingOf, watchingItem} from './serving.ts';
 import {
   slowestText,
   stopsWritingWithout,
@@ -129,7 +129,8 @@ function takeoverText(view: DaemonView): string {
   if (takeover.possible && isAll && unreadyNodes(view).some(({isDecisive}) => isDecisive)) {
     return 'no other node is known to be ready';
   }
-  if (!takeover.possible || isAll) return 'no automatic takeover';
+  const isNoneOurs = view.services.length > 0 && view.services.every((one) => watchingItem(one));
+  if (!takeover.possible || isAll || isNoneOurs) return 'no automatic takeover';
   const times = slowestText(view);
   const worst = times === null ? '' : `, ${times}`;
   const except = names.length === 0 ? '' : `, except for ${someOf(names)}`;

@@ -62,6 +62,12 @@ async function importAndWatch(site: PatroniCluster, shared: string): Promise<str
     await untilStatus(machine, ({level}) => level === 'UNPROTECTED');
   for (const machine of site.machines) await machine.type('ha daemon stop --yes');
   for (const machine of site.machines) await machine.type('systemctl start ha');
+  for (const machine of site.machines)
+    await untilStatus(machine, ({level}) => level === 'UNPROTECTED');
+  expect(await one.type('ha status || true')).not.toContain('takeover possible');
+  for (const command of ['ha stop db --yes', 'ha restart db', 'ha switch db'])
+    expect((await run(one, command)).code, command).not.toBe(0);
+  await one.type('ha drain --yes; ha undrain');
   for (const machine of site.machines) {
     await untilStatus(machine, ({level}) => level === 'UNPROTECTED');
     const {services, alarms} = await askView(machine.node);
@@ -146,6 +152,7 @@ clusterTest('three imported nodes fail over on the lease in their etcd', three, 
   const site = await PatroniCluster.start(cluster);
   const [one, two, primary] = site.machines as [Machine, Machine, Machine];
   await importAndWatch(site, cluster.shared);
+  await primary.type('ha config set db --kw class=exclusive; ha apply --yes');
   const sinceMs = nowMs();
   await primary.type('ha import patroni --handover --yes');
   await site.served();

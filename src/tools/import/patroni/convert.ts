@@ -62,7 +62,7 @@ export function convertPatroni(source: PatroniSource): Imported {
       ...(witness.section === null ? [] : [witness.section]),
       webSection(source, name),
     ],
-    services: [{name, sections: [defaultSection(nodes), databaseSection(source, name)]}],
+    services: [{name, sections: [defaultSection(source), databaseSection(source, name)]}],
     notes: [
       ...source.notes,
       ...witness.notes,
@@ -122,9 +122,9 @@ function webSection({settings, nodes}: PatroniSource, service: string): PlannedS
 
 /**
  * Chooses the class `exclusive`, because the default class would never fail over on a lease in
- * etcd alone.
+ * etcd alone. The exception is a cluster that would then lose commits which Patroni protects.
  */
-function defaultSection(nodes: readonly Node[]): PlannedSection {
+function defaultSection({nodes, settings}: PatroniSource): PlannedSection {
   const namesOf = (some: readonly Node[]): string => some.map(({node}) => node).join(' ');
   const main = nodes
     .filter((one) => !isNeverPromoted(one))
@@ -134,19 +134,22 @@ function defaultSection(nodes: readonly Node[]): PlannedSection {
     );
   const manual = nodes.filter(isNeverPromoted);
   const page = '"PostgreSQL with a lease alone" in docs/safety.md';
+  const isExclusive = nodes.length === 2 || !isSynchronous(settings);
+  const loss =
+    "with more than one standby, confirmed commits can be lost if the primary's whole machine " +
+    `is paused and wakes up after a failover (see ${page})`;
   const risk =
     nodes.length === 2
       ? `No confirmed commit is lost, but read ${page}.`
-      : "With more than one standby, confirmed commits can be lost if the primary's whole " +
-        `machine is paused and wakes up after a failover (see ${page}). To prevent that, ` +
-        'add fencing or a hardware watchdog, and remove this key.';
+      : `However, ${loss}. To prevent that, add fencing or a watchdog, and remove this key.`;
+  const failover = isExclusive
+    ? "class = exclusive lets the database fail over without fencing, once the primary's " +
+      `lease has expired. ${risk}`
+    : 'The database will not fail over automatically until you add fencing or a hardware ' +
+      'watchdog to cluster.conf. With class = exclusive it fails over on the lease in etcd ' +
+      `alone, but ${loss}.`;
   const remarks = [
-    ...(main.length < 2
-      ? []
-      : [
-          "class = exclusive lets the database fail over without fencing, once the primary's " +
-            `lease has expired. ${risk}`,
-        ]),
+    ...(main.length < 2 ? [] : [failover]),
     ...manual.map(
       ({node}) =>
         `tags.nofailover: ${node} is in drpnodes, so only an operator promotes it, and ` +
@@ -156,7 +159,7 @@ function defaultSection(nodes: readonly Node[]): PlannedSection {
   const keys: readonly Key[] = [
     ['nodes', namesOf(main)],
     ...(manual.length === 0 ? [] : [['drpnodes', namesOf(manual)] as const]),
-    ...(main.length < 2 ? [] : [['class', 'exclusive'] as const]),
+    ...(main.length >= 2 && isExclusive ? [['class', 'exclusive'] as const] : []),
   ];
   return {name: 'DEFAULT', keys, remarks};
 }
