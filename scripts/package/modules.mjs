@@ -62,7 +62,9 @@ export async function layModules(target, {os, cpu, work}) {
   const names = namesFor({os, cpu});
   const from = await installed(names, {os, cpu, work});
   const modules = join(target, 'node_modules');
-  for (const name of names) await cp(join(from, name), join(modules, name), {recursive: true});
+  // Links are followed, because the steps below would otherwise prune and strip the originals.
+  const how = {recursive: true, dereference: true};
+  for (const name of names) await cp(join(from, name), join(modules, name), how);
   for (const path of notNeeded.flatMap((pattern) => globSync(pattern, {cwd: modules}))) {
     await rm(join(modules, path), {recursive: true, force: true});
   }
