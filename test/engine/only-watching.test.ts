@@ -1,4 +1,4 @@
-/** A service that another cluster manager still runs must not be stopped by a command. */
+/** A service that another cluster manager still runs is not started or stopped by a command. */
 
 import {expect, test} from 'vitest';
 import {exitCodes} from '../../src/base/common/exit-codes.ts';
@@ -7,6 +7,7 @@ import type {ResourceProbe} from '../../src/failover/types.ts';
 import {clusterConfig, Desk, run, web} from './rig.ts';
 
 test.each<Command>([
+  {verb: 'start', service: web},
   {verb: 'stop', service: web},
   {verb: 'restart', service: web},
   {verb: 'switch', service: web, to: null},

@@ -105,10 +105,11 @@ function onServiceCommand(
   asked: CommandSender,
 ): void {
   if (handleDeclareIfSuspended(engine, service, command, asked)) return;
-  if (stoppingVerbs.includes(command.verb) && isOnlyWatched(service)) {
+  const isPlainStart = command.verb === 'start' && command.force !== true;
+  if ((isPlainStart || stoppingVerbs.includes(command.verb)) && isOnlyWatched(service)) {
     const text =
-      `Another cluster manager still runs ${service.config.name}, so ha has changed nothing. ` +
-      `Use that manager's commands, or see how to hand it over: ha status ${service.config.name}`;
+      `Another cluster manager still runs ${service.config.name}, so ha does not start or ` +
+      `stop it. To see how to hand it over, run ha status ${service.config.name}`;
     return reply(engine, asked.id, answer(exitCodes.unsafe, text));
   }
   switch (command.verb) {

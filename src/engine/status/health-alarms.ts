@@ -1,6 +1,7 @@
 /** Converts the faults that probes have found to alarms, one for each type of fault. */
 
 import {alarmOf, type Alarm, type RecordedCode} from '../../base/common/problem-codes.ts';
+import {promotedBy} from '../../base/common/roles.ts';
 import {atRest} from '../resources/health.ts';
 import type {FaultKind, ResourceFault} from '../../state/resource-health.ts';
 import {canStoreRecord, peerAwaitingStore, unstoredText} from '../../ownership/store-promise.ts';
@@ -99,8 +100,9 @@ export function roleAlarms(engine: Engine, runtime: ServiceRuntime): readonly Al
   const strict = probe?.resources.find(({replica}) => replica?.lacksStandby === true);
   if (strict !== undefined && isUpState(state)) {
     const text =
-      `commits of ${service} are waiting on ${node}: ${waits}. Bring a standby back, or set ` +
-      'synchronous_strict = no and run ha apply to accept commits that only this node has';
+      `commits of ${service} are waiting on ${node}: ${waits}. Bring a standby back. To accept ` +
+      `commits that only ${node} has instead, run this there: ha config set ${service} --kw ` +
+      `${promotedBy(strict.rid) ?? strict.rid}.synchronous_strict=no`;
     alarms.push({...alarmOf('COMMITS_WAITING', text, [`ha explain ${service}`]), service});
   } else if (waits !== undefined && isUpState(state)) {
     const relying = canStoreRecord(engine) ? null : peerAwaitingStore(engine, runtime);

@@ -56,7 +56,9 @@ story('commits wait for a lost standby, and pg_receivewal does not replace it', 
     `select exists(select ${waiting} and query_start < now() - interval '50s')`,
   );
   expect(await sql(primary, `select sync_state ${consumer}`)).toBe('async');
-  expect(await primary.type('ha status || :')).toEqual(naming('synchronous_strict', 'ha apply'));
+  expect(await primary.type('ha status || :')).toEqual(
+    naming('synchronous_strict', 'ha config set db'),
+  );
   expect((await primary.node.exec(['ha', 'status', '--check'])).code).not.toBe(0);
   expect([clients.confirmed, callsOf(primary, 'pg_ctl start')]).toEqual([confirmed, starts]);
   await unblock(primary);

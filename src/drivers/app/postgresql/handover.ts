@@ -141,10 +141,8 @@ export async function whyManagedElsewhere(
   const isDecided = server.remotePrimary !== null || server.context.forced === true;
   if (isDecided || !server.memory.origin?.former || server.host.dataOn === undefined) return null;
   // A server that still runs keeps ha from starting anyway, so the other nodes need not be asked.
-  if ((await findPostmaster(server)) !== null) {
-    const isUnfinished = server.lastRun === null && (await hasFile(server, patroniFile));
-    return isUnfinished ? unfinishedText(server.node) : null;
-  }
+  if ((await findPostmaster(server)) !== null)
+    return (await hasFile(server, patroniFile)) ? unfinishedText(server.node) : null;
   const reports = [...(await askOtherNodes(server))];
   for (const [node, report] of reports)
     if (report?.manager !== undefined) return watchingText(report.manager, node);

@@ -30,22 +30,26 @@ const again = 'Correct that, and run this command again.';
 interface Job {
   readonly invocation: Invocation;
   readonly service: ServiceView;
-  readonly settings: Tree;
+  /** Patroni's configuration, or the reason why it cannot be read. */
+  readonly settings: Tree | string;
 }
 
 export async function handOver(invocation: Invocation, path: string | null): Promise<number> {
   const no = (message: string, hint = `This command has changed nothing. ${again}`): number =>
     refuse(invocation, {message, hint}, exitCodes.unsafe);
   const read = await readSettings(path);
-  if (!read.ok) {
-    invocation.world.stderr.write(`ha: ${read.error}\n`);
+  const unreadable = (why: string): number => {
+    invocation.world.stderr.write(`ha: ${why}\n`);
     return exitCodes.failed;
-  }
-  const {settings} = read.value;
+  };
+  // Once Patroni has stopped here, its file may not be found. It is only needed to pause Patroni.
+  if (!read.ok && path !== null) return unreadable(read.error);
+  const settings = read.ok ? read.value.settings : read.error;
   const view = await needDaemon(invocation, () => askView(invocation));
   if (typeof view === 'number') return view;
   const databases = view.services.filter(({instances}) => instances.some(({role}) => role));
-  const name = serviceNameOf(settings);
+  if (typeof settings === 'string' && databases.length !== 1) return unreadable(settings);
+  const name = typeof settings === 'string' ? null : serviceNameOf(settings);
   const service =
     databases.length === 1 ? databases[0] : databases.find((one) => one.name === name);
   if (service === undefined)
@@ -54,15 +58,16 @@ export async function handOver(invocation: Invocation, path: string | null): Pro
   const states = await runStep(job, 'look', service.nodes);
   // The node may run several Patroni clusters, and the wrong one must not be paused.
   const own = states.find(({node}) => node === view.node)?.data;
-  const data = textAt(settings, 'postgresql.data_dir')!;
-  if (own && (await realPath(own)) !== (await realPath(data)))
+  const data = typeof settings === 'string' ? null : textAt(settings, 'postgresql.data_dir');
+  if (own && data && (await realPath(own)) !== (await realPath(data)))
     return no(`${service.name} has its data in ${own}, but this Patroni runs ${data}`);
   const isDone = ({patroni, server}: NodeState): boolean =>
     patroni === 'stopped' && (server === 'adopted' || server === 'stopped');
   if (states.every(isDone) && states.some(({server}) => server === 'adopted'))
     return awaitStart(job);
-  const cluster = await askPatroni(settings, '/cluster');
-  const members = cluster.ok ? membersIn(cluster.value) : [];
+  if (typeof settings === 'string' && !hasBegun(states)) return unreadable(settings);
+  const cluster = typeof settings === 'string' ? null : await askPatroni(settings, '/cluster');
+  const members = cluster?.ok ? membersIn(cluster.value) : [];
   const obstacle = whyNotStoppable(states, members) ?? whyNotReady(view, service);
   if (obstacle !== null) return no(obstacle);
   for (const state of states) say(invocation, planLine(state));
@@ -79,6 +84,12 @@ export async function handOver(invocation: Invocation, path: string | null): Pro
   return refuse(invocation, {message: failure, hint}, exitCodes.failed);
 }
 
+/** True if an earlier run has paused Patroni everywhere, and has stopped it on some node. */
+function hasBegun(states: readonly NodeState[]): boolean {
+  const all = states.map(({patroni}) => patroni);
+  return all.includes('stopped') && !all.includes('active');
+}
+
 function planLine({node, patroni, server, units}: NodeState): string {
   const where =
     `${node}: Patroni is ${patroni}, and PostgreSQL is ` +
@@ -93,7 +104,7 @@ async function retirePatroni(job: Job, before: readonly NodeState[]): Promise<st
   const {invocation, service, settings} = job;
   const isActive = ({patroni}: NodeState): boolean => patroni === 'active';
   let states = before;
-  if (states.some(isActive)) {
+  if (states.some(isActive) && typeof settings !== 'string') {
     say(invocation, 'Pausing Patroni.');
     const paused = await askPatroni(settings, '/config', {pause: true});
     if (!paused.ok)

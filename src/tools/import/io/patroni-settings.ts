@@ -122,7 +122,8 @@ export async function readLocalSettings(
   const {settings, applied, ignored} = withEnvironment(files.value, variables);
   if (path === null && Object.keys(settings).length === 0)
     return err(
-      "Patroni's configuration was not found\nName its file or directory: ha import patroni PATH",
+      "Patroni's configuration was not found\n" +
+        'Run this command again, with the file or directory after the word patroni.',
     );
   const unused = withEnvironment({}, own).applied.filter((name) => !applied.includes(name));
   const note = (names: readonly string[], make: typeof changed, what: string) =>

@@ -37,12 +37,14 @@ export function whyNotReady(
 ): string | null {
   const {name} = service;
   if (view.joining) return 'The daemon has only just started, and is still joining the cluster.';
-  if (view.clusterFrozen !== null || service.frozen)
-    return `${name} is frozen, so ha would not start it.`;
+  if (view.clusterFrozen !== null)
+    return `The cluster is frozen, so ha would not start ${name}. See ha status.`;
+  if (service.frozen)
+    return `${name} is frozen, so ha would not start it. Run ha unfreeze ${name}.`;
   if (service.orchestrate === 'no')
     return `${name} has orchestrate = no, so ha would not start it.`;
   if ((service.orders ?? []).length > 0)
-    return `An operator has stopped or frozen ${name}. See ha status.`;
+    return `An operator has stopped or frozen ${name}. Run ha unfreeze ${name}.`;
   const busy = service.instances.find(({state}) => state !== 'UNKNOWN' && state !== 'STOPPED');
   if (busy !== undefined)
     return `${name} is ${busy.state} on ${busy.node}. See ha explain ${name}.`;
