@@ -15,6 +15,7 @@ import {
   installPackages,
   machinePackages,
   packagePackages,
+  replicaPackages,
   providerPackages,
   wanted,
 } from './lib/packages.mjs';
@@ -60,7 +61,7 @@ const verbs = {
   'test:slow': (args) => anyTests([...args, '--slow']),
   'test:recipes': testRecipes,
   'test:documents': (args) => testFolder('documents', args, documentPackages),
-  'test:replicas': (args) => testFolder('replicas', args),
+  'test:replicas': (args) => testFolder('replicas', args, replicaPackages),
   'test:providers': testProviders,
   'test:versions': testVersions,
   'test:search': (args) => testFolder('search', args),

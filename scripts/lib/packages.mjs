@@ -113,6 +113,9 @@ export const providerPackages = {
   'python3-openstackclient': 'that of OpenStack',
 };
 
+/** For `npm run test:replicas` beside the others. */
+export const replicaPackages = {mmdebstrap: "fetches Debian 13's Patroni"};
+
 /** For `npm run test:packages` beside the others. */
 export const packagePackages = {
   'mmdebstrap': 'the systems of the machines',

@@ -1,4 +1,4 @@
-/** A fresh Debian with systemd, made by mmdebstrap and kept between runs. */
+/** Debian systems and packages, which are fetched once and kept between runs. */
 
 import {execFile} from 'node:child_process';
 import {createHash} from 'node:crypto';
@@ -33,13 +33,21 @@ export function debian13Base(installs: readonly string[]): Promise<string> {
   ]);
 }
 
-async function made(release: string, options: readonly string[]): Promise<string> {
+/** Returns a directory with the files of Debian 13's Patroni, which runs on Debian 12's Python. */
+export function debian13Patroni(): Promise<string> {
+  const script = `export APT_CONFIG=$MMDEBSTRAP_APT_CONFIG; cd "$1"
+    apt-get download patroni python3-ydiff
+    for file in *.deb; do dpkg -x "$file" .; done`;
+  return made('trixie', ['--variant=extract', `--extract-hook=set -e; ${script}`], 'patroni');
+}
+
+async function made(release: string, options: readonly string[], kind = release): Promise<string> {
   const mark = createHash('sha256').update(options.join(' ')).digest('hex');
-  const base = join(folder, `${release}-${mark.slice(0, 12)}`);
+  const base = join(folder, `${kind}-${mark.slice(0, 12)}`);
   if (existsSync(base)) return base;
   await mkdir(folder, {recursive: true});
   // Those of older lists, and one that was interrupted.
-  for (const name of (await readdir(folder)).filter((one) => one.startsWith(`${release}-`))) {
+  for (const name of (await readdir(folder)).filter((one) => one.startsWith(`${kind}-`))) {
     await rm(join(folder, name), {recursive: true, force: true});
   }
   const making = `${base}.tmp`;

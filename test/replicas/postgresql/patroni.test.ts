@@ -8,7 +8,7 @@ import {waitFor} from '../../cluster/harness/wait-for.ts';
 import {askView} from '../../cluster/kit/status.ts';
 import type {Machine} from '../../recipes/kit/machine.ts';
 import {readyMs, untilReady} from '../../recipes/kit/ready.ts';
-import {patroniConf, patroniData, patroniSecrets} from './patroni.ts';
+import {patroniConf, patroniData, patroniReleases, patroniSecrets} from './patroni.ts';
 import {PatroniCluster, restLogin, segmentOf, segmentsIn} from './patroni.ts';
 import {callsOf, daemonLogOf, untilStatus} from './story.ts';
 
@@ -98,12 +98,11 @@ async function goBack(site: PatroniCluster, primary: Machine, standby: Machine):
   await untilSql(primary, sync, `pg-${standby.node.number}|sync`);
 }
 
-clusterTest('a Patroni cluster comes to ha, and goes back', {disk: 'none'}, async (cluster) => {
-  const site = await PatroniCluster.start(cluster);
+async function comeAndGoBack(site: PatroniCluster, shared: string): Promise<void> {
   const [one, two] = site.machines as [Machine, Machine];
   await site.untilHealthy(one, 'synchronous');
   const [settings, started] = [await settingsOn(two), await sql(two, startTime)];
-  let said = await importAndWatch(site, cluster.shared);
+  let said = await importAndWatch(site, shared);
   await two.type(`cat >/usr/local/sbin/systemctl <<'END'\n${systemctl}\nEND
     chmod +x /usr/local/sbin/systemctl`);
 
@@ -144,12 +143,17 @@ clusterTest('a Patroni cluster comes to ha, and goes back', {disk: 'none'}, asyn
   await goBack(site, one, two);
   await two.type(`test ! -e ${unitsBlocker}`);
   await expectNothingLost(site, one);
-});
+}
+
+for (const release of patroniReleases)
+  clusterTest(`Patroni ${release} comes to ha, and goes back`, {disk: 'none'}, async (cluster) => {
+    await comeAndGoBack(await PatroniCluster.start(cluster, release), cluster.shared);
+  });
 
 const three = {disk: 'none', nodes: ['node1', 'node2', 'node3']} as const;
 
 clusterTest('three imported nodes fail over on the lease in their etcd', three, async (cluster) => {
-  const site = await PatroniCluster.start(cluster);
+  const site = await PatroniCluster.start(cluster, 4);
   const [one, two, primary] = site.machines as [Machine, Machine, Machine];
   await importAndWatch(site, cluster.shared);
   await primary.type('ha config set db --kw class=exclusive; ha apply --yes');

@@ -3,6 +3,7 @@
 import {spawn} from 'node:child_process';
 import {chmodSync, mkdirSync, readdirSync, readFileSync, writeFileSync} from 'node:fs';
 import {join} from 'node:path';
+import {expect} from 'vitest';
 import {addressOf, psql} from '../../chaos/postgresql/clients.ts';
 import {sql} from '../../chaos/postgresql/database.ts';
 import {nowMs, type Sighting} from '../../chaos/postgresql/sightings.ts';
@@ -12,6 +13,7 @@ import {freezer} from '../../cluster/harness/freezer.ts';
 import {startOnStation} from '../../cluster/harness/station-process.ts';
 import {waitFor} from '../../cluster/harness/wait-for.ts';
 import {EtcdMembers} from '../../cluster/kit/etcd.ts';
+import {debian13Patroni} from '../../packages/base.ts';
 import {Machine} from '../../recipes/kit/machine.ts';
 import {readyMs} from '../../recipes/kit/ready.ts';
 
@@ -22,8 +24,9 @@ export const restLogin = 'PATRONI_RESTAPI_USERNAME=admin PATRONI_RESTAPI_PASSWOR
 const programs = '/usr/lib/postgresql/15/bin';
 const proxyAddress = '10.50.0.77';
 
-/** `PATRONI_ROOT` is a directory into which another release's Debian package has been unpacked. */
-const otherRelease = process.env['PATRONI_ROOT'];
+/** Debian 12 has Patroni 3, which is installed, and Debian 13 has Patroni 4. */
+export const patroniReleases = [3, 4] as const;
+type Release = (typeof patroniReleases)[number];
 
 /** The members are not named like their hosts, and listen only on their own addresses. */
 const configOf = ({node}: Machine, archive: string): string => `scope: db
@@ -87,8 +90,11 @@ export class PatroniCluster {
   /** The directory that pg_receivewal writes to. */
   readonly received: string;
   readonly #cluster: Cluster;
+  /** The directory into which Patroni's package is unpacked. It is empty for the installed one. */
+  readonly #root: string;
 
-  private constructor(cluster: Cluster, machines: readonly Machine[]) {
+  private constructor(cluster: Cluster, machines: readonly Machine[], root: string) {
+    this.#root = root;
     this.#cluster = cluster;
     this.machines = machines;
     this.archive = join(cluster.shared, 'archive');
@@ -96,20 +102,21 @@ export class PatroniCluster {
   }
 
   /** The last machine becomes the primary. */
-  static async start(cluster: Cluster): Promise<PatroniCluster> {
+  static async start(cluster: Cluster, release: Release): Promise<PatroniCluster> {
+    const root = release === 3 ? '' : await debian13Patroni();
     await EtcdMembers.start(cluster);
     const setup = [
       'mount -o remount,nobarrier /run/vda',
       'install -d -o postgres -g postgres /run/postgresql',
     ];
-    const site = new PatroniCluster(cluster, await Machine.install(cluster, {}, {setup}));
+    const site = new PatroniCluster(cluster, await Machine.install(cluster, {}, {setup}), root);
     for (const directory of [site.archive, site.received]) {
       mkdirSync(directory);
       chmodSync(directory, 0o777);
     }
-    // The machines have their own /tmp, so they may not see the original.
-    if (otherRelease) await must(['cp', '-a', otherRelease, join(cluster.shared, 'patroni')]);
     const primary = site.machines.at(-1)!;
+    const version = await primary.type(`${site.program('patroni')} --version`);
+    expect(version).toContain(`patroni ${release}.`);
     for (const machine of site.machines.toReversed()) {
       const text = configOf(machine, site.archive);
       await machine.type(`mkdir -p /etc/patroni; cat >${patroniConf} <<'END'\n${text}END`);
@@ -123,7 +130,7 @@ export class PatroniCluster {
 
   /** Returns the command for `patroni` or `patronictl`. */
   program(name: string): string {
-    const root = otherRelease === undefined ? '' : join(this.#cluster.shared, 'patroni');
+    const root = this.#root;
     return `env PYTHONPATH=${root}/usr/lib/python3/dist-packages ${root}/usr/bin/${name}`;
   }
 
