@@ -18,11 +18,13 @@ import {buildKind} from './build.ts';
 const typedMs = 900_000;
 
 export const installEtcd = 'apt install etcd-server';
+export const installPatroni = 'apt install patroni python3-etcd etcd-client';
 const installs = [
   block('apt install nginx'),
   ...formerBlocks('postgresql-fencing').map(({text}) => text),
   ...recipeBlocks('postgresql-replication').map(({text}) => text),
   installEtcd,
+  installPatroni,
 ].flatMap((text) => text.match(/^apt install .+$/gm) ?? []);
 
 const [, installOurs = '', version = ''] =

@@ -31,8 +31,8 @@ const rows: readonly Row[] = [
   {
     platform: 'Debian 13',
     tests:
-      'The package, the tutorial, PostgreSQL 17, the witness and a suspended unit are tested ' +
-      'in containers with systemd 257.',
+      'The package, the tutorial, PostgreSQL 17, the migration from Patroni, the witness and a ' +
+      'suspended unit are tested in containers with systemd 257.',
     slices: /^packages\/debian13$/,
   },
   {

@@ -8,16 +8,17 @@
  */
 
 import {existsSync} from 'node:fs';
+import {stat} from 'node:fs/promises';
 import {isObject, parseJson} from '../../../base/common/fields.ts';
 import type {HandoverState, HandoverStep} from '../../../base/common/handover.ts';
 import {apart} from '../../../base/host/faults.ts';
 import {system} from '../../../base/os/system.ts';
 import {patroniFile, slotsFile} from './config/former-start.ts';
-import {dataFile, hasFile} from './files.ts';
+import {dataFile, hasFile, onDisk} from './files.ts';
 import {askOtherNodes, isForThisData, managerProcesses, readOrigin} from './handover.ts';
 import {whySettingsWouldChange} from './handover.ts';
 import {findPostmaster, halt, isAlive, recoveryOf} from './postmaster.ts';
-import {managerUnits, showUnits} from './rules/former-manager.ts';
+import {managerUnits, showUnits, type ManagerCommand} from './rules/former-manager.ts';
 import {asPgFailure, PgFailure, type Server} from './server.ts';
 
 const waitMs = {checkpoint: 60_000, systemctl: 40_000, patroni: 20_000, standby: 120_000};
@@ -97,10 +98,22 @@ async function unitsOf(server: Server, pids: readonly number[]): Promise<readonl
   for (const unit of managerUnits(shown)) {
     const runs = pids.includes(unit.pid) || (unit.isWrapper && parents.includes(unit.pid));
     const idle = unit.pid === 0 && unit.command?.name === 'patroni' ? unit.command : null;
-    if (runs || (idle !== null && (await isForThisData(server, idle, unit.variables))))
-      names.push(unit.name);
+    const wouldRun =
+      idle !== null &&
+      !(await lacksConfiguration(idle)) &&
+      (await isForThisData(server, idle, unit.variables));
+    if (runs || wouldRun) names.push(unit.name);
   }
   return names;
+}
+
+/**
+ * Returns true if the command names a configuration that does not exist. Debian enables such a
+ * `patroni.service` beside the instances of `patroni@.service`, and another cluster may use it.
+ */
+async function lacksConfiguration({words}: ManagerCommand): Promise<boolean> {
+  const path = words.find((one) => one.startsWith('/'));
+  return path !== undefined && (await onDisk(`stat ${path}`, () => stat(path))) === null;
 }
 
 async function prepare(server: Server, units: readonly string[]): Promise<void> {

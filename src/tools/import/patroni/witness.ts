@@ -64,7 +64,8 @@ export function witnessOf(settings: Tree, conf: string): Witness {
       `${kind}: ha does not discover the other members of etcd, so add their URLs to "endpoints".`,
     textAt(etcd, 'cert') !== null &&
       `${kind}.cert: ha uses Patroni's certificate and key, so keep these files, at the ` +
-        'same paths on all nodes.',
+        'same paths on all nodes. The key must have mode 0600. If "ha check" advises to give ' +
+        'the files to root, wait until you no longer need Patroni, which has to read them.',
   ];
   const notes = texts.flatMap((text) => (text === false ? [] : changed(text)));
   return {section: {name: 'arbitrator#1', keys, comment: "Patroni's etcd."}, password, notes};
