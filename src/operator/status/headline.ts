@@ -161,6 +161,9 @@ function down(view: DaemonView, problems: readonly Problem[]): string | null {
   const services = servicesOf(view, problems);
   const [first] = services;
   if (first === undefined) return null;
+  // A service that is started but has a failed resource is described by its alarm.
+  const isBroken = problems.every(({code}) => code === 'RESOURCE_BROKEN');
+  if (services.length === 1 && isBroken) return criticalAlarm(view, problems);
   const names = someOf(services.map((service) => service.name));
   const which =
     services.length === 1

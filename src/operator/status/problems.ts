@@ -16,6 +16,7 @@ import {bySeverity, type Graded, type Item} from './item.ts';
 import {worstLevel, type Level} from '../../base/common/levels.ts';
 import {isOfAbsence} from '../../base/common/outage.ts';
 import {isPresent, runningNodes} from './model.ts';
+import {servingOf} from './serving.ts';
 
 export interface Problem extends Graded {
   /**
@@ -48,7 +49,7 @@ function findProblems(view: DaemonView): Problem[] {
   const alarms: Problem[] = [];
   for (const alarm of view.alarms.filter((one) => !isChosen(view, one))) {
     const advice = fenceAdvice(view, alarm) ?? commitAdvice(view, alarm);
-    const problem = {...ofAlarm(alarm, view.node), ...advice, alarm};
+    const problem = {...ofAlarm(alarm, view.node), ...advice, ...levelOfFailure(view, alarm), alarm};
     const at = found.findIndex((other) => saysMore(other, alarm));
     if (at < 0) alarms.push(problem);
     else found[at] = {alarm, ...found[at]!, level: worstLevel([found[at]!.level, problem.level])};
@@ -67,6 +68,14 @@ function isChosen(view: DaemonView, {code, text}: AlarmView): boolean {
   const service = view.services.find(({name}) => text.startsWith(`${name} `));
   if (service === undefined || runningNodes(service).length > 1) return false;
   return service.instances.every(({state}) => state !== 'UNKNOWN');
+}
+
+/** A failed resource makes the level DOWN, unless it is optional or another instance serves. */
+function levelOfFailure(view: DaemonView, alarm: AlarmView): {readonly level?: Level} {
+  if (alarm.code !== 'RESOURCE_BROKEN' || alarm.severity !== 'critical') return {};
+  const service = view.services.find(({name}) => name === alarm.service);
+  const isRunning = service !== undefined && runningNodes(service).length > 0;
+  return isRunning && servingOf(view, service).word === 'no' ? {level: 'DOWN'} : {};
 }
 
 /** A node that an operator has confirmed dead needs no fencing, but its device needs repair. */
