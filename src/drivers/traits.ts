@@ -63,6 +63,8 @@ interface ProgramTraits<Config> {
   readonly namesProcesses?: true;
   /** Set if other resources can run inside of it. */
   readonly encloses?: true;
+  /** The data directory of a database that can be adopted from another cluster manager. */
+  dataOf?(resource: Config): string;
   /** How long the pause of its connection poolers may take. Undefined if it has none. */
   pauseMs?(resource: Config): number | undefined;
   /** The ports at which clients of a share are held back during a start or stop. */
@@ -262,6 +264,7 @@ const traits: {readonly [Type in ResourceConfig['type']]?: Traits<ResourceOf<Typ
     endsWithDaemon: true,
     keepsCopy: ({part}) => part === 'primary',
     isFencedByPromotion: true,
+    dataOf: ({data}) => data,
     pauseMs: ({poolers}) => poolers?.timeoutMs,
     staysOnSite: ({staysOnSite}) => staysOnSite === true,
     isStrict: ({synchronousStrict}) => synchronousStrict === true,

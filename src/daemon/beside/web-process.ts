@@ -11,6 +11,7 @@ import {apart} from '../../base/host/faults.ts';
 import {programUrl} from '../../base/host/start-helper.ts';
 import {localFiles} from '../../base/host/local-files.ts';
 import {belongsToPatroni} from '../../drivers/app/postgresql/config/origin.ts';
+import {traitsOf} from '../../drivers/traits.ts';
 import type {AlarmView} from '../../engine/index.ts';
 import type {Caller} from '../../operator/control/io/caller.ts';
 import {Errands} from '../../operator/control/io/errands.ts';
@@ -60,7 +61,7 @@ export class WebProcess {
     const {node, options, call, say} = this.#ports;
     const own = web!.get(node)!;
     const resources = services.find(({name}) => name === own.patroni)?.resources;
-    this.#patronisData = resources?.find((one) => one.type === 'app.postgresql')?.data ?? null;
+    this.#patronisData = resources?.flatMap((one) => traitsOf(one).dataOf?.(one) ?? [])[0] ?? null;
     // A section that has only moved in its file needs no new process.
     const settings = JSON.stringify([cluster, {...own, place: null}]);
     if (settings === this.#settings) return;
