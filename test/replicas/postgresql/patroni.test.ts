@@ -42,7 +42,8 @@ async function expectNothingLost(site: PatroniCluster, primary: Machine): Promis
   const commits = site.commits();
   const stored = await waitFor('the rows', () => site.query('table numbers'));
   expect(lostOf(commits, stored.split('\n').map(Number))).toEqual([]);
-  const last = segmentOf(await sql(primary, 'select pg_walfile_name(pg_current_wal_lsn())'));
+  // After a start, PostgreSQL 15 may ignore archive_timeout until its first checkpoint.
+  const last = segmentOf(await sql(primary, 'select pg_walfile_name(pg_switch_wal())'));
   for (const directory of [site.archive, site.received]) {
     await waitFor(`${directory} has ${last}`, () => segmentsIn(directory).includes(last), readyMs);
     const segments = segmentsIn(directory).filter((one) => one <= last);
@@ -64,7 +65,7 @@ async function importAndWatch(site: PatroniCluster, shared: string): Promise<str
   for (const machine of site.machines) await machine.type('systemctl start ha');
   for (const machine of site.machines)
     await untilStatus(machine, ({level}) => level === 'UNPROTECTED');
-  expect(await one.type('ha status || true')).not.toContain('takeover possible');
+  expect(await one.type('ha status || true')).toContain('no automatic takeover');
   for (const command of ['ha stop db --yes', 'ha restart db', 'ha switch db'])
     expect((await run(one, command)).code, command).not.toBe(0);
   await one.type('ha drain --yes; ha undrain');
@@ -142,6 +143,24 @@ async function comeAndGoBack(site: PatroniCluster, shared: string): Promise<void
   await expectNothingLost(site, one);
   await goBack(site, one, two);
   await two.type(`test ! -e ${unitsBlocker}`);
+  await expectNothingLost(site, one);
+
+  // A second migration that is interrupted must leave the standby running, like the first.
+  const standbyStarted = await sql(two, startTime);
+  await one.type(`ha import patroni || test -e /etc/ha/db.conf
+    cp -a /etc/ha/. ${shared}/etc-ha`);
+  await two.type(`cp -a ${shared}/etc-ha/. /etc/ha`);
+  for (const machine of [one, two]) await machine.type('systemctl start ha');
+  await waitFor('db is unfrozen', () => one.type('ha unfreeze db'), readyMs);
+  await untilStatus(one, ({level}) => level === 'UNPROTECTED');
+  await one.type(`${restLogin} ${site.program('patronictl')} -c ${patroniConf} pause --wait`);
+  await two.type('p=$(cat /run/patroni.pid); kill $p; while kill -0 $p; do sleep 0.1; done');
+  await waitFor('the daemon has noticed that Patroni has exited', async () =>
+    (await two.type('ha status || true')).includes('Patroni,'),
+  );
+  expect(await sql(two, startTime)).toBe(standbyStarted);
+  await two.type('ha import patroni --handover --yes');
+  await untilReady(site.machines, 'db');
   await expectNothingLost(site, one);
 }
 
