@@ -65,7 +65,7 @@ export function gradeWatchdog(nature: WatchdogNature): {
   if (software.test(identity)) {
     return {
       proof: 'P2',
-      detail: `${name} is a software timer: it can not reset the node if the kernel hangs`,
+      detail: `${name} is a software timer: it cannot reset the node if the kernel hangs`,
     };
   }
   const weakness = weaknessOfDriver(nature);

@@ -15,7 +15,6 @@
  * and `refuse` if node1 has none. `clauses` lists the rules that led to a decision.
  */
 
-import {proofMeanings} from '../base/common/proof.ts';
 import type {ReasonCode} from '../base/common/reasons.ts';
 import {proofNeeded, proofRank, refusal, take, type RuleDecision} from './types.ts';
 import type {JudgeInput, ProofClass} from './types.ts';
@@ -46,7 +45,8 @@ export function judgeWithoutFencing(
   const leased = proofRank(proofNeeded[question.serviceClass]) >= proofRank('P2');
   if (own.isolated && !(leased && lease?.decision === 'wait')) {
     const detail =
-      'all heartbeat links of this node are down, so silence from other nodes proves nothing';
+      "this node's own heartbeat links are all down, so it cannot tell whether the other nodes " +
+      'have failed';
     return refusal('refuse', 'isolated', detail, 'D3');
   }
   const weak = weakProof(question);
@@ -64,9 +64,7 @@ export function requireEnoughProof(question: JudgeInput, part: RuleDecision): Ru
   const proof = part.proof ?? 'P0';
   if (part.decision !== 'take') return part;
   if (proofRank(proof) < proofRank(need)) {
-    const detail =
-      `${question.peer.node} is silent, but class ${question.serviceClass} needs proof that ` +
-      `${proofMeanings[need]}. All that is known: ${part.detail}`;
+    const detail = weakProofText(question, part);
     const reason = weakProofReason(question, proof);
     return {
       ...part,
@@ -80,10 +78,34 @@ export function requireEnoughProof(question: JudgeInput, part: RuleDecision): Ru
     };
   }
   if (question.takeover === 'manual') {
-    const detail = `${part.detail}; cluster.conf has takeover = manual, so an operator must decide`;
+    const detail =
+      `cluster.conf has takeover = manual, so an operator must decide. A takeover ` +
+      `would be allowed, because ${part.detail}`;
     return {...part, decision: 'hold', reason: 'manual-takeover', detail};
   }
   return part;
+}
+
+/** Says which proof is missing, and what is known instead. */
+function weakProofText({peer: {node}, serviceClass, own}: JudgeInput, part: RuleDecision): string {
+  const service = `a service of class ${serviceClass}`;
+  if (proofRank(part.proof ?? 'P0') >= proofRank('P2')) {
+    const more =
+      part.waitMs === undefined
+        ? 'also requires fencing or a watchdog reset'
+        : `must also wait until ${node}'s watchdog has reset it`;
+    return (
+      `${node} has not been confirmed powered off. Its lease has expired, but ${service} ` + more
+    );
+  }
+  if (serviceClass === 'address') {
+    const fault = own.carrier ? 'ping targets do not answer' : 'links have no carrier';
+    return `this node's ${fault}, so it may be the one that is cut off, rather than ${node}`;
+  }
+  return (
+    `${node} has not been confirmed powered off. Missing heartbeats are not enough for ` +
+    `${service}, because a network fault looks the same`
+  );
 }
 
 /** Returns the reason code for a proof that is too weak. */
@@ -101,9 +123,11 @@ function weakProofReason({serviceClass, own}: JudgeInput, proof: ProofClass): Re
 function weakProof({peer, own}: JudgeInput): RuleDecision {
   if (own.carrier && own.pingReachable !== false) {
     const detail =
-      own.pingReachable === true ? 'our ping targets answer' : 'our links have carrier';
-    return take('P1', 'outside-sees-us', `${peer.node} is silent and ${detail}`, 'D4');
+      own.pingReachable === true
+        ? "this node's ping targets answer"
+        : "this node's links have carrier";
+    return take('P1', 'outside-sees-us', `${peer.node} is unreachable, and ${detail}`, 'D4');
   }
-  const unseen = own.carrier ? ', and our ping targets do not answer' : '';
-  return take('P0', 'silence-accepted', `${peer.node} is silent${unseen}`, 'D4');
+  const unseen = own.carrier ? ", and this node's ping targets do not answer" : '';
+  return take('P0', 'silence-accepted', `${peer.node} is unreachable${unseen}`, 'D4');
 }

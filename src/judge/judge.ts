@@ -68,7 +68,7 @@ function judgeOwnFaults({own}: JudgeInput): RuleDecision | null {
       'hold',
       'stalled',
       'this daemon was blocked for a moment, ' +
-        'so it can not tell yet whether other nodes have failed',
+        'so it cannot tell yet whether other nodes have failed',
       'D21',
     );
   if (own.duplicateNode) {
@@ -110,7 +110,7 @@ function judgeFreeze({node, frozen}: PeerEvidence): RuleDecision | null {
   if (frozen !== true) return null;
   const detail =
     `the service may still run on ${node}, which is frozen. ` +
-    `If ${node} is off, type: ha confirm-dead ${node} --i-have-checked`;
+    `If ${node} is powered off, run: ha confirm-dead ${node} --i-have-checked`;
   return refusal('refuse', 'peer-node-frozen', detail, 'D26');
 }
 
@@ -121,8 +121,9 @@ function judgeFreeze({node, frozen}: PeerEvidence): RuleDecision | null {
 function explainPossibleRestart({node, outdated}: PeerEvidence, part: RuleDecision): RuleDecision {
   if (outdated !== true || part.decision !== 'refuse') return part;
   const detail =
-    `${part.detail}; ${node} was off, but may have been started again since. If it is still off, ` +
-    `type: ha confirm-dead ${node} --i-have-checked`;
+    `${part.detail}. ${node} was powered off, but may have been started again since. If it is ` +
+    `still off, ` +
+    `run: ha confirm-dead ${node} --i-have-checked`;
   return {...part, detail, clauses: [...part.clauses, 'D24']};
 }
 
@@ -139,7 +140,8 @@ function judgeDeadTime(peer: PeerEvidence): RuleDecision | null {
   // not block the takeover in that case.
   if (auth !== undefined && peer.fence !== 'confirmed') {
     const detail =
-      `heartbeats of ${peer.node} on ${auth.medium} can not be verified; compare secret.key ` +
+      `${peer.node} may be alive. Its heartbeats arrive on ${auth.medium}, but cannot be ` +
+      `verified. Compare secret.key ` +
       'and the version of ha on both nodes';
     return refusal('refuse', 'auth-failing', detail, 'D1');
   }
@@ -155,8 +157,8 @@ function waitForDeadTime(peer: PeerEvidence): RuleDecision | null {
   );
   if (waitMs === 0) return null;
   const detail =
-    `${peer.node} is silent, ` +
-    'but the dead time has not passed yet on at least one link or disk';
+    `${peer.node} is missing heartbeats, but their timeout has not expired yet on ` +
+    `every link and disk`;
   return {...refusal('wait', 'peer-silent-briefly', detail, 'D2'), waitMs};
 }
 
@@ -169,20 +171,22 @@ function judgeProof(question: JudgeInput): RuleDecision {
   if (peer.fence === 'confirmed' && peer.outdated !== true) {
     return requireEnoughProof(
       question,
-      take('P4', 'fenced', `${peer.node} is off according to its fence device`, 'D10'),
+      take('P4', 'fenced', `${peer.node} is powered off, according to its fence device`, 'D10'),
     );
   }
   // This node computes from its own configuration how long the peer needs to stop its services. A
   // peer with a different configuration might need longer, so no waiting time is safe.
   if (question.own.configSkew) {
     const detail =
-      `${peer.node} had a different configuration when it was last heard, so this node can not ` +
-      `tell how long ${peer.node} needs to stop its services. If ${peer.node} is off, ` +
-      `type: ha confirm-dead ${peer.node} --i-have-checked`;
+      `${peer.node} had a different configuration when it was last reachable, so this node ` +
+      `cannot ` +
+      `tell how long ${peer.node} needs to stop its services. If ${peer.node} is powered off, ` +
+      `run: ha confirm-dead ${peer.node} --i-have-checked`;
     return refusal('refuse', 'config-skew', detail, 'D18');
   }
   if (question.own.quorum === false) {
-    const detail = 'too few nodes answer, so this node may be in the minority of a split network';
+    const detail =
+      'this node has no quorum, so it may be on the minority side of a network partition';
     return refusal('refuse', 'no-quorum', detail, 'D22');
   }
   // A peer that announced maintenance keeps its services running after its lease expires, so its
@@ -214,10 +218,11 @@ function rejectUnenforcedLease(
   if (unguarded === undefined || lease?.decision !== 'take') return lease;
   // A frozen node keeps feeding its watchdog without a lease, so not even P3 counts for it.
   if (lease.proof !== 'P2' && unguarded !== 'frozen') return lease;
-  const why = unguarded === 'frozen' ? 'was frozen' : 'has said that its guard can not end it';
+  const why =
+    unguarded === 'frozen' ? 'was frozen' : 'reported that its guard cannot stop the service';
   const detail =
-    `the service may still run on ${node}: its lease has expired, but ${node} ${why}. ` +
-    `If ${node} is off, type: ha confirm-dead ${node} --i-have-checked`;
+    `the service may still run on ${node}. Its lease has expired, but ${node} ${why}. ` +
+    `If ${node} is powered off, run: ha confirm-dead ${node} --i-have-checked`;
   const part = refusal('refuse', 'lease-unguarded', detail, 'D25');
   return lease.waitMs === undefined ? part : {...part, decision: 'wait', waitMs: lease.waitMs};
 }
@@ -228,8 +233,8 @@ function rejectUnenforcedLease(
  */
 function refuseOverdueMaintenance(peer: PeerEvidence): RuleDecision {
   const detail =
-    `${peer.node} announced maintenance, left its services running and did not come back; ` +
-    `if it is off, type: ha confirm-dead ${peer.node} --i-have-checked`;
+    `${peer.node} announced maintenance, left its services running and did not come back. ` +
+    `If it is powered off, run: ha confirm-dead ${peer.node} --i-have-checked`;
   return refusal('refuse', 'peer-maintenance', detail, 'D16');
 }
 

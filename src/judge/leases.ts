@@ -18,7 +18,7 @@
  *   (the heartbeat timeout), and requests the long lease only when it is in trouble. After the dead
  *   time, it is then enough to know that the peer has made no such request.
  * - A node takes an *extended lease*, which is longer than the configured one, when all other nodes
- *   have shut down. The messages call this the "long lease of the last node".
+ *   have shut down.
  *
  * An expired lease is a proof of level P2, which means that the peer must have stopped its
  * services. It becomes P3 once the peer's watchdog must have reset the peer. The `clauses` of a
@@ -94,22 +94,21 @@ function judgeDisks(peer: PeerEvidence): RuleDecision | null {
     const faulty = peer.disks.find((disk) => disk.fault !== null);
     const why =
       faulty?.fault ??
-      'this node can not read the disk, can not write to it, ' +
-        `or has not yet seen a heartbeat of ${peer.node} on it`;
-    const verb = unusable.length === 1 ? 'proves' : 'prove';
-    const detail = `${names(unusable)} ${verb} nothing: ${why}`;
+      'this node cannot read the disk, cannot write to it, ' +
+        `or has not yet seen a heartbeat from ${peer.node} on it`;
+    const detail = `${peer.node}'s lease cannot be checked on ${names(unusable)} (${why})`;
     return {decision: 'refuse', reason: 'disk-unreadable', detail, clauses: ['D9']};
   }
   // `short.onDisks` is true if the peer's short lease has ended, and the disks show no request for
   // the long one.
   if (peer.short?.onDisks !== true) return judgeLongLease(peer, usable);
-  const detail = `${shortEndedText(peer)}, and ${names(usable)} has no request for the long one`;
+  const detail = `${shortEndedText(peer)}, and no extension was requested on ${names(usable)}`;
   return {decision: 'take', proof: 'P2', reason: 'disk-lease-expired', detail, clauses: ['D27']};
 }
 
 /** Returns the message that the peer's short lease has ended. */
 function shortEndedText({node}: PeerEvidence): string {
-  return `the short lease of ${node} has ended`;
+  return `${node}'s lease has expired`;
 }
 
 /**
@@ -124,12 +123,12 @@ function judgeLongLease(peer: PeerEvidence, usable: readonly DiskEvidence[]): Ru
     ...usable.map((disk) => remainingRunTimeMs(peer, disk.stopMs)),
   );
   const isExtended = usable.some((disk) => disk.isLong);
-  const lease = isExtended ? 'long lease of the last node' : 'lease of';
-  const rest = `the ${lease} ${peer.node} on ${names(usable)} may still be valid`;
+  const lease = isExtended ? 'extended lease' : 'lease';
+  const rest = `${peer.node}'s ${lease} on ${names(usable)} may still be valid`;
   const wait = {decision: 'wait', reason: 'disk-wait', clauses: ['D5']} as const;
   if (waitMs > 0) return {...wait, detail: `${rest} for ${formatAge(waitMs)}`, waitMs};
   if (usable.some((disk) => seenUnchangedMs(disk) < disk.waitMs)) {
-    return {...wait, detail: `${rest}; this node is waiting for its next read of the disk`};
+    return {...wait, detail: `${rest}, so this node waits for its next read of the disk`};
   }
   // If the peer has announced a watchdog, the waiting time included its reset, which gives P3.
   const attested = usable.every((disk) => disk.watchdogMs > 0);
@@ -138,8 +137,8 @@ function judgeLongLease(peer: PeerEvidence, usable: readonly DiskEvidence[]): Ru
     proof: attested ? 'P3' : 'P2',
     reason: 'disk-lease-expired',
     detail:
-      `the disk heartbeat of ${peer.node} on ${names(usable)} has not changed for ` +
-      `${formatAge(Math.min(...usable.map(seenUnchangedMs)))}, longer than its lease`,
+      `${peer.node}'s lease has expired (no disk heartbeat on ${names(usable)} for ` +
+      `${formatAge(Math.min(...usable.map(seenUnchangedMs)))})`,
     clauses: [attested ? 'D6' : 'D7'],
   };
 }
@@ -180,11 +179,13 @@ function judgeArbiter(peer: PeerEvidence): RuleDecision | null {
   if (arbiter === null) return null;
   const {fault, member} = arbiter;
   if (fault !== null) {
-    const detail = `the witness proves nothing about ${peer.node}: ${fault}`;
+    const detail = `${peer.node}'s lease cannot be checked on the witness (${fault})`;
     return {decision: 'refuse', reason: 'arbiter-unreachable', detail, clauses: ['D13']};
   }
   if (member === null) {
-    const detail = `${peer.node} never had a lease on the witness, so its absence proves nothing`;
+    const detail =
+      `${peer.node} never had a lease on the witness, so a missing lease does not ` +
+      `show that it has stopped`;
     return {decision: 'refuse', reason: 'arbiter-no-member', detail, clauses: ['D14']};
   }
   if (member.keeping) {
@@ -203,12 +204,12 @@ function judgeArbiter(peer: PeerEvidence): RuleDecision | null {
   if (arbiter.markedMs === null) {
     const detail = arbiter.present
       ? `${peer.node} holds its lease on the witness`
-      : `the lease of ${peer.node} has ended, but the witness has not confirmed that yet`;
+      : `${peer.node}'s lease has expired, but the witness has not confirmed that yet`;
     return {...wait, detail};
   }
   const waitMs = (member.extraMs ?? 0) - arbiter.markedMs;
   if (waitMs <= 0) return judgeAfterClaim(peer, arbiter.markedMs);
-  const lease = `the long lease of the last node ${peer.node} on the witness`;
+  const lease = `${peer.node}'s extended lease on the witness`;
   return {...wait, detail: `${lease} may still be valid for ${formatAge(waitMs)}`, waitMs};
 }
 
@@ -221,7 +222,7 @@ function judgeArbiter(peer: PeerEvidence): RuleDecision | null {
 function judgeAfterClaim(peer: PeerEvidence, markedMs: number): RuleDecision {
   const {resetMs, member} = peer.arbiter!;
   const ago = formatAge(markedMs);
-  const detail = `the lease of ${peer.node} has ended, as the witness confirmed ${ago} ago`;
+  const detail = `${peer.node}'s lease has expired, as the witness confirmed ${ago} ago`;
   const take = {decision: 'take', reason: 'arbiter-granted', detail} as const;
   if (resetMs === 0) return {...take, proof: 'P2', clauses: ['D12', 'D7']};
   // The peer's watchdog may not have fired yet. A service that needs proof of a reset (P3) must
@@ -241,7 +242,7 @@ function judgeQuorum(peer: PeerEvidence): RuleDecision | null {
   if (quorum === null) return null;
   const {needed, waitMs, stopMs, stepMs} = quorum;
   if (peer.short?.byMajority === true) {
-    const detail = `${shortEndedText(peer)}, and ${needed} nodes have heard no request for more`;
+    const detail = `${shortEndedText(peer)}, and ${needed} nodes have received no request to extend it`;
     return {decision: 'take', proof: 'P2', reason: 'quorum-granted', detail, clauses: ['D27']};
   }
   // `quietMs` becomes the time for which a whole majority has had no heartbeat from the peer.
@@ -252,22 +253,20 @@ function judgeQuorum(peer: PeerEvidence): RuleDecision | null {
     const count = longestFirst.length;
     const detail =
       `a takeover needs ${needed} nodes to confirm ` +
-      `that ${peer.node} is silent (so far: ${count})`;
+      `that ${peer.node} is unreachable (so far: ${count})`;
     return {...wait, detail};
   }
   const restMs = Math.max(waitMs - quietMs, remainingRunTimeMs(peer, stopMs));
   if (restMs > 0) {
     const age = formatAge(restMs);
-    const detail =
-      `${peer.node} was recently in contact with a majority, so its services might run for ` +
-      `another ${age}`;
+    const detail = `${peer.node} had quorum until recently, so its services might run for another ${age}`;
     // Wait at least one heartbeat interval, because only new heartbeats from the other nodes can
     // change the result.
     return {...wait, detail, waitMs: Math.max(restMs, stepMs)};
   }
   const detail =
-    `${needed} nodes have not heard from ${peer.node} for ${formatAge(quietMs)}, ` +
-    `so ${peer.node} has lost its majority`;
+    `${needed} nodes have had no heartbeat from ${peer.node} for ${formatAge(quietMs)}, ` +
+    `so ${peer.node} has lost quorum`;
   return {
     decision: 'take',
     proof: 'P2',

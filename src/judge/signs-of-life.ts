@@ -39,12 +39,12 @@ function refuseIfAliveOnLink({node, links}: PeerEvidence): RuleDecision | null {
   // A link is `proven` if heartbeats travel on it in both directions.
   const proven = fresh.find((link) => link.proven);
   if (proven !== undefined) {
-    const detail = `${node} was heard ${age(proven.ageMs)} ago on ${proven.medium}`;
+    const detail = `${node} sent a heartbeat ${age(proven.ageMs)} ago on ${proven.medium}`;
     return refusal('refuse', 'peer-alive', detail, 'D1');
   }
   if (fresh[0] === undefined) return null;
   const {medium} = fresh[0];
-  const detail = `this node hears ${node} on ${medium}, but ${node} does not hear this node`;
+  const detail = `heartbeats from ${node} arrive on ${medium}, but ${node} receives none from this node`;
   return refusal('refuse', 'one-way', detail, 'D1');
 }
 
@@ -53,7 +53,7 @@ function refuseIfAliveOnDisk({node, disks}: PeerEvidence): RuleDecision | null {
   const living = disks.find(hasChanged);
   if (living === undefined) return null;
   const ago = `${age(living.changeAgeMs)} ago`;
-  const detail = `the disk heartbeat of ${node} on ${living.medium} changed ${ago}`;
+  const detail = `${node}'s disk heartbeat on ${living.medium} changed ${ago}`;
   return {
     ...refusal('refuse', 'peer-disk-alive', detail, 'D5'),
     waitMs: remainingDiskDeadMs(living),
@@ -63,7 +63,7 @@ function refuseIfAliveOnDisk({node, disks}: PeerEvidence): RuleDecision | null {
 /** Refuses if a third node has recently received a newer heartbeat than this node (rule D22). */
 function refuseIfThirdNodeHeard({node, hearsay}: PeerEvidence): RuleDecision | null {
   if (hearsay === undefined) return null;
-  const detail = `${hearsay.node} heard ${node} ${age(hearsay.ageMs)} ago`;
+  const detail = `${hearsay.node} received a heartbeat from ${node} ${age(hearsay.ageMs)} ago`;
   return {...refusal('refuse', 'peer-alive', detail, 'D22'), waitMs: hearsay.restMs};
 }
 
@@ -79,7 +79,7 @@ function refuseIfQuorumHeard({node, quorum}: PeerEvidence): RuleDecision | null 
   const heardMs = Math.max(0, Math.min(...others));
   const restMs = 2 * quorum.stepMs - heardMs;
   if (restMs <= 0) return null;
-  const detail = `another node heard ${node} ${age(heardMs)} ago`;
+  const detail = `another node received a heartbeat from ${node} ${age(heardMs)} ago`;
   return {...refusal('refuse', 'peer-alive', detail, 'D22'), waitMs: restMs};
 }
 

@@ -34,7 +34,7 @@ export function judgeFence(question: JudgeInput, lease: RuleDecision | null): Ru
   // result.
   if (peer.fence === 'pending') return {...base, detail: `${peer.node} is being fenced`};
   if (!isToBeFenced(question) || mayBeCutOff(question, lease)) return null;
-  return {...base, detail: `${peer.node} is silent and will be fenced`};
+  return {...base, detail: `${peer.node} is unreachable and will be fenced`};
 }
 
 /** Returns true if the service needs a strong proof, and the peer may be fenced automatically. */
@@ -77,8 +77,8 @@ export function explainFenceFailure(question: JudgeInput, part: RuleDecision): R
     if (judgeFence({...question, peer: {...peer, fence: 'none'}}, part) === null) return part;
     const pause = 'will not be fenced again automatically for a while';
     const text = `${node} was fenced recently, and ${pause}`;
-    return {...part, reason: 'fenced-recently', detail: `${text}; ${part.detail}`, clauses};
+    return {...part, reason: 'fenced-recently', detail: `${text}. ${part.detail}`, clauses};
   }
-  const detail = `${node} is silent and could not be fenced; ${part.detail}`;
+  const detail = `${node} could not be fenced, and ${part.detail}`;
   return {...part, reason: 'fence-failed', detail, clauses};
 }

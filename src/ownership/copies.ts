@@ -61,7 +61,7 @@ function refuseIfRecordsConflict(
     const both = `${node} has ${writer} as the last writer, and ${name} has ${other!.writer}`;
     return dataLossRefusal(
       'copy-behind',
-      `the records of the copies disagree: ${both}; compare the two`,
+      `the replicas' records disagree (${both}). Compare the data on both nodes`,
     );
   }
   return null;
@@ -83,7 +83,7 @@ function refuseIfReplicaStale(question: PromotionCheck, record: CopyRecord): Ref
   // `isUnsure` means that this node's saved state may have been lost or restored from a backup.
   if (service.replica.isUnsure) {
     const why = `the saved state of ${node} is older than the last run on ${writer}, or was lost`;
-    return dataLossRefusal('copy-behind', `${why}, so its replica may be old too: check its data`);
+    return dataLossRefusal('copy-behind', `${why}, so its replica may be old too. Check its data`);
   }
   if (isPrimaryReachable && copying.kind === 'scheduled') return null;
   if (writer === node) return refuseIfCrashLostWrites(question, record);
@@ -102,7 +102,7 @@ function refuseIfCrashLostWrites(question: PromotionCheck, {copies}: CopyRecord)
   const what = `the instance on ${engine.node} has crashed, and may have lost writes`;
   return dataLossRefusal(
     'copy-behind',
-    `${what} that ${standby} still has: start the service there`,
+    `${what} that ${standby} still has. Start the service there`,
   );
 }
 
@@ -143,7 +143,7 @@ function refuseIfBehindPrimary(question: PromotionCheck, writer: NodeName): Refu
     return no('waiting-for-probe', `the local replica is being compared with that of ${writer}`);
   if (own.score >= theirs.score) return null;
   const why = `the local replica ends before that of ${writer}, which has written last`;
-  return dataLossRefusal('copy-behind', `${why}: start the service on ${writer}`);
+  return dataLossRefusal('copy-behind', `${why}. Start the service on ${writer}`);
 }
 
 /**
@@ -172,14 +172,14 @@ function refuseIfIncomplete(question: PromotionCheck, record: CopyRecord): Refus
   if (!record.copies.includes(node)) {
     return dataLossRefusal(
       'copy-behind',
-      `the local replica lacks the last writes of ${writer}: ${way}`,
+      `the local replica lacks the last writes of ${writer}. To keep them, ${way}`,
     );
   }
   const others = record.copies.filter((name) => name !== node).join(', ');
   const detail = `the last writes of ${writer} may only be on ${others}`;
   return livingBids(question).every(([, bid]) => bid.isFinal)
-    ? dataLossRefusal('copy-behind', `${detail}: start the service there, or ${way}`)
-    : no('waiting-for-probe', `${detail}, and the copies are being compared`);
+    ? dataLossRefusal('copy-behind', `${detail}. Start the service there, or ${way}`)
+    : no('waiting-for-probe', `${detail}, and the replicas are being compared`);
 }
 
 /**

@@ -23,7 +23,10 @@ import {no, type Refusal} from './refusal.ts';
 export function refuseIfDirectivesMissing({peers, standing}: Engine): Refusal | null {
   for (const peer of peers.values()) {
     if (!isAlive(peer) || hasOrdersOf(standing, peer.name)) continue;
-    return no('peer-state-unknown', `${peer.name} has orders that this node has not received yet`);
+    return no(
+      'peer-state-unknown',
+      `${peer.name} has operator commands that this node has not received yet`,
+    );
   }
   return null;
 }

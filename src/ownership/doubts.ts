@@ -62,7 +62,8 @@ export function refuseIfNewerDataMayExist(
   const removed = doubted.find(
     (name) => !isServiceNode(service, name) && wasInRecord(service, name),
   );
-  if (removed !== undefined) return bringBackRefusal(removed, `${removed} was removed unheard`);
+  if (removed !== undefined)
+    return bringBackRefusal(removed, `${removed} was removed while it was unreachable`);
   // Third, each unreachable node may have accepted writes before it stopped the service.
   const unreachable = gone.filter(({name}) => replicatesToUs(check, name));
   return (
@@ -190,7 +191,7 @@ function refuseUnlessMediumShowsAll(check: PromotionCheck, peer: PeerRuntime): R
   const {name} = peer;
   const isBound = service.copies.storePromise.isRelied && usesStorePromise(engine, service);
   if (!isBound || hasOtherConfig(engine, peer))
-    return bringBackRefusal(name, `${name} has not been heard since this daemon started`);
+    return bringBackRefusal(name, `${name} has been unreachable since this daemon started`);
   const unread = refuseIfRecordUnread(check, peer, {cause: 'unheard', sinceMs: engine.startedMs});
   if (unread !== null) return unread;
   if (!storesRecords(check, name))

@@ -68,7 +68,7 @@ export function refuseUntilPeerProbe(
   if (waitMs > 0) return {ok: false, exit, cause: cause('waiting-for-probe', detail), waitMs};
   const whose = isLastToProbe(engine, service, peer) ? ({isOurs: true} as const) : {};
   const way =
-    `check whether ${name} is running on ${peer.name}. If it is not, type: ` +
+    `check whether ${name} is running on ${peer.name}. If it is not, run: ` +
     `ha clear ${name} --confirm-stopped`;
   const why = cause('peer-state-unknown', `${detail}; ${way}`);
   return {ok: false, exit, ...whose, cause: why, waitMs: null};

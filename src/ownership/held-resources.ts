@@ -47,7 +47,7 @@ export function refuseIfResourceHeld(question: Question): Refusal | null {
     if (peer === undefined || serviceOf(engine, hold.heir) !== service) continue;
     if (hasPeerReleased(question, peer, hold)) continue;
     // `isAsked` means that the peer may not have the new configuration files yet.
-    const purpose = hold.isAsked ? 'to give it these files' : `to see which, type on ${peer.name}`;
+    const purpose = hold.isAsked ? 'to give it these files' : `to see which, run on ${peer.name}`;
     const way = isAlive(peer)
       ? `${purpose}: ha ${hold.isAsked ? 'apply' : 'status'}`
       : confirmDeadHint(peer);

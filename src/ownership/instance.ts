@@ -91,7 +91,7 @@ export function checkPeersAllowStart(question: Question): ReturnType<typeof chec
     .filter((one) => one.cause.reason !== 'peer-runs-it')
     .toSorted((one, other) => urgency(one) - urgency(other));
   if (doubt === undefined) return no('enough-instances', full);
-  return {...doubt, cause: cause(doubt.cause.reason, `${full}: ${doubt.cause.detail}`)};
+  return {...doubt, cause: cause(doubt.cause.reason, `${full}, and ${doubt.cause.detail}`)};
 }
 
 /**

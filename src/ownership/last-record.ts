@@ -51,7 +51,7 @@ export function refuseIfRecordUnread(
   if (hasReadLastRecord(question, peer, sinceMs)) return null;
   // The read may still be in progress, so wait for it for one heartbeat timeout.
   const leftMs = peer.stateSinceMs + config.timing.deadMs - nowMs;
-  if (leftMs <= 0) return bringBackRefusal(name, `${detail} can not be read`);
+  if (leftMs <= 0) return bringBackRefusal(name, `${detail} cannot be read`);
   const waitMs = Math.min(config.timing.beatMs, leftMs);
   return {...no('copy-unheard', `${detail} is being read`), waitMs};
 }

@@ -65,8 +65,8 @@ function refuseIfWeMayBeRemoved(engine: Engine, peer: PeerRuntime): Refusal | nu
 /** Returns the message for a peer that has changed the configuration without this node. */
 function supersededText({name}: PeerRuntime): string {
   return (
-    `${name} changed the configuration while this node was away, and may have removed this node. ` +
-    `Start ${name}. If this node is still a member and ${name} is off, type: ` +
+    `${name} changed the configuration while this node was down, and may have removed this node. ` +
+    `Start ${name}. If this node is still a member and ${name} is powered off, run: ` +
     `ha confirm-dead ${name} --i-have-checked`
   );
 }
@@ -90,7 +90,7 @@ function refuseIfPeerMayBeNewer(
   const restMs = listensUntilMs(engine, peer, serviceClass) - engine.nowMs;
   if (restMs <= 0) return null;
   const detail =
-    `this daemon has just started, and listens a while for ${peer.name}, ` +
+    `this daemon has just started, and waits briefly for ${peer.name}, ` +
     'which may have newer files';
   return {...no('listening', detail), waitMs: Math.min(restMs, waitMs)};
 }
@@ -112,14 +112,14 @@ function signOfOtherConfig(engine: Engine, peer: PeerRuntime): string | null {
   const {name} = peer;
   const holdsLease = (arbiter.rows.get(name)?.present ?? null) !== null;
   if (peer.greeting === 'other' || (holdsLease && hasOtherConfig(engine, peer)))
-    return `the configuration of ${name} differs from ours`;
+    return `${name}'s configuration differs from this node's`;
   if (reportsSameConfig(engine, peer)) return null;
   if (config.links.some(({id}) => peerView.health(name, id, nowMs).authFailing))
-    return `the heartbeats of ${name} can not be read, so its configuration is unknown`;
+    return `the heartbeats of ${name} cannot be read, so its configuration is unknown`;
   // Heartbeats from a node that we do not know suggest that the cluster has a newer list of nodes.
   return peerView.drops['unknown-sender'] === 0
     ? null
-    : `${name} is not heard, but a node is that cluster.conf does not list`;
+    : `${name} is unreachable, but heartbeats arrive from a node that cluster.conf does not list`;
 }
 
 /**

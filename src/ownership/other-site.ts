@@ -52,7 +52,7 @@ export function refuseAutomaticSiteStart(engine: Engine, service: ServiceRuntime
   return no(
     'other-site',
     `only an operator can start the service here: it might have last run on ${unheard} at ` +
-      `the disaster site, and ${unheard} has been silent since this daemon started`,
+      `the disaster site, and ${unheard} has been unreachable since this daemon started`,
   );
 }
 
@@ -111,12 +111,13 @@ export function refuseWeakCrossSiteProof(
   const isHarmlessOnTwoNodes = need < proofRank('P2');
   if (serviceClass === 'none' || (isOrdered && isHarmlessOnTwoNodes)) return null;
   const what =
-    `${peer.name} is silent and belongs to the other site, so a takeover needs proof that it ` +
+    `${peer.name} is unreachable and belongs to the other site, so a takeover needs proof that ` +
+    `it ` +
     'is off';
   return asLocalRefusal(
     no(
       'proof-too-weak',
-      `${what}: ${peer.name} must be fenced, or an operator must confirm that it is off`,
+      `${what}. ${peer.name} must be fenced, or an operator must confirm that it is powered off`,
     ),
   );
 }

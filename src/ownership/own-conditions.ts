@@ -38,7 +38,7 @@ export function forbidden(engine: Engine, service: ServiceRuntime): Refusal | nu
   const freeze = frozenBy(engine, service);
   if (freeze !== null) return freeze;
   if (facts.drained !== null)
-    return frozen('node-drained', `this node is drained by ${facts.drained.by}`);
+    return frozen('node-drained', `this node was drained by ${facts.drained.by}`);
   if (engine.storageFault !== null)
     return asLocalRefusal(no('journal-refused', engine.storageFault));
   if (engine.duplicateNode) {
@@ -49,11 +49,12 @@ export function forbidden(engine: Engine, service: ServiceRuntime): Refusal | nu
 
 /** Refuses if an operator has frozen the service, the cluster or this node. */
 export function frozenBy({facts}: Engine, service: ServiceRuntime): Refusal | null {
-  if (service.freeze !== null) return frozen('frozen', `frozen by ${service.freeze.by}`);
+  if (service.freeze !== null)
+    return frozen('frozen', `the service was frozen by ${service.freeze.by}`);
   if (facts.clusterFrozen !== null)
-    return frozen('cluster-frozen', `the cluster is frozen by ${facts.clusterFrozen.by}`);
+    return frozen('cluster-frozen', `the cluster was frozen by ${facts.clusterFrozen.by}`);
   if (facts.frozen !== null)
-    return frozen('node-frozen', `this node is frozen by ${facts.frozen.by}`);
+    return frozen('node-frozen', `this node was frozen by ${facts.frozen.by}`);
   return null;
 }
 

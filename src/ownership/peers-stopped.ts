@@ -144,8 +144,8 @@ export function checkPeerStopped(question: PeerQuestion): PeerAnswer {
   // A service that an operator has frozen while it was running is never taken over, whatever has
   // happened to its node.
   if (lastStateOn(service, peer) === 'FROZEN_START') {
-    const hint = `to end the freeze: ha unfreeze ${service.config.name}`;
-    return no('peer-frozen', `the service was frozen while it ran on ${peer.name}; ${hint}`);
+    const hint = `To end the freeze, run: ha unfreeze ${service.config.name}`;
+    return no('peer-frozen', `the service was frozen while it ran on ${peer.name}. ${hint}`);
   }
   const judged = reading.judgePeer(peer, service.config.name, service.config.serviceClass);
   const {verdict} = judged;
@@ -187,7 +187,7 @@ function refuseIfServiceOutlivesProof(
     return no(
       'peer-frozen',
       `according to the witness, the service may still run on ${peer.name}, ` +
-        `because it was frozen or unguarded there, or failed to stop; ${confirmDeadHint(peer)}`,
+        `because it was frozen or unguarded there, or failed to stop. ${confirmDeadHint(peer)}`,
     );
   }
   if (isOff(peer)) return null;
@@ -195,14 +195,14 @@ function refuseIfServiceOutlivesProof(
   if (peer.left && !isDown(last)) {
     return no(
       'peer-state-unknown',
-      `the daemon on ${peer.name} exited without stopping the service; ${confirmDeadHint(peer)}`,
+      `the daemon on ${peer.name} exited without stopping the service. ${confirmDeadHint(peer)}`,
     );
   }
   if (last !== 'STOP_FAILED') return null;
   return no(
     'peer-stop-failed',
-    `${peer.name} failed to stop the service and then became silent, ` +
-      `so the service may still run there; ${confirmDeadHint(peer)}`,
+    `${peer.name} failed to stop the service and then became unreachable, ` +
+      `so the service may still run there. ${confirmDeadHint(peer)}`,
   );
 }
 
@@ -211,7 +211,7 @@ function refuseIfServiceOutlivesProof(
  * must check that the whole node is off.
  */
 export function confirmDeadHint({name}: PeerRuntime): string {
-  return `if ${name} is off, type: ha confirm-dead ${name} --i-have-checked`;
+  return `If ${name} is powered off, run: ha confirm-dead ${name} --i-have-checked`;
 }
 
 /**
@@ -229,7 +229,7 @@ function refuseIfReportsUnreliable({engine, peer}: PeerQuestion): Refusal | null
   const name = peer.name;
   if (isTooOld(peer)) return no('config-skew', tooOldText(name));
   if (peer.configDigest !== engine.config.digest) {
-    return no('config-skew', `the configuration of ${name} differs from ours`);
+    return no('config-skew', `${name}'s configuration differs from this node's`);
   }
   if (engine.peerView.hasStranger(name, engine.nowMs)) {
     // Two machines send heartbeats under this peer's name. One may report the service as stopped
@@ -242,7 +242,8 @@ function refuseIfReportsUnreliable({engine, peer}: PeerQuestion): Refusal | null
   const youngMs = engine.peerView.youngMs(name, engine.nowMs);
   if (youngMs > 0) {
     const detail =
-      `the daemon on ${name} has just restarted; waiting briefly to rule out a second machine ` +
+      `the daemon on ${name} has just restarted, and this node waits briefly to rule out a ` +
+      `second machine ` +
       'with the same name';
     const why = cause('duplicate-node', detail);
     return {ok: false, cause: why, waitMs: youngMs, exit: exitCodes.failed};
@@ -268,11 +269,14 @@ function refuseIfMayRunThere({engine, service, peer}: PeerQuestion): Refusal | n
         `${name} has not reported yet whether the service runs there`,
       );
     case 'STOP_FAILED':
-      return no('peer-stop-failed', `STOP_FAILED on ${name}: the service may still run there`);
+      return no(
+        'peer-stop-failed',
+        `the service failed to stop on ${name}, and may still run there`,
+      );
     case 'FROZEN_START':
-      return no('peer-frozen', `STARTED (frozen) on ${name}`);
+      return no('peer-frozen', `the service is STARTED (frozen) on ${name}`);
     default:
-      return no('peer-runs-it', `${state} on ${name}`);
+      return no('peer-runs-it', `the service is ${state} on ${name}`);
   }
 }
 

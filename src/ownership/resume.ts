@@ -77,7 +77,7 @@ export function refuseUnlessLeaseRenewed(question: ResumeCheck): Refusal | null 
   const {engine, service} = question;
   if (engine.duplicateNode) return no('duplicate-node', `another machine is called ${engine.node}`);
   if (!new NodeLease(engine, 'proven').mustBeginStop(service)) return null;
-  const lack = `${engine.node} has no lease, and not all other nodes acknowledge it`;
+  const lack = `${engine.node} has neither a valid lease nor contact with all other nodes`;
   return refuseIfClaimBlocksLease(question) ?? no('no-right', lack);
 }
 
@@ -191,7 +191,7 @@ function refuseIfPeerMayHaveRun(question: ResumeCheck, peer: PeerRuntime): Refus
   return (
     awaitEndOfPartition(engine, peer) ??
     awaitReadOfDisks(question) ??
-    no('outcome-unknown', `${peer.name} is out now, but may have run the service meanwhile`)
+    no('outcome-unknown', `${peer.name} is down now, but may have run the service meanwhile`)
   );
 }
 

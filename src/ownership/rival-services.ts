@@ -99,7 +99,7 @@ export function rivalsYield(question: Question): Refusal | null {
       (peer) => isAlive(peer) && !hasReceivedStates(engine, peer, service.announcement.sequence),
     );
     if (late !== undefined)
-      return no('unacknowledged', `${late.name} has yet to hear of this start`);
+      return no('unacknowledged', `${late.name} has not acknowledged this start yet`);
     const isReady = statesOf(rival).some(({state}) => state === 'START_READY');
     return isReady ? conflictRefusal('has yet to withdraw its start') : null;
   });
@@ -181,7 +181,7 @@ function refuseIfRivalMayRun(
     : needsLease(service);
   const needed = mayOutlive ? 'P4' : proofNeeded[service.config.serviceClass];
   if (proofRank(proof) >= proofRank(needed)) return null;
-  return conflictRefusal(`may run on ${peer.name}, which is silent; ${confirmDeadHint(peer)}`);
+  return conflictRefusal(`may run on ${peer.name}, which is unreachable. ${confirmDeadHint(peer)}`);
 }
 
 /** Returns true if the service's class needs at least an expired lease (P2) for a takeover. */

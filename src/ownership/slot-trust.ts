@@ -52,7 +52,8 @@ function stuckSlotText({name, slots}: PeerRuntime, disk: DiskId): string | null 
   const awaitsFirstWrite = trust.expectedChange !== null && !trust.hasSeenWrite;
   if (!trust.isStill && !awaitsFirstWrite) return null;
   return (
-    `the slot of ${name} did not change while ${name} was heard, so the two nodes may not have ` +
+    `${name}'s disk heartbeat did not change while its network heartbeats arrived, so the two ` +
+    `nodes may not have ` +
     'the same disk'
   );
 }
@@ -160,7 +161,7 @@ function setStuck(
       .filter(({id}) => slots.get(id)?.isStill === true)
       .map(({id}) => ({node: name, disk: id})),
   );
-  const text = stuckSlotText(peer, disk) ?? `the slot of ${peer.name} changes again`;
+  const text = stuckSlotText(peer, disk) ?? `${peer.name}'s disk heartbeat changes again`;
   const why = cause('disk-unreadable', `${disk}: ${text}`);
   record(engine, {kind: 'link', service: null, cause: why, data: {disk, peer: peer.name, isStill}});
   remember(engine, {stillSlots});

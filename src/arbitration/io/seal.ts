@@ -26,7 +26,7 @@ export function createSeal(keys: () => readonly SealKey[]): Seal {
     close: (key, text) => {
       const [first] = keys();
       if (first === undefined)
-        throw new Error('can not sign the entries for the witness: there is no cluster key');
+        throw new Error('cannot sign the entries for the witness: there is no cluster key');
       return `${first.id} ${tagOf(first, key, text).toString('hex')} ${text}`;
     },
     open: (key, value) => {

@@ -9,11 +9,11 @@ export type ProofClass = (typeof proofClasses)[number];
 
 /** What each proof establishes, for use in messages. */
 export const proofMeanings: Readonly<Record<ProofClass, string>> = {
-  P0: 'the failed node is silent',
+  P0: 'the failed node is unreachable',
   P1: 'the node that takes over has working network links',
   P2: 'the failed node has stopped its services',
-  P3: 'the failed node was reset or is off',
-  P4: 'the failed node is off',
+  P3: 'the failed node was reset or is powered off',
+  P4: 'the failed node is powered off',
 };
 
 /** For each class of services: the weakest proof that permits a takeover. */

@@ -58,7 +58,7 @@ export function onFenceCommand(engine: Engine, node: NodeName, asked: CommandSen
     return;
   }
   if (fencesOf(engine, node).length === 0) {
-    const text = `cluster.conf has no section [fence#${node}], so this node can not fence ${node}`;
+    const text = `cluster.conf has no section [fence#${node}], so this node cannot fence ${node}`;
     reply(engine, asked.id, answer(exitCodes.failed, text));
     return;
   }
@@ -210,9 +210,9 @@ export function cancelFencing(
   fence.failures = 0;
   engine.out.push({type: 'fence-word', node, attempt, word: 'stop'});
   const rest = isSent
-    ? 'an off may already be on its way, so this node waits for the answer of the device'
-    : 'no off was sent';
-  const why = cause('peer-alive', `the fencing of ${node} is called off: ${sign}; ${rest}`);
+    ? "a power-off may already be under way, so this node waits for the device's answer"
+    : 'no power-off was sent';
+  const why = cause('peer-alive', `the fencing of ${node} is cancelled: ${sign}; ${rest}`);
   const data = {over: node, attempt, recalled: true, sent: isSent};
   record(engine, {kind: 'fence', service: null, cause: why, data});
   notice(engine, isSent ? 'warning' : 'info', null, why);

@@ -194,9 +194,9 @@ function describeAction({kind, remains}: GuardNews): Cause {
   return {
     suspended: cause(
       'guard-suspended',
-      'the lease has ended, so the guard has frozen the processes and removed the addresses',
+      'the lease has expired, so the guard has paused the processes and removed the addresses',
     ),
-    resumed: cause('guard-resumed', 'the guard has thawed the processes'),
+    resumed: cause('guard-resumed', 'the guard has resumed the processes'),
     stopping: cause(
       'guard-stopping',
       'the guard stops the service, because its lease ends and the daemon does not stop it',
@@ -204,7 +204,7 @@ function describeAction({kind, remains}: GuardNews): Cause {
     stopped: cause('guard-stopped', 'the guard has stopped the service'),
     ended: cause(
       'guard-ended',
-      'the lease has ended, so the guard has removed the addresses and killed the processes',
+      'the lease has expired, so the guard has removed the addresses and killed the processes',
     ),
     unplugged: cause(
       'guard-unplugged',
@@ -214,7 +214,7 @@ function describeAction({kind, remains}: GuardNews): Cause {
       'guard-reset',
       `the guard has reset this node, because the service outlived its lease: ${left}`,
     ),
-    left: cause('guard-left', `the guard could not end the service, which may still run: ${left}`),
+    left: cause('guard-left', `the guard could not stop the service, which may still run: ${left}`),
   }[kind];
 }
 

@@ -49,7 +49,7 @@ export function updateLastNodeLease(engine: Engine): void {
   engine.lastLease = {sequence: engine.sequence + 1, disksMs: new Map(), arbiterMs: -Infinity};
   // Without heartbeat disks the disk lease is 0, and the witness's lease is logged instead.
   const leaseMs = announcedLeaseMs(engine) || config.arbiter!.ttlMs + arbiterExtraMs(engine);
-  const detail = `the lease of this node now lasts ${formatDuration(leaseMs)}`;
+  const detail = `this node's lease now lasts ${formatDuration(leaseMs)}`;
   notify(engine, `all other nodes have shut down, so ${detail}`);
 }
 
@@ -58,7 +58,7 @@ export function endLastLease(engine: Engine): void {
   if (engine.lastLease === null) return;
   engine.lastLease = null;
   engine.guard.needsFullUpdate = true;
-  notify(engine, 'the lease of this node has its ordinary length again');
+  notify(engine, "this node's lease has its normal length again");
 }
 
 /** Logs and records a change of the lease's length, and sends a heartbeat at once. */

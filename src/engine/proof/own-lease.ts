@@ -134,7 +134,7 @@ function whyUnsuspendable(engine: Engine, services: readonly ServiceRuntime[]): 
       isLeased(engine, one) &&
       (one.lease.suspension !== null || !willSuspend(engine, one)),
   );
-  return found === undefined ? null : `${found.config.name} can not be suspended now`;
+  return found === undefined ? null : `${found.config.name} cannot be suspended now`;
 }
 
 /**

@@ -37,7 +37,7 @@ export function switchOn(
   const staysOff = counts && before + 1 >= streakMax;
   if (counts) fence.failureStreak = {count: staysOff ? 0 : before + 1, lastMs: nowMs};
   fence.boot = {sinceMs: nowMs, staysOff, level: device.level};
-  const why = cause('fenced', staysOff ? staysOffText(node) : `switching ${node} on again`);
+  const why = cause('fenced', staysOff ? staysOffText(node) : `powering ${node} on again`);
   record(engine, {kind: 'peer', service: null, cause: why, data: {peer: node, on: !staysOff}});
   notice(engine, 'info', null, why);
   if (!staysOff) engine.out.push({type: 'switch-on', node, level: device.level});
@@ -45,7 +45,7 @@ export function switchOn(
 
 function staysOffText(node: string): string {
   const pace = `each within ${formatDuration(streakWindowMs)} of the one before`;
-  return `${node} stays off: it has failed ${streakMax} times, ${pace}`;
+  return `${node} stays powered off, because it has failed ${streakMax} times, ${pace}`;
 }
 
 /** Returns the longest time that a node may need to boot. */
@@ -69,8 +69,8 @@ export function whyStaysOff(engine: Engine, {name, fence}: PeerRuntime): string 
   // `level` identifies one of the node's fence devices. Look up the last error of the device that
   // was used.
   const error = power.tests.find(({device}) => device.level === boot.level)?.error ?? null;
-  if (error !== null) return `${name} could not be switched on again: ${error}`;
+  if (error !== null) return `${name} could not be powered on again: ${error}`;
   if (engine.nowMs - boot.sinceMs < bootMs(engine)) return null;
   const time = formatDuration(bootMs(engine));
-  return `${name} was switched on again, but was not heard within ${time}`;
+  return `${name} was powered on again, but sent no heartbeat within ${time}`;
 }

@@ -58,7 +58,7 @@ export function watchdogExitWarning(engine: Engine): string {
       ? 'stays armed and will reset this node, because not all other nodes have acknowledged ' +
         'that the services keep running here'
       : 'stays armed and will reset this node'
-    : `can not be disarmed (nowayout) and will reset this node in ${formatDuration(timeoutMs)}`;
+    : `cannot be disarmed (nowayout) and will reset this node in ${formatDuration(timeoutMs)}`;
   return `; its watchdog ${why}`;
 }
 
@@ -70,7 +70,7 @@ export function watchdogExitWarning(engine: Engine): string {
 export function watchdogKeepRisk(engine: Engine): string | null {
   const {state, mayRelease} = engine.watchdog;
   if (state !== 'armed' && state !== 'arming') return null;
-  if (!mayRelease) return 'the watchdog can not be disarmed (nowayout)';
+  if (!mayRelease) return 'the watchdog cannot be disarmed (nowayout)';
   if (!isWatchdogNeeded(engine)) return null;
   const outOfContact = [...engine.peers.values()].filter(
     (peer) => !needsNoKeepNotice(engine, peer) && !(isAlive(peer) && peer.proven),

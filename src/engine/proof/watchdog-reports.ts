@@ -96,7 +96,7 @@ function onArmed(engine: Engine, report: WatchdogReport & {readonly state: 'arme
 
 /** Returns the log message for a newly armed watchdog. */
 function armedMessage(report: WatchdogReport & {readonly state: 'armed'}): string {
-  const nowayout = report.mayRelease ? '' : '; it can not be disarmed (nowayout)';
+  const nowayout = report.mayRelease ? '' : '; it cannot be disarmed (nowayout)';
   const worth = report.proof === 'P3' ? 'enough' : 'not enough';
   return `armed, ${report.timeoutMs} ms, ${worth} for class data: ${report.detail}${nowayout}`;
 }

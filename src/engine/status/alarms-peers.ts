@@ -32,7 +32,7 @@ export function addPeerAlarms(
 ): void {
   const alive = peer.state === 'alive' || peer.state === 'degraded';
   if (peer.greeting === 'turned-away' && !isExcludedAsDead(engine, peer)) {
-    const text = `${turnedAwayText(peer)}; nothing is started here`;
+    const text = `${turnedAwayText(peer)}. No service is started on this node`;
     const remedies = ['systemctl disable --now ha', `ha join ${peer.name}`];
     current.set(`skew/${peer.name}`, alarmOf('CONFIG_SKEW', text, remedies));
     // Skip the other alarms. A peer that rejects this node is unreachable only from here, so the
@@ -47,17 +47,17 @@ export function addPeerAlarms(
   if (mayHaveOtherConfig) {
     const how =
       peer.configReport === null
-        ? `this daemon has not heard from ${peer.name} yet, ` +
+        ? `this daemon has had no heartbeat from ${peer.name} yet, ` +
           `and ${peer.name} might have a different configuration`
-        : `the configuration of ${peer.name} differs from ours`;
-    const text = `${how}; nothing is started or taken over automatically`;
+        : `${peer.name}'s configuration differs from this node's`;
+    const text = `${how}. No service is started or taken over automatically`;
     const alarm = isTooOld(peer)
       ? alarmOf('CONFIG_SKEW', tooOldText(peer.name), [])
       : alarmOf('CONFIG_SKEW', text, ['ha config diff']);
     current.set(`skew/${peer.name}`, alarm);
   }
   if (engine.peerView.hasStranger(peer.name, engine.nowMs)) {
-    const text = `two machines use the name ${peer.name}; no service starts until this is fixed`;
+    const text = `two machines use the name ${peer.name}. No service starts until this is fixed`;
     current.set(`dup/${peer.name}`, {...duplicateAlarm(text), node: peer.name});
   }
   for (const {id} of engine.config.disks) {
@@ -65,7 +65,7 @@ export function addPeerAlarms(
     // network heartbeats arrived.
     const isDisqualified = disqualifiedFor(engine, id, peer) !== null;
     if (!isDisqualified && peer.slots.get(id)?.isStill !== true) continue;
-    const text = `${id} proves nothing: ${slotDoubt(engine, peer, id) ?? ''}`;
+    const text = `${id} cannot be used for leases: ${slotDoubt(engine, peer, id) ?? ''}`;
     const alarm = alarmOf('DISK_NOT_SHARED', text, ['ha hb']);
     current.set(`still/${peer.name}/${id}`, {...alarm, node: peer.name, part: id});
   }
@@ -80,7 +80,7 @@ export function addPeerAlarms(
   }
   if (alive && !peer.fence.lied) addFenceTestAlarms(current, peer);
   if (peer.state === 'silent') {
-    const text = `${peer.name} is silent`;
+    const text = `${peer.name} is unreachable`;
     current.set(
       `silent/${peer.name}`,
       alarmOf('PEER_SILENT', text, ['ha hb', `ha confirm-dead ${peer.name} --i-have-checked`]),
@@ -98,13 +98,13 @@ function addLinkAlarm(current: Map<string, Alarm>, engine: Engine, peer: PeerRun
   // A `held-down` link has been flapping, but works at the moment.
   const good = seen.filter(({state}) => state === 'up' || state === 'held-down').length;
   if (engine.media.length > 1 && good === 1) {
-    const text = `only one of ${engine.media.length} links to ${peer.name} still works`;
+    const text = `only one of ${engine.media.length} heartbeat links to ${peer.name} still works`;
     current.set(`jeopardy/${peer.name}`, {
       ...alarmOf('JEOPARDY', text, ['ha hb']),
       node: peer.name,
     });
   } else {
-    const text = `${good} of ${engine.media.length} links to ${peer.name} work properly`;
+    const text = `${good} of ${engine.media.length} heartbeat links to ${peer.name} work properly`;
     current.set(`degraded/${peer.name}`, {
       ...alarmOf('DEGRADED', text, ['ha hb']),
       node: peer.name,
@@ -119,8 +119,8 @@ function addLinkAlarm(current: Map<string, Alarm>, engine: Engine, peer: PeerRun
 function addFenceAlarm(current: Map<string, Alarm>, {name, fence}: PeerRuntime): void {
   if (fence.lied) {
     const text =
-      `${name} kept sending heartbeats after its fence device reported "off": ` +
-      'the device can not be trusted';
+      `${name} kept sending heartbeats after its fence device reported "off", ` +
+      'so the device cannot be trusted';
     const remedies = ['ha check', `ha fence ${name} --yes`];
     current.set(`lied/${name}`, {...alarmOf('FENCE_LIED', text, remedies), node: name});
   } else if (fence.state === 'failed') {

@@ -35,8 +35,8 @@ export function addServiceAlarms(
   if (isRemovedButRunning) {
     const successors = successorsOf(engine, service).join(', ');
     const text =
-      `${name} is no longer configured, but still runs on ${node}; it is neither repaired nor ` +
-      `taken over${successors === '' ? '' : `, and ${successors} can not start until it stops`}`;
+      `${name} is no longer configured, but still runs on ${node}. It is neither repaired nor ` +
+      `taken over${successors === '' ? '' : `, and ${successors} cannot start until it stops`}`;
     const force = hasStandbyResourceUp(service) ? ' --force' : '';
     const remedies = [`ha stop ${name} --node ${node}${force}`, 'ha config rollback'];
     current.set(`removed/${name}`, {...alarmOf('NOT_CONFIGURED', text, remedies), service: name});
@@ -46,8 +46,8 @@ export function addServiceAlarms(
       service.freeze === null
         ? `${name} runs here and on another node. This node keeps running ${name}. ` +
           `The other node stops ${name} automatically, unless ${name} is frozen on that node`
-        : `${name} runs on two nodes; ` +
-          'it is frozen on this node until an operator chooses which node keeps it';
+        : `${name} runs on two nodes (split brain). ` +
+          'It is frozen on this node until an operator chooses which node keeps it';
     const remedies = [`ha freeze-stop ${name} --node NODE`, `ha unfreeze ${name}`];
     current.set(`dual/${name}`, {...alarmOf('DUAL_ACTIVE', text, remedies), service: name});
   }
@@ -71,7 +71,7 @@ export function addSharedResourceAlarm(
   if (!engine.contests.has(name)) return;
   for (const rivalry of rivalriesOf(engine.contests, name)) {
     if (rivalry.theirs.service.name > name) continue;
-    const text = `${doubleText(rivalry)}; neither service starts while the other may hold it`;
+    const text = `${doubleText(rivalry)}. Neither service starts while the other may hold it`;
     current.set(`twice/${name}`, {...alarmOf('CLAIMED_TWICE', text, ['ha check']), service: name});
     return;
   }
@@ -93,6 +93,6 @@ export function reachAlarm(engine: Engine, {state, reach, config}: ServiceRuntim
     return {...alarmOf('CLIENTS_CUT_OFF', text, ['ha hb']), severity: 'warning', service: name};
   }
   const held = reach.dueMs === null ? reach.waiting : null;
-  const text = `clients can not reach ${name} on ${node}: ${held?.detail ?? reach.detail}`;
+  const text = `clients cannot reach ${name} on ${node}: ${held?.detail ?? reach.detail}`;
   return {...alarmOf('CLIENTS_CUT_OFF', text, [`ha explain ${name}`, 'ha hb']), service: name};
 }

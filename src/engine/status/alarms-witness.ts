@@ -28,19 +28,17 @@ export function arbiterAlarm(engine: Engine): Alarm | null {
   // The lease gives no reason for an alarm yet, but the witness may be refusing writes.
   if (!isLeaseAlarmDue && mayRecover) {
     if (arbiter.write.fault === null) return null;
-    const text = 'the witness takes no writes, so it permits no takeover';
+    const text = 'the witness refuses writes, so it permits no takeover';
     return failed(`${text}: ${arbiter.write.fault.detail}`);
   }
   // `markedUs` is set if another node has recorded on the witness that it takes over from this one.
   const noLeaseText =
     arbiter.markedUs === null
-      ? 'the lease of this node on the witness has ended, and it has no new one yet'
-      : 'another node has told the witness that it takes over, so this node can not get a ' +
+      ? 'the witness holds no lease for this node, because the old one has expired'
+      : 'another node has told the witness that it takes over, so this node cannot get a ' +
         'lease for its services';
   const text =
-    fault === null
-      ? noLeaseText
-      : `the witness can not be used for leases or takeovers (${fault.kind}): ${fault.detail}`;
+    fault === null ? noLeaseText : `the witness cannot be used (${fault.kind}: ${fault.detail})`;
   const alarm = failed(text);
   return mayRecover ? alarm : {...alarm, severity: 'critical'};
 }

@@ -137,24 +137,24 @@ function currentAlarms(engine: Engine): ReadonlyMap<string, Alarm> {
     current.set(
       'dup',
       duplicateAlarm(
-        `another machine also uses the name ${engine.node}; neither of them starts services`,
+        `another machine also uses the name ${engine.node}. Neither of them starts services`,
       ),
     );
   if (engine.storageFault !== null) {
-    const text = `${engine.storageFault}: this node starts no service until it can save its state`;
+    const text = `${engine.storageFault}. This node starts no service until it can save its state`;
     current.set('persist', alarmOf('PERSIST_FAILED', text, ['df -h', 'mount | grep ro,']));
   }
   const {state, detail, config} = engine.watchdog;
   if (state === 'failed') {
     const device = config?.device ?? '/dev/watchdog';
     const remedies = [`ls -l ${device}`, 'ha check'];
-    const text = `the watchdog can not be used: ${detail}`;
+    const text = `the watchdog cannot be used: ${detail}`;
     const alarm = alarmOf('WATCHDOG_FAILED', text, remedies);
     const severity = config?.mode === 'required' ? 'critical' : 'warning';
     current.set('watchdog', {...alarm, severity});
   }
   if (engine.guard.state === 'failed') {
-    const text = `no guard enforces the lease of this node: ${engine.guard.detail}`;
+    const text = `the guard process is not running on this node (${engine.guard.detail})`;
     current.set('guard', alarmOf('GUARD_FAILED', text, ['ha events', 'df -h /var/run']));
   }
   const targets = engine.config.pings.get(engine.node);
@@ -186,9 +186,9 @@ function currentAlarms(engine: Engine): ReadonlyMap<string, Alarm> {
     engine.nowMs - engine.startedMs > engine.config.timing.deadMs
   ) {
     const text =
-      `this node has no majority: it reaches fewer than ${majorityOf(engine)} ` +
+      `this node has no quorum, because it reaches fewer than ${majorityOf(engine)} ` +
       'nodes, counting itself';
-    current.set('quorum', alarmOf('NO_QUORUM', text, ['ha hb', 'ha explain SVC']));
+    current.set('quorum', alarmOf('NO_QUORUM', text, ['ha hb', 'ha events']));
   }
   return current;
 }

@@ -40,7 +40,7 @@ export function pendingAlarms(engine: Engine): readonly AlarmView[] {
   const ageMs = nowMs - proposal.sinceMs;
   const refusal = refusalOf(engine, proposal);
   if (refusal !== null) {
-    const text = `${refusal[0]}; the old one stays in force. ${refusal[1]}`;
+    const text = `${refusal[0]}; the old one stays active. ${refusal[1]}`;
     return [{...alarmOf('CONFIG_PENDING', text, ['ha config diff']), ageMs}];
   }
   // A node that merely has not answered yet (`answer`) is reported only after the dead time.
@@ -57,13 +57,13 @@ export function pendingAlarms(engine: Engine): readonly AlarmView[] {
 export function waitText(nodes: readonly Awaited[]): string {
   const lacks: Readonly<Record<Awaited['why'], string>> = {
     files: 'has not loaded the same files',
-    silent: 'is silent and not known to be off',
+    silent: 'is unreachable and not confirmed powered off',
     links: 'has no contact over the new links',
-    storage: 'can not write to its state directory, or to the shared disk or the witness',
+    storage: 'cannot write to its state directory, or to the shared disk or the witness',
     answer: 'has not confirmed it yet',
   };
   const list = nodes.map(({node, why}) => `${node}, which ${lacks[why]}`).join(', and for ');
-  return `the new configuration waits for ${list}; the old one stays in force`;
+  return `the new configuration waits for ${list}; the old one stays active`;
 }
 
 /** Returns the command to suggest for a node that holds the change up. */

@@ -150,12 +150,12 @@ function rateReplica(
   const {flaw, reach, hasAll} = measured.get(node)!;
   if (node === active) return {word: 'complete', why: 'the service runs on it'};
   if (flaw !== null) return {word: 'incomplete', why: flaw};
-  if (record === null) return {word: 'unknown', why: 'there is no record of who wrote last'};
+  if (record === null) return {word: 'unknown', why: 'there is no record of which node wrote last'};
   const {writer, copies} = record;
   const isNamed = node === writer || copies.includes(node);
   // With continuous replication, a replica that the record does not list has missed writes.
   if (!isNamed && kind !== 'scheduled' && !facts.isDisputed) {
-    const verb = active === null ? 'has gone on' : 'goes on';
+    const verb = active === null ? 'continued writing' : 'is writing';
     return {word: 'incomplete', why: `${writer} ${verb} without it`};
   }
   if (doubt !== null) return {word: 'unknown', why: doubt};
@@ -195,9 +195,11 @@ function byQuorum({active, positions}: CopyFacts, record: CopyRecord, node: Node
     return {word: 'complete', why: `it has every write that ${writer} has confirmed`};
   }
   const why = `each write of ${writer} is on ${acks} of ${copies.join(', ')}`;
-  if (active !== null) return {word: 'in-quorum', why: `${why}; a takeover picks the furthest`};
+  if (active !== null)
+    return {word: 'in-quorum', why: `${why}; a takeover picks the most advanced replica`};
   const unsent = copies.filter((other) => !positions.has(other));
-  if (unsent.length === 0) return {word: 'incomplete', why: `${why}, and it is not the furthest`};
+  if (unsent.length === 0)
+    return {word: 'incomplete', why: `${why}, and it is not the most advanced replica`};
   return {word: 'unknown', why: `${why}, and it is not known how far ${unsent.join(' or ')} is`};
 }
 

@@ -81,7 +81,7 @@ function newerRecord(question: PromotionCheck, unreachable: readonly PeerRuntime
   // The last primary may still write, unless it is known to be off or a takeover from it is
   // permitted.
   if (writer && !isOff(writer) && verdicts.get(writer.name)?.verdict.decision !== 'take') {
-    return `${writer.name} is silent, and may still write`;
+    return `${writer.name} is unreachable, and may still write`;
   }
   // Keep only the reason, and cut off the advice that follows the colon.
   return refuseIfNewerDataMayExist(question, unreachable)?.cause.detail.split(': ')[0] ?? null;

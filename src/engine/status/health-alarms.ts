@@ -43,7 +43,7 @@ const kinds: readonly KindOfAlarm[] = [
   {
     kind: 'unserved',
     code: 'NOT_SERVING',
-    says: 'serves no new client',
+    says: 'accepts no new clients',
     commands: ({service}) => [`ha status ${service}`],
   },
   {
@@ -137,5 +137,5 @@ function isRelevant({state}: ServiceRuntime, {kind}: ResourceFault): boolean {
 /** Formats one fault, with the command that removes the resource if there is one. */
 function faultText({rid, detail, removal}: ResourceFault): string {
   const text = detail === '' ? rid : `${rid}: ${detail}`;
-  return removal === undefined ? text : `${text}; to remove it, type on that node: ${removal}`;
+  return removal === undefined ? text : `${text}; to remove it, run on that node: ${removal}`;
 }

@@ -29,7 +29,7 @@ export function olderViews(engine: Engine, service: ServiceRuntime): readonly Ol
     if (older === undefined) return [];
     const successors = successorsOf(engine, service, rid);
     const waits =
-      successors.length === 0 ? '' : `; ${successors.join(', ')} can not start until it stops`;
+      successors.length === 0 ? '' : `; ${successors.join(', ')} cannot start until it stops`;
     const wasStopAttempted = engine.holds.some(
       (one) => one.holder === service.config.name && one.rid === rid && one.stops !== undefined,
     );

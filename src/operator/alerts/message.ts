@@ -33,10 +33,16 @@ export interface Message {
 /** The maximum number of names in one message. */
 const namesMax = 20;
 
+const prefixes = {
+  problem: '',
+  event: '',
+  reminder: 'Reminder: ',
+  clear: 'Resolved: ',
+  test: 'test: ',
+} as const;
+
 export function titleOf({what, cluster, cause, others}: Message): string {
-  const words = {problem: '', event: '', reminder: 'still: ', clear: 'over: ', test: 'test: '}[
-    what
-  ];
+  const words = prefixes[what];
   const more = others.length === 0 || what === 'event' ? '' : ` (and ${others.length} more)`;
   return printable(`[${cluster}] ${words}${cause.sentence}${more}`);
 }
@@ -48,14 +54,14 @@ export function textOf(message: Message): string {
   const isOver = what === 'clear';
   const shown = someOf(others, namesMax);
   const blocks = [
-    [`${cause.sentence}.`],
+    [`${isOver ? 'Resolved: ' : ''}${cause.sentence}.`],
     isOver ? [] : cause.proof,
     others.length === 0
       ? []
       : [`${cause.kind === 'MOVED' ? 'Also moved:' : 'The same fault affects'} ${shown}.`],
     [
       isOver
-        ? `The fault is over. It lasted ${lasted}.`
+        ? `The problem lasted ${lasted}.`
         : what === 'event'
           ? `It began at ${began}. Sent by ${teller}.`
           : `Since ${began} (${lasted} so far). Sent by ${teller}.`,

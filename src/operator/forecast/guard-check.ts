@@ -135,7 +135,7 @@ function checkMachine(question: GuardQuestion, leased: readonly Leased[], report
   if (sharesMachine(config)) {
     const message =
       'the heartbeats stay on one machine, so the guard resets no node: a service whose stop ' +
-      'fails, and that the guard can not end, may run twice';
+      'fails, and that the guard cannot end, may run twice';
     report('HA_CONF_GUARD_ONE_MACHINE', clusterFile, message);
     return;
   }
@@ -143,7 +143,7 @@ function checkMachine(question: GuardQuestion, leased: readonly Leased[], report
   for (const [why, unable] of Map.groupBy(nodes, (one) => whyNoReset(question, one))) {
     if (why === null) continue;
     const message =
-      `the guard can not reset ${unable.join(', ')}, because ${why}: a process that survives ` +
+      `the guard cannot reset ${unable.join(', ')}, because ${why}: a process that survives ` +
       'SIGKILL there outlives its lease';
     report('HA_CONF_GUARD_NO_RESET', clusterFile, message);
   }
@@ -165,7 +165,7 @@ function checkCgroups(
     report('HA_CONF_GUARD_NO_CGROUPS', clusterFile, message);
   } else if (noFreezer !== null && names.length > 0) {
     const message =
-      `the guard of ${node} can not rely on suspending ${names.join(', ')}, because ` +
+      `the guard of ${node} cannot rely on suspending ${names.join(', ')}, because ` +
       `${noFreezer}: a short fault may cost a restart`;
     report('HA_CONF_GUARD_NO_FREEZER', clusterFile, message);
   }
@@ -194,25 +194,25 @@ function checkReach(question: GuardQuestion, leased: readonly Leased[], report: 
     if (unknown.length > 0 && whyNoReset(question, question.node) === null) {
       const message =
         `${question.node} does not know all processes of ${unknown.join(', ')} of ${name}, so ` +
-        'the guard can not suspend the service, and resets the node if the stop has not ended ' +
+        'the guard cannot suspend the service, and resets the node if the stop has not ended ' +
         'with the lease';
       report('HA_CONF_GUARD_RESETS', place, message, unknownRemedy(name));
     }
     if (way === 'resets' && never.length > 0) {
       const message =
-        `the guard can not end ${never.join(', ')} of ${name}, so it resets the node if the ` +
+        `the guard cannot end ${never.join(', ')} of ${name}, so it resets the node if the ` +
         'stop has not ended with the lease';
       report('HA_CONF_GUARD_RESETS', place, message);
     } else if (way === 'unguarded' || way === 'measured') {
       const lacks =
         way === 'unguarded'
-          ? `: the guard can not end ${unheldText(one)}`
+          ? `: the guard cannot end ${unheldText(one)}`
           : ` while the daemon knows no process of ${measured.join(', ')}`;
       const message = `an expired lease of ${node} permits no takeover of ${name}${lacks}`;
       report(
         'HA_CONF_GUARD_UNGUARDED',
         place,
-        `${message}, and ${why ?? `${node} says that it can not reset itself`}`,
+        `${message}, and ${why ?? `${node} says that it cannot reset itself`}`,
       );
     }
   }

@@ -101,7 +101,7 @@ export function caveatsOf(config: ClusterConfig, facts: GuardFacts): readonly st
     ({on, way}) => on === node && (way === 'unguarded' || way === 'measured'),
   );
   const guess =
-    `No daemon answers, so this assumes that the guard can not reset ${node}, because ` +
+    `No daemon answers, so this assumes that the guard cannot reset ${node}, because ` +
     `${machine.noReset}. Of the other nodes only the configuration is known.`;
   return [
     ...(reported?.tooOld ?? []).map((one) => `This does not hold yet: ${tooOldText(one)}.`),

@@ -23,7 +23,7 @@ export function lastSteps({way, never, measured}: Hold, service: ServiceConfig):
     case 'addresses':
       return 'removes the addresses';
     case 'resets':
-      if (never.length > 0) return `resets the node, because it can not end ${unheld}`;
+      if (never.length > 0) return `resets the node, because it cannot end ${unheld}`;
       return measured.length === 0
         ? `${force}, and resets the node only if one survives`
         : `${force}, and resets the node if one survives or it knows no process of ${doubtful}`;
@@ -32,7 +32,7 @@ export function lastSteps({way, never, measured}: Hold, service: ServiceConfig):
     case 'measured':
       return `${force}; while it knows no process of ${doubtful}, ${instead}`;
     case 'unguarded':
-      return `can not end ${unheld}, so ${instead}`;
+      return `cannot end ${unheld}, so ${instead}`;
     case 'trusted':
       return `${force} that it knows, and the other node takes over even if something is left`;
   }

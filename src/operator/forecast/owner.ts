@@ -141,7 +141,7 @@ function suspending(ground: Ground, {deadlineMs}: LeaseEnds): Moment {
   return moment(
     ground,
     deadlineMs,
-    `its guard suspends ${name}, or has ended what it can not freeze`,
+    `its guard suspends ${name}, or has ended what it cannot freeze`,
   );
 }
 

@@ -295,7 +295,7 @@ function forecastClients(ground: Ground): FaultForecast {
   }
   if (config.takeover === 'manual' || service.orchestrate !== 'ha') {
     const summary =
-      `It stays on ${owner}, where clients can not reach it. ` +
+      `It stays on ${owner}, where clients cannot reach it. ` +
       `To move it, type: ha switch ${name}`;
     return {...base, ...nothing, outcome: 'stays', summary};
   }

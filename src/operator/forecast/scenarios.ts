@@ -129,7 +129,7 @@ function safeguardDays({config, service, weak}: Question): readonly Day[] {
   const among = {nodes, weak, unguarded: isUnguarded(config, service, weak)};
   const {source, possible, proofNeeded} = takeoverOf(config, serviceClass, among);
   if (source === 'fencing') {
-    const title = 'a node becomes silent, and its fence device can not confirm that it is off';
+    const title = 'a node becomes silent, and its fence device cannot confirm that it is off';
     return [{kind: 'down', title, condition: null, remedy: ''}];
   }
   if (!possible || proofNeeded !== 'P3') return [];

@@ -7,6 +7,7 @@ import type {Item} from './item.ts';
 import {isFrozenInstance, isMoving, isPresent, isRunning, runningNodes} from './model.ts';
 import {checkText} from './readiness.ts';
 import {remediesFor} from './remedies.ts';
+import {causeText} from './sentences.ts';
 
 /** A clone without any instance is down, or stopped by order. Both have their own items. */
 export function countItems(view: DaemonView, service: ServiceView): readonly Item[] {
@@ -27,7 +28,7 @@ export function countItems(view: DaemonView, service: ServiceView): readonly Ite
   const soon = up + instances.filter(isMoving).length;
   if (soon >= (orchestrate === 'no' ? min : target)) return [];
   const gaps = instances.filter((one) => !isRunning(one)).map((one) => gapOn(view, service, one));
-  const sentences = gaps.map(({text}) => `${text}.`);
+  const sentences = gaps.map(({text}) => text);
   const commands = [...new Set([`ha explain ${name}`, ...gaps.flatMap(({cures = []}) => cures)])];
   const kept = view.nodes.filter(
     (node) =>
@@ -38,7 +39,7 @@ export function countItems(view: DaemonView, service: ServiceView): readonly Ite
     {
       ...item,
       code: 'BELOW_MIN',
-      title: `${title}: fewer than flex_min = ${min}`,
+      title: `${title}, which is fewer than flex_min = ${min}`,
       sentences,
       commands,
     },
@@ -55,8 +56,8 @@ function gapOn(
   const there = nodes.find((one) => one.name === node);
   if (there !== undefined && !isPresent(there)) {
     if (there.state === 'left') return {text: `${node} has left`};
-    if (there.state === 'dead') return {text: `${node} is off`};
-    return {text: `${node} is not heard, so it is not known whether ${name} runs there`};
+    if (there.state === 'dead') return {text: `${node} is powered off`};
+    return {text: `${node} is unreachable, so it is not known whether ${name} runs there`};
   }
   if (there?.drained === true) return {text: `${node} is drained`};
   if (there?.frozen === true || isFrozenInstance(instance))
@@ -68,7 +69,7 @@ function gapOn(
   if (local?.waiting != null) {
     const peer = nodes.find((one) => one.state === 'silent')?.name ?? null;
     const cures = remediesFor(local.waiting.reason, {service: name, node, peer});
-    return {text: `${node} waits: ${local.waiting.detail}`, cures};
+    return {text: `${node} does not start an instance, because ${causeText(local.waiting)}`, cures};
   }
   const why = readiness?.why == null ? '' : `: ${checkText(readiness.why)}`;
   return {text: `${node} has not started it${why}`};

@@ -49,7 +49,7 @@ function clusterItems(view: DaemonView): readonly Item[] {
   if (view.clusterFrozen !== null) {
     items.push({
       ...base('CLUSTER_FROZEN', ''),
-      title: 'the whole cluster is frozen: nothing is started, stopped or taken over',
+      title: 'the whole cluster is frozen, so nothing is started, stopped or taken over',
       sentences: freezeSentences(view, null, view.clusterFrozen),
       commands: ['ha unfreeze --all'],
     });
@@ -57,7 +57,7 @@ function clusterItems(view: DaemonView): readonly Item[] {
   if (view.nodeFrozen !== null) {
     items.push({
       ...base('NODE_FROZEN', view.node),
-      title: `node ${view.node} is frozen: it neither starts nor stops services`,
+      title: `node ${view.node} is frozen, so it neither starts nor stops services`,
       sentences: freezeSentences(view, view.node, view.nodeFrozen),
       commands: [`ha unfreeze --node ${view.node}`],
     });
@@ -103,7 +103,7 @@ function dampingItem({takeover: {damping}, nodes}: DaemonView): readonly Item[] 
   return [
     {
       ...base('UNPROTECTED', ''),
-      title: `damping would delay the ${delays} of ${of}`,
+      title: `damping, which prevents flapping, would delay the ${delays} of ${of}`,
       sentences: [`${sentence} until that time has passed. This warning ends by itself.`],
       commands: ['ha events'],
     },
@@ -112,12 +112,13 @@ function dampingItem({takeover: {damping}, nodes}: DaemonView): readonly Item[] 
 
 const whyUnprotected = {
   'no-proof': () =>
-    'The other nodes would have no proof that the failed node is off, so an operator would have ' +
-    'to confirm the takeover.',
+    'No fence device or lease could show that the failed node has stopped, so an operator would ' +
+    'have to confirm that it is powered off.',
   'manual': () => 'cluster.conf has "takeover = manual", so an operator decides.',
-  'no-copy': (names: string) => `No other node is known to have a complete copy of ${names}.`,
+  'no-copy': (names: string) => `No other node is known to have all the data of ${names}.`,
   'old-copy': (names: string) =>
-    `A takeover of ${names} would lose the writes since the last copy, so an operator decides.`,
+    `A takeover of ${names} would lose the writes since the last replication, so an operator ` +
+    `decides.`,
 };
 
 /**
@@ -170,7 +171,7 @@ function unheardSentence({services}: DaemonView, {state}: NodeView): readonly st
   const which = waits.length === services.length ? '' : ' of class exclusive or data';
   return [
     `This daemon does not start ${any} services${which} until it receives a heartbeat from that ` +
-      'node, or has proof that the node is off.',
+      'node, or has proof that the node is powered off.',
   ];
 }
 
@@ -207,9 +208,10 @@ function stateItem(view: DaemonView, node: NodeView): readonly Item[] {
       ageMs: node.stateAgeMs,
       sentences: [
         ...heard,
+        ...(said === stateTexts.silent ? [possibleCauses] : []),
         ...nodeSentences(view, 'confirm-dead', node.name),
         ...(node.state === 'silent' ? deviceSentences(node, {isAlarmed}) : []),
-        ...(isBooting ? ['It rejoins by itself.'] : isFenced ? [returnSentence] : []),
+        ...(isBooting ? ['It rejoins automatically.'] : isFenced ? [returnSentence] : []),
       ],
       commands: said.commands,
     },
@@ -225,18 +227,20 @@ const stateTexts: Readonly<
 > = {
   alive: null,
   degraded: null,
-  silent: {title: 'is silent', commands: ['ha hb', 'ha events']},
-  dead: {title: 'counts as dead', commands: ['ha events']},
-  left: {title: 'has left: its daemon was stopped normally', commands: []},
+  silent: {title: 'is unreachable', commands: ['ha hb', 'ha events']},
+  dead: {title: 'is considered powered off', commands: ['ha events']},
+  left: {title: 'has left the cluster, because its daemon was stopped normally', commands: []},
   joining: {title: 'has not sent a heartbeat yet', commands: []},
 };
 
-const fenced = {title: 'is off, as its fence device reports', commands: ['ha events']};
+const fenced = {title: 'is powered off, as its fence device confirms', commands: ['ha events']};
 const booting = {
-  title: 'is booting: it was off, and was switched on again',
+  title: 'is booting, because it was fenced and then powered on again',
   commands: ['ha events'],
 };
-const returnSentence = 'When it has power again and its daemon runs, it rejoins by itself.';
+const possibleCauses =
+  'It may have lost power, crashed or lost its network, or its daemon may have died.';
+const returnSentence = 'Power it on again. It rejoins automatically when its daemon has started.';
 const notJoined = {title: 'has not joined yet', commands: ['ha invite']};
 
 function skewItem(view: DaemonView, node: NodeView): readonly Item[] {
@@ -244,7 +248,7 @@ function skewItem(view: DaemonView, node: NodeView): readonly Item[] {
   if (!node.configSkew || node.state === 'left' || node.state === 'dead') return [];
   const item = {...base('CONFIG_SKEW', node.name), severity: 'warning'} as const;
   if (node.takesNoOrders === true) {
-    const title = `no service is started or taken over beside ${node.name}`;
+    const title = `no service is started or taken over until ${node.name} is upgraded`;
     return [{...item, title, sentences: skewSentences(view, node.name), commands: []}];
   }
   return [
@@ -270,7 +274,7 @@ function modeItems(view: DaemonView, node: NodeView): readonly Item[] {
   if (!node.local && (frozen.length > 0 || (node.frozen && view.clusterFrozen === null))) {
     items.push({
       ...base('NODE_FROZEN', node.name),
-      title: `node ${node.name} is frozen: it neither starts nor stops services`,
+      title: `node ${node.name} is frozen, so it neither starts nor stops services`,
       sentences: frozen,
       commands: [`ha unfreeze --node ${node.name}`],
     });
@@ -278,7 +282,7 @@ function modeItems(view: DaemonView, node: NodeView): readonly Item[] {
   if (node.drained || drained.length > 0) {
     items.push({
       ...base('NODE_DRAINED', node.name),
-      title: `node ${node.name} is drained: it accepts no services`,
+      title: `node ${node.name} is drained, so it accepts no services`,
       sentences: drained,
       commands: [`ha undrain ${node.name}`],
     });
@@ -286,7 +290,9 @@ function modeItems(view: DaemonView, node: NodeView): readonly Item[] {
   if (node.keeping) {
     items.push({
       ...base('NODE_MAINTENANCE', node.name),
-      title: `node ${node.name} is in maintenance: its services keep running without its daemon`,
+      title:
+        `node ${node.name} is in maintenance, and its services keep running without its ` +
+        `daemon`,
       sentences: [
         'They are not monitored until the daemon is started again.',
         ...nodeSentences(view, 'keep', node.name),
@@ -308,8 +314,8 @@ function mediumItems(
         ...base('LINK', medium.id),
         variant: 'fault',
         node,
-        title: `${medium.id} has failed on ${node}: ${medium.fault}`,
-        sentences: [mediumText(medium)],
+        title: `heartbeat link ${medium.id} has failed on ${node}: ${medium.fault}`,
+        sentences: [`The link is ${mediumText(medium)}. Repair it on ${node}.`],
         commands: ['ha hb'],
       },
     ];
@@ -320,15 +326,16 @@ function mediumItems(
       ...base('LINK', medium.id),
       variant: peer.state === 'held-down' ? peer.state : 'down',
       node: peer.node,
-      title: `${medium.id} to ${peer.node} is ${linkTrouble(peer)}`,
-      sentences: [mediumText(medium)],
+      title: `heartbeat link ${medium.id} to ${peer.node} is ${linkTrouble(peer)}`,
+      sentences: [`The link is ${mediumText(medium)}. ${peer.node} is still reachable.`],
       commands: ['ha hb'],
     }));
 }
 
 function linkTrouble(peer: MediumPeerView): string {
-  const heard = peer.ageMs === null ? 'never heard' : `heard ${formatAge(peer.ageMs)} ago`;
-  if (peer.state === 'unknown') return `not known to work: ${heard}`;
+  const heard =
+    peer.ageMs === null ? 'no heartbeat yet' : `last heartbeat ${formatAge(peer.ageMs)} ago`;
+  if (peer.state === 'unknown') return `not known to work (${heard})`;
   const note = peerStateNotes[peer.state] ?? `receive ${peer.rx}, send ${peer.tx}, ${heard}`;
-  return `${peer.state}: ${note}`;
+  return `${peer.state === 'auth' ? 'unusable' : peer.state} (${note})`;
 }

@@ -48,11 +48,11 @@ function itemOf(unready: Unready, here: string): Item {
     ageMs: null,
     sentences: [
       ...(isCut ? [`In full: ${checkText(weakest)}.`] : []),
-      ...(ageMs < freshMs ? [] : [`This was found ${formatAge(ageMs)} ago.`]),
+      ...(ageMs < freshMs ? [] : [`This was last checked ${formatAge(ageMs)} ago.`]),
       ...furtherChecks(unready)
         .slice(0, othersMax)
         .map((check) => `Also: ${checkText(check)}.`),
-      ...(weakest?.word === 'behind' && weakest.copy ? ['It catches up by itself.'] : []),
+      ...(weakest?.word === 'behind' && weakest.copy ? ['It catches up automatically.'] : []),
       ...standbyProgress(instance),
       ...consequence(unready),
       ...(weakest?.about === 'failure' ? [`Repair it on ${node}, then clear the failure.`] : []),
@@ -74,7 +74,7 @@ function isSettling({service, instance, word, checks, isDecisive}: Unready): boo
 function standbyProgress(instance: Unready['instance']): readonly string[] {
   const progress = instance.role === undefined ? null : progressText(instance);
   if (progress === null || (instance.local?.planAgeMs ?? 0) < freshMs) return [];
-  return [progress, 'A standby that can not catch up fetches a new copy first.'];
+  return [progress, 'A standby that cannot catch up is cloned again first.'];
 }
 
 function consequence({service, instance, word, checks, isDecisive}: Unready): readonly string[] {
@@ -86,10 +86,12 @@ function consequence({service, instance, word, checks, isDecisive}: Unready): re
     checks.every(({about, isMendedByMove}) => isMendedByMove && programRid.test(about));
   const fate = {
     'unknown': `${instance.node} still tries to take ${service.name} over`,
-    'behind': `${service.name} stays down, or starts without the newest data`,
+    'behind':
+      `${service.name} will not fail over automatically, or will start without the ` +
+      `newest data`,
     'not-ready': startsAnyway
       ? `${instance.node} still tries to take ${service.name} over, but clients may not be served`
-      : `${service.name} may stay down`,
+      : `${service.name} may not fail over, and would then stay down`,
   }[word];
-  return [`If ${active} fails now, ${fate}.`];
+  return [`${service.name} keeps running on ${active}. If ${active} fails now, ${fate}.`];
 }

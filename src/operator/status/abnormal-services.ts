@@ -4,20 +4,13 @@ import {repairSentences} from './repairs.ts';
 import type {DaemonView} from '../control/daemon-view.ts';
 import type {InstanceView, ServiceView} from '../../state/view-services.ts';
 import type {LocalInstanceView} from '../../state/view-local-instance.ts';
-import {reasons} from '../../base/common/reasons.ts';
 import type {Cause} from '../../base/common/words.ts';
 import {countItems, standbyItems} from './abnormal-instances.ts';
 import {failbackItems} from './failback.ts';
 import {causeSentence, failureSentences, isInTheWay, whatFollows} from './failed-start.ts';
-import {
-  confirmCommands,
-  fencingSentences,
-  isFenceBroken,
-  isOnlyUnfenced,
-  waitText,
-} from './fencing.ts';
+import {confirmCommands, fencingSentences, isFenceBroken, waitDetail} from './fencing.ts';
 import {freezeSentence, orderSentence} from './freeze.ts';
-import {suspensionText, unguardedInstance} from './guard.ts';
+import {suspensionText, unguardedItem} from './guard.ts';
 import type {Item} from './item.ts';
 import type {Level} from '../../base/common/levels.ts';
 import {formatWait, isFrozenInstance, isMoving, isSuspended, runningNodes} from './model.ts';
@@ -27,7 +20,7 @@ import {copySentences, lacksCompleteCopy} from './copy-states.ts';
 import {progressText} from './progress.ts';
 import {unreadyNodes} from './readiness.ts';
 import {remediesFor} from './remedies.ts';
-import {unwellItems, asKnown, watchingItem, whereaboutsText} from './serving.ts';
+import {unwellItems, asKnown, notServed, watchingItem, whereaboutsText} from './serving.ts';
 import {isOfAbsence} from '../../base/common/outage.ts';
 
 export function serviceItems(view: DaemonView): readonly Item[] {
@@ -59,9 +52,13 @@ function dualItem(service: ServiceView): readonly Item[] {
       code: 'DUAL_ACTIVE',
       node: nodes[0]!,
       subject: service.name,
-      title: `${service.name} runs on ${nodes.join(' and ')}`,
+      title: `${service.name} runs on ${nodes.join(' and ')} at once (split brain)`,
       ageMs: null,
-      sentences: ['Choose the node with the right data, and stop the service on the other:'],
+      sentences: [
+        'Clients may reach either node, so the data on the nodes can diverge.',
+        'Decide which node has the data to keep, and stop the service on the other node. Run ' +
+          'only one of these commands.',
+      ],
       commands: nodes.map((node) => `ha freeze-stop ${service.name} --node ${node}`),
     },
   ];
@@ -81,10 +78,11 @@ function failedItems(view: DaemonView, service: ServiceView): readonly Item[] {
     const passes = isInTheWay(known);
     const follows = runs && !passes ? [] : whatFollows(view, name, known);
     const fencing = isStop ? failed.flatMap(({node}) => fencingSentences(view, service, node)) : [];
-    const until = fencing.length === 0 ? 'this is resolved' : `it has stopped or ${where} is off`;
+    const until =
+      fencing.length === 0 ? 'it has stopped' : `it has stopped or ${where} is powered off`;
     const [blocks, arrive] =
       service.flex === undefined
-        ? ['no other node starts it', 'fail over to']
+        ? ['no other node starts it', runs ? 'fail over to' : 'start on']
         : ['it counts against flex_max', 'start on'];
     return [
       {
@@ -93,20 +91,26 @@ function failedItems(view: DaemonView, service: ServiceView): readonly Item[] {
         node: failed[0]!.node,
         subject: service.name,
         where,
-        title: `${service.name} is ${state} on ${where}`,
+        title: `${name} failed to ${isStop ? 'stop' : 'start'} on ${where}`,
         ageMs: Math.max(...failed.map(({stateAgeMs}) => stateAgeMs)),
         sentences: [
           ...failureSentences(failed),
-          ...follows,
-          ...(runs ? [] : [whereaboutsText(view, service) ?? []].flat().map((text) => `${text}.`)),
+          ...(runs ? [] : [whereaboutsText(view, service) ?? (isStop ? [] : notServed)].flat()),
           ...(isStop
-            ? [`${name} may still run there, so ${blocks} until ${until}.`, ...fencing]
-            : runs && follows.length === 0
-              ? [
-                  `${name} can not ${arrive} ${where} until the failure is cleared or expires.`,
-                  `Repair it on ${where}, then clear the failure.`,
-                ]
+            ? [`Parts of ${name} may still run there, so ${blocks} until ${until}.`, ...fencing]
+            : runs
+              ? [`${name} keeps running on ${runningNodes(service).join(' and ')}.`]
               : []),
+          ...(isStop && !runs
+            ? ['Clients may not be served. Fix the cause, then stop it again.']
+            : []),
+          ...follows,
+          ...(isStop || follows.length > 0
+            ? []
+            : [
+                `It cannot ${arrive} ${where} until the failure is cleared or expires. Fix the ` +
+                  `cause, then clear the failure.`,
+              ]),
         ],
         commands: [
           `ha explain ${name}`,
@@ -155,7 +159,9 @@ function heldItem(service: ServiceView): readonly Item[] {
         subject: service.name,
         title: `${service.name} runs on ${node} without ${held.join(', ')}`,
         ageMs: null,
-        sentences: [`${reasons['part-stopped']}.`],
+        sentences: [
+          'An operator stopped these resources, so they stay down until they are started.',
+        ],
         commands: [`ha start ${service.name} --rid ${held.join(',')}${onlyOn(service, node)}`],
       },
     ];
@@ -182,7 +188,9 @@ function downItem(view: DaemonView, service: ServiceView): readonly Item[] {
   if (own !== undefined && isSuspended(own)) return [{...common, ...suspensionText(service, own)}];
   const [failed] = failedItems(view, service);
   if (failed !== undefined) {
-    const title = `${service.name} is down: it is ${failed.code} on ${failed.where}`;
+    const title =
+      `${service.name} is down, because it failed to ` +
+      `${failed.code === 'STOP_FAILED' ? 'stop' : 'start'} on ${failed.where}`;
     return [{...failed, ...common, node: null, title, isImplied: true}];
   }
   const elsewhere = whereaboutsText(view, service);
@@ -196,7 +204,7 @@ function downItem(view: DaemonView, service: ServiceView): readonly Item[] {
     return [{...frozen, ...common, node: null, title, sentences, isImplied: true}];
   }
   if (own === undefined || own.local === null || waiting === null) {
-    const title = elsewhere ?? `${service.name} runs nowhere`;
+    const title = elsewhere ?? `${service.name} is not running on any node`;
     const skewed = view.nodes.find(({configSkew}) => configSkew);
     const sentences =
       skewed === undefined
@@ -208,7 +216,6 @@ function downItem(view: DaemonView, service: ServiceView): readonly Item[] {
   }
   const peer = peerOf(own.local, waiting, view);
   const context = {service: service.name, node: own.node, peer};
-  const why = waitText(view, own.local, waiting);
   const broken = view.nodes.filter((one) => one.name === peer && isFenceBroken(one));
   // These reasons hide that a start also needs a proof.
   const hidden = elsewhere !== null && /^(?:not-orchestrated|config-skew)$/.test(waiting.reason);
@@ -221,11 +228,11 @@ function downItem(view: DaemonView, service: ServiceView): readonly Item[] {
     {
       ...common,
       variant: waiting.reason,
-      title: elsewhere ?? `${service.name} is down: ${why}`,
+      title: elsewhere ?? `${service.name} is down`,
       ageMs: Math.min(...service.instances.map((instance) => instance.stateAgeMs)),
       sentences: [
-        ...(elsewhere === null ? [] : [`${own.node} does not start ${service.name}: ${why}.`]),
-        ...(isOnlyUnfenced(own.local, waiting) ? [] : causeSentence(waiting)),
+        `${own.node} does not start ${service.name}, because ` +
+          waitDetail(view, own.local, waiting),
         ...(isOfCopy ? copySentences(view, service) : []),
         ...waitSentence(own.local.waitMs),
       ],
@@ -277,7 +284,7 @@ function relativeCommands(view: DaemonView, service: ServiceView, why: Cause): s
 }
 
 function waitSentence(waitMs: number | null): readonly string[] {
-  return waitMs === null ? [] : [`The daemon checks this again in ${formatWait(waitMs)}.`];
+  return waitMs === null ? [] : [`The daemon checks again in ${formatWait(waitMs)}.`];
 }
 
 function movingItem(service: ServiceView, instance: InstanceView): Item {
@@ -317,10 +324,12 @@ function restartItem(service: ServiceView, instance: InstanceView): readonly Ite
 
 function partlyFrozenText({flex}: ServiceView, isDownThere: boolean): string {
   if (flex !== undefined)
-    return isDownThere ? 'no instance starts there' : 'no automatic actions there';
+    return isDownThere
+      ? 'No instance starts there.'
+      : 'Its instances there are not restarted or stopped automatically.';
   return isDownThere
-    ? 'it can not fail over to a node where it is frozen'
-    : 'no other node takes it over, even after a failure';
+    ? 'It keeps running, but cannot fail over to a node where it is frozen.'
+    : 'It keeps running, but no other node takes it over, even after a failure.';
 }
 
 function frozenItem(service: ServiceView): readonly Item[] {
@@ -338,13 +347,13 @@ function frozenItem(service: ServiceView): readonly Item[] {
   const isUp = runningNodes(service).length > 0;
   const effect = everywhere
     ? isDownThere
-      ? 'it stays stopped until it is unfrozen'
-      : 'no automatic actions'
+      ? 'It serves no clients, and stays stopped until it is unfrozen.'
+      : 'It is left as it is, and is neither restarted nor failed over automatically.'
     : isUp
       ? partlyFrozenText(service, isDownThere)
-      : 'it is not running on any reachable node, and will not start where it is frozen';
+      : 'It is not running on any reachable node, and will not start where it is frozen.';
   const isStopped = isStoppedEverywhere(service);
-  const what = isStopped ? 'stopped by order' : `frozen on ${where}: ${effect}`;
+  const what = isStopped ? 'stopped by an operator' : `frozen on ${where}`;
   const target = everywhere ? '' : frozen.length === 1 ? ` --node ${where}` : '';
   return [
     {
@@ -355,10 +364,12 @@ function frozenItem(service: ServiceView): readonly Item[] {
       subject: service.name,
       title: `${service.name} is ${what}`,
       ageMs: null,
-      sentences:
-        orders.length > 0 || freeze === null
-          ? [...new Set(orders.map(orderSentence))]
-          : [freezeSentence(freeze)],
+      sentences: [
+        isStopped ? 'It serves no clients until an operator starts it.' : effect,
+        ...(orders.length > 0 || freeze === null
+          ? new Set(orders.map(orderSentence))
+          : [freezeSentence(freeze)]),
+      ],
       commands: [`ha ${isStopped ? 'start' : 'unfreeze'} ${service.name}${target}`],
     },
   ];
@@ -436,7 +447,7 @@ function unclearItem({name, instances}: ServiceView): readonly Item[] {
       level: own.isUnwell ? 'DEGRADED' : 'OK',
       node: own.node,
       subject: name,
-      title: `${name} on ${own.node}: the last check ${found}`,
+      title: `the last check of ${name} on ${own.node} ${found}`,
       ageMs: Math.max(...unclear.map(({ageMs}) => ageMs)),
       sentences: [
         ...unclear.map(({rid, detail}) => `${rid}: ${detail}`),
@@ -458,42 +469,13 @@ function impairedItem(service: ServiceView): readonly Item[] {
       code: 'IMPAIRED',
       node: own.node,
       subject: service.name,
-      title: `${service.name} runs on ${own.node}, but a resource is impaired`,
+      title: `${service.name} runs on ${own.node}, but a resource is degraded`,
       ageMs: own.local?.probeAgeMs ?? null,
-      sentences: impaired.map(({rid, detail}) => `${rid}: ${detail}`),
-      commands: [`ha status ${service.name}`],
-    },
-  ];
-}
-
-/** Reports a service that may outlive its lease, unless a watchdog or fencing makes up for that. */
-function unguardedItem({takeover, guard}: DaemonView, service: ServiceView): readonly Item[] {
-  const {name} = service;
-  const instance = unguardedInstance(service);
-  const isTaken = takeover.possible && takeover.except?.includes(name) !== true;
-  if (instance === undefined || isTaken || !movesByItself(service)) return [];
-  const {node, local} = instance;
-  const loose = local?.hold?.loose.join(', ') ?? '';
-  const why =
-    local === null || guard === undefined
-      ? `${node} says that it can neither end ${name} with its lease nor reset itself.`
-      : guard.state === 'failed'
-        ? `${node} has no guard.`
-        : `The guard can not end ${loose}, nor reset ${node}, because ${guard.noReset ?? ''}.`;
-  return [
-    {
-      code: 'UNGUARDED',
-      node,
-      subject: name,
-      where: node,
-      title: `${name} is unguarded on ${node}: an expired lease permits no takeover`,
-      ageMs: null,
       sentences: [
-        why,
-        `If ${node} fails, an operator must confirm that it is off. To avoid that, let the ` +
-          'guard reset the node, or add fencing.',
+        ...impaired.map(({rid, detail}) => `${rid}: ${detail}`),
+        'The service keeps running, but may not survive a further fault. Repair the resource.',
       ],
-      commands: ['ha check', `ha explain ${name}`],
+      commands: [`ha status ${service.name}`],
     },
   ];
 }

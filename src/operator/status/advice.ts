@@ -7,7 +7,8 @@ import {someOf} from '../../base/common/plural.ts';
 import type {InstanceView, ServiceView} from '../../state/view-services.ts';
 import {rebuildVerb, type Work} from '../../state/work.ts';
 import type {DaemonView} from '../control/daemon-view.ts';
-import type {Item} from './item.ts';
+import {commandsMax, type Item} from './item.ts';
+import {asSentence, withoutHint} from './sentences.ts';
 import {isFrozenInstance, runningNodes} from './model.ts';
 import {conflictsWithOperation, whyWaitingHelps} from './operations.ts';
 
@@ -86,7 +87,7 @@ function heldSentence({verb, service, nodes}: Act, command: string): string | nu
   const runsThere = nodes.some((node) => runningNodes(service).includes(node));
   if (ridsIn(command).length > 0 && !runsThere) return null;
   const holder = heldBy.holder ?? 'a removed service';
-  return `${name} can not ${verb} while ${heldBy.node} may run one of its resources for ${holder}.`;
+  return `${name} cannot ${verb} while ${heldBy.node} may run one of its resources for ${holder}.`;
 }
 
 /** The item with the commands that may be typed now. It says why a start or restart has to wait. */
@@ -95,11 +96,14 @@ export function withAdvice<One extends Item<string>>(view: DaemonView, item: One
     const act = actOf(view, command);
     if (act === null) return [];
     const node = act.verb === 'restart' ? trialElsewhere(view, act, command) : null;
-    const trial = node === null ? [] : `First see to it that the change works on ${node}.`;
+    const trial = node === null ? [] : `First make sure that the change works on ${node}.`;
     return heldSentence(act, command) ?? whyNotForced(view, command) ?? trial;
   });
-  const sentences = [...item.sentences, ...waits.slice(0, 1)];
-  return {...item, sentences, commands: advised(view, item.commands)};
+  const commands = advised(view, item.commands);
+  const sentences = [...item.sentences, ...waits.slice(0, 1)].map((text) =>
+    asSentence(withoutHint(text, commands.slice(0, commandsMax))),
+  );
+  return {...item, sentences, commands};
 }
 
 /** Without a node, `ha restart SVC` begins with the standbys, as a database needs it. */
@@ -120,7 +124,7 @@ export function interruptionBy(view: DaemonView, command: string): string | null
   const {service, nodes} = act;
   const hit = nodes.filter((node) => runningNodes(service).includes(node));
   const where = runningNodes(service).length > 1 ? ` on ${hit.join(' and ')}` : '';
-  const does = command.includes(' --rid ') ? 'It may interrupt' : 'This interrupts';
+  const does = command.includes(' --rid ') ? 'It may interrupt' : 'The next command interrupts';
   return hit.length === 0 ? null : `${does} the clients of ${service.name}${where}.`;
 }
 
@@ -135,10 +139,16 @@ function afterUnfreeze(view: DaemonView, thawed: string): string | null {
     view.alarms.some(({code, service}) => code === 'RESOURCE_BROKEN' && service === name),
   );
   if (broken.length > 0)
-    return `This lets ${someOf(broken)} be repaired, which may interrupt clients.`;
+    return (
+      `The next command lets the cluster repair ${someOf(broken)}, which may interrupt ` +
+      `clients.`
+    );
   const isAlone = view.nodes.some(({state}) => state === 'silent');
   if (running.length === 0 || !isAlone) return null;
-  return `A node is silent, so this may stop ${someOf(running)}, and interrupt clients.`;
+  return (
+    `A node is unreachable, so the next command may stop ${someOf(running)} and interrupt ` +
+    `clients.`
+  );
 }
 
 /**
@@ -153,7 +163,11 @@ export function workItems({work = [], services}: DaemonView): readonly Item[] {
     const order = oldest.get(name);
     if (order === undefined) return [];
     const {node, ageMs} = order;
-    const said = {title: workTitle(order), sentences: ['Wait for its end.'], commands: []};
+    const said = {
+      title: workTitle(order),
+      sentences: ['Wait until it has finished.'],
+      commands: [],
+    };
     return [{code: 'AT_WORK', node, subject: name ?? '', ageMs, ...said}];
   });
 }
@@ -162,5 +176,5 @@ function workTitle({service, verb, by, node}: Work): string {
   const who = by.replace(/^peer (\S+) \((.*)\)$/, '$2 on $1');
   if (service === null) return `ha ${verb} is in progress on ${node}, started by ${who}`;
   if (verb === rebuildVerb) return `${node} is rebuilding its standby of ${service}`;
-  return `${node} is at work on the ${verb} of ${service}, ordered by ${who}`;
+  return `the ${verb} of ${service} is in progress on ${node}, started by ${who}`;
 }

@@ -4,9 +4,9 @@ import type {DaemonView} from '../control/daemon-view.ts';
 import {formatSpan, peerWorks} from './model.ts';
 
 const leaseWords = {
-  'held': 'holds its lease',
-  'none': 'holds no lease',
-  'marked-out': 'has lost its lease',
+  'held': 'held its lease',
+  'none': 'held no lease',
+  'marked-out': 'had lost its lease',
   'never-seen': 'never had a lease',
 } as const;
 
@@ -34,10 +34,10 @@ export function arbiterText(view: DaemonView, all = false): string | null {
     return `has not answered since the daemon started${detail === '' ? '' : ` (${detail})`}`;
   const lease =
     leftMs === null
-      ? 'this node holds no lease'
-      : `this node's lease is valid for ${formatSpan(leftMs)}`;
+      ? 'This node holds no lease'
+      : `This node's lease is valid for ${formatSpan(leftMs)}`;
   const others = nodes.map(({node, lease: word}) => `${node} ${leaseWords[word]}`).join(', ');
-  const answers = writeFault === undefined ? 'answers' : `takes no writes (${writeFault})`;
-  const said = state === 'failed' ? `gives no valid answer (${detail})` : answers;
-  return `${said}; ${lease}; it last reported: ${others}`;
+  const answers = writeFault === undefined ? 'answers' : `refuses writes (${writeFault})`;
+  const said = state === 'failed' ? `is unavailable (${detail})` : answers;
+  return `${said}. ${lease}. At the last answer, ${others}.`;
 }

@@ -31,7 +31,7 @@ export function checkLines(instances: readonly InstanceView[]): readonly Line[] 
     const {word, checks} = readiness;
     const title: Line = [`readiness of ${node}: `, wordCell(word)];
     if (checks.length === 0) {
-      const untold = `${node} has not told its checks. This command shows them on that node.`;
+      const untold = `${node} has not reported its checks. Run this command there to see them.`;
       return [blank, title, ...(word === 'ready' ? [] : paragraph(untold, 2, 'dim'))];
     }
     const abouts = ['check', ...checks.map(({about}) => evidenceWords(about))];

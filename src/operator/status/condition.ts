@@ -10,17 +10,18 @@ const conditions: readonly (readonly [RegExp, Condition])[] = [
   [
     /^ha confirm-dead (?<node>\S+)/,
     ({node}) =>
-      `Run the next command only if ${node} has no power. Check its power button, its console ` +
-      'or its management port. ' +
-      `If ${node} still runs a service, that service will run twice. ` +
-      `If ${node} has power, type "service ha restart" there instead.`,
+      `Run the next command only if ${node} is powered off. Check that at its console, its ` +
+      `management port or its power button, because a service that still runs on ${node} would ` +
+      `then run on two nodes (split brain). ` +
+      `If ${node} is powered on, repair its network, or run "service ha restart" there if its ` +
+      `daemon has died or hangs.`,
   ],
   [
     /^ha takeover (?<service>\S+) --yes/,
     ({service}) =>
       `Run the next command only if ${service} is not running on any other node. ` +
       `Check the other nodes for processes and mounts of ${service}. ` +
-      `If ${service} is still running anywhere, it will run twice.`,
+      `If ${service} is still running anywhere, it will run on two nodes (split brain).`,
   ],
   [
     /^ha clear (?<service>\S+) --confirm-stopped/,
@@ -32,8 +33,8 @@ const conditions: readonly (readonly [RegExp, Condition])[] = [
     /^ha start (?<service>\S+) --force/,
     ({service}) =>
       `Run the next command only if ${service} is not running anywhere else, and no node with ` +
-      'a complete copy can come back. It takes the newest copy that it can reach, says what may ' +
-      'be lost, and asks.',
+      'all the data can come back. The command picks the reachable node with the newest data, ' +
+      'shows what may be lost, and asks for confirmation.',
   ],
   [
     /^ha apply(?: --node (?<node>\S+))? --force/,
@@ -43,7 +44,7 @@ const conditions: readonly (readonly [RegExp, Condition])[] = [
   ],
   [
     /^ha fence (?<node>\S+) --yes/,
-    ({node}) => `This cuts the power of ${node}. Everything that runs there is killed.`,
+    ({node}) => `The next command powers ${node} off, which kills everything that runs there.`,
   ],
 ];
 
@@ -60,7 +61,8 @@ export function conditionOf(command: string): string | null {
 /** What a screen says before a suggested command: its warning, what `--rid` does, and its harm. */
 export function remarkOn(command: string, harm: string | null): string | null {
   const [, verb, rids] = /^ha (start|stop|restart) \S+ --rid (\S+)/.exec(command) ?? [];
-  const part = rids === undefined ? null : `This ${verb}s only ${rids}, not the whole service.`;
+  const part =
+    rids === undefined ? null : `The next command ${verb}s only ${rids}, not the whole service.`;
   const said = [conditionOf(command) ?? part ?? [], harm ?? []].flat();
   return said.length === 0 ? null : said.join(' ');
 }

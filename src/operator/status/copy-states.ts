@@ -32,13 +32,13 @@ export function copyReason({why, lacks, newer}: Said): string {
   ].join('; ');
 }
 
-export const copyText = (copy: Said): string => `${copy.word}: ${copyReason(copy)}`;
+export const copyText = (copy: Said): string => `${copy.word} (${copyReason(copy)})`;
 
 /** One sentence for each copy. */
 export function copySentences(view: Nodes, {instances}: ServiceView): readonly string[] {
   return instances.flatMap(({node, copy}) => {
-    const where = isReached(view, node) ? node : `${node} (not reachable)`;
-    return copy === undefined ? [] : [`The copy on ${where} is ${copyText(copy)}.`];
+    const where = isReached(view, node) ? node : `${node} (unreachable)`;
+    return copy === undefined ? [] : [`The data on ${where} is ${copyText(copy)}.`];
   });
 }
 
@@ -76,19 +76,22 @@ export function lossSentences(view: Nodes, service: ServiceView, node: NodeName)
   if (copy === undefined || copy.word === 'complete') return [];
   const {bytes = 0, ms = 0} = copy.lacks ?? {};
   const absent = service.nodes.filter((other) => !isReached(view, other));
-  const unasked = `${absent.join(' and ')} can not be asked`;
-  const unknown = `not known, because ${absent.length > 0 ? unasked : 'the copies do not tell'}`;
-  const size = bytes > 0 ? `at least ${formatBytes(bytes, 1_000)}` : `the bytes are ${unknown}`;
+  const unasked = `${absent.join(' and ')} cannot be reached`;
+  const why = absent.length > 0 ? unasked : 'the replicas do not report it';
+  const size =
+    bytes > 0
+      ? `At least ${formatBytes(bytes, 1_000)} would be lost.`
+      : `The amount is unknown, because ${why}.`;
   const time =
     ms > 0
-      ? `the writes of up to the last ${formatAge(ms)}`
-      : 'the time is not known, because this copy does not tell when it got its last write';
+      ? `The loss covers up to the last ${formatAge(ms)}.`
+      : 'This replica does not report when it received its last write.';
   const other = (one: NodeName): string => `ha start ${service.name} --node ${one} --force`;
   return [
-    `A start on ${node} may lose confirmed writes: ${size}; ${time}.`,
-    ...copy.newer.map((one) => `${one} has a newer copy. To start on that: ${other(one)}`),
+    `A start on ${node} may lose confirmed writes. ${size} ${time}`,
+    ...copy.newer.map((one) => `${one} has newer data. To start there instead, run: ${other(one)}`),
     ...copy.uncompared.map(
-      (one) => `${one} may have a newer copy: it is not known how far both of them are.`,
+      (one) => `${one} may have newer data, because the two replicas could not be compared.`,
     ),
   ];
 }

@@ -12,16 +12,15 @@ import type {InstanceView, ServiceView} from '../../state/view-services.ts';
 import type {LocalInstanceView, VerdictView} from '../../state/view-local-instance.ts';
 import {formatAge} from '../../base/common/duration.ts';
 import {weakestOf} from '../../base/common/readiness.ts';
-import {reasons} from '../../base/common/reasons.ts';
+import {asSentence, causeText, withoutHint} from './sentences.ts';
 import {promotedBy} from '../../base/common/roles.ts';
 import {peerOf} from './abnormal-services.ts';
 import {advised, interruptionBy, whyNotForced, workItems} from './advice.ts';
 import {readinessTexts} from './checks.ts';
 import {remarkOn} from './condition.ts';
 import {copyText} from './copy-states.ts';
-import {causeSentence} from './failed-start.ts';
 import {failbackItems} from './failback.ts';
-import {deviceSentences, fencingSentences, isOnlyUnfenced, waitText} from './fencing.ts';
+import {deviceSentences, fencingSentences, waitDetail} from './fencing.ts';
 import {freezeSentence, orderSentence} from './freeze.ts';
 import {holdSentences} from './guard.ts';
 import {blank, dim, faded, pageWidth, paragraph, strong, type Line, type Piece} from './lines.ts';
@@ -64,16 +63,23 @@ export interface Explanation {
 const classNeeds: Readonly<Record<ServiceView['serviceClass'], string>> = {
   none: 'needs only missing heartbeats',
   address: 'needs missing heartbeats, and a working network on the node that takes over',
-  exclusive: 'needs fencing, an expired lease, a clean shutdown or confirm-dead',
-  data: 'needs fencing, an expired lease with a watchdog, a clean shutdown or confirm-dead',
+  exclusive:
+    'needs proof that the old node has stopped the service: fencing, an expired lease, a clean ' +
+    'shutdown or "ha confirm-dead"',
+  data:
+    'needs proof that the old node was reset or is powered off: fencing, an expired lease ' +
+    'with a watchdog, a clean shutdown or "ha confirm-dead"',
 };
 
 function needsText({flex, nodes, serviceClass, noTakeover}: ServiceView): string {
-  if (noTakeover === 'manual') return 'a takeover needs an operator, because takeover = manual';
-  if (flex === undefined) return `a takeover ${classNeeds[serviceClass]}`;
+  if (noTakeover === 'manual') return 'A takeover needs an operator, because takeover = manual.';
+  if (flex === undefined) return `In this class, a takeover ${classNeeds[serviceClass]}.`;
   if (flex.max >= nodes.length)
-    return 'it may run on all its nodes, so a start waits for no other node';
-  return `a silent node counts against flex_max; to take its place ${classNeeds[serviceClass]}`;
+    return 'It may run on all its nodes, so a start waits for no other node.';
+  return (
+    `An unreachable node counts against flex_max. Replacing its instance ` +
+    `${classNeeds[serviceClass]}.`
+  );
 }
 
 /** The standing orders about the service, its nodes and the cluster. */
@@ -134,12 +140,12 @@ function whereItRuns(explanation: Explanation): string {
   if (suspended.length > 0) return `is suspended on ${nodes(suspended)}`;
   const {view, service} = explanation;
   const unknown = instances.filter(({node, state}) => state === 'UNKNOWN' && !isOff(view, node));
-  if (unknown.length > 0) return `might run on ${nodes(unknown)} (UNKNOWN there)`;
+  if (unknown.length > 0) return `might run on ${nodes(unknown)}`;
   const starting = instances.filter(({state}) => state === 'STARTING');
   if (starting.length > 0) return `is starting on ${nodes(starting)}`;
   const stopping = instances.filter(({state}) => state === 'STOPPING');
   if (stopping.length > 0) return `is stopping on ${nodes(stopping)}`;
-  return isStoppedEverywhere(service) ? 'is stopped by order' : 'runs nowhere';
+  return isStoppedEverywhere(service) ? 'is stopped by an operator' : 'is not running on any node';
 }
 
 /**
@@ -179,7 +185,7 @@ function nodeLines(explanation: Explanation, node: string): readonly Line[] {
       : localLines({view, all, seat: explanation.view}, service, instance, local);
   // One daemon compares all copies, so that the lines agree.
   const {copy} = explanation.service.instances.find((one) => one.node === node) ?? {};
-  const copyLines = field('copy', copy === undefined ? [] : [copyText(copy)]);
+  const copyLines = field('data', copy === undefined ? [] : [copyText(copy)]);
   return [title, ...copyLines, ...said, ...readyLines(instance, explanation.view)];
 }
 
@@ -206,14 +212,18 @@ function heardLines(explanation: Explanation, node: string): readonly Line[] {
   const why = explanation.silent.get(node);
   const heard =
     seen === undefined || seen.heardAgeMs === null
-      ? 'never heard'
-      : `heard ${formatAge(seen.heardAgeMs)} ago`;
+      ? 'no heartbeat since this daemon started'
+      : `last heartbeat ${formatAge(seen.heardAgeMs)} ago`;
   const state: Line = [
     label('node'),
-    seen === undefined ? 'unknown' : {text: seen.state, tone: nodeTones[seen.state]},
+    seen === undefined
+      ? 'unknown'
+      : {text: seen.state === 'silent' ? 'unreachable' : seen.state, tone: nodeTones[seen.state]},
     `, ${heard}`,
   ];
-  return [state, ...(why === undefined ? [] : field('asked', [why]))];
+  const isObvious =
+    why === undefined || (why === `${node} is not reachable` && seen?.state === 'silent');
+  return [state, ...(isObvious ? [] : field('query', [why]))];
 }
 
 /** The alarms whose commands come from the comparison of what runs with what is wanted. */
@@ -244,7 +254,7 @@ function localLines(
     ...field('why', whyTexts(instance, local)),
     ...(local.freeze === null ? [] : field('freeze', [freezeSentence(local.freeze)])),
     ...(progress === null ? [] : field('step', [progress])),
-    ...field('found', [probeText(instance, local)]),
+    ...field('status', [probeText(instance, local)]),
     ...field('failed', repairSentences(local)),
     ...field('role', instance.role === undefined ? [] : roleTexts(local)),
     ...field('differs', pending),
@@ -253,7 +263,7 @@ function localLines(
       ...(watchdog === null ? [] : [`watchdog ${watchdog}`]),
     ]),
     ...(third === null ? [] : field('witness', [third])),
-    ...waitingLines(view, service, instance, local),
+    ...waitingLines(view, service, {instance, local, commands: advised(seat, commands)}),
     ...failbackLines(seat, service, instance),
     ...skewLines(view, local),
     ...local.verdicts.flatMap((entry) => verdictLines(entry, all)),
@@ -265,9 +275,13 @@ function localLines(
 }
 
 function whyTexts(instance: InstanceView, {cause}: LocalInstanceView): readonly string[] {
-  if (isStandby(instance)) return ['the last check found a standby'];
-  const general = `${cause.reason}: ${reasons[cause.reason]}`;
-  return cause.detail === '' ? [general] : [general, cause.detail];
+  if (isStandby(instance)) return ['The last check found a standby.'];
+  return [withCode(causeText(cause), cause.reason)];
+}
+
+/** Appends the reason code, by which the manual's reference can be searched. */
+function withCode(clause: string, reason: string): string {
+  return `${asSentence(clause)} (${reason})`;
 }
 
 function failbackLines(
@@ -279,7 +293,7 @@ function failbackLines(
   const [item] = failbackItems(service);
   if (why === null || item === undefined || node !== service.owner) return [];
   return [
-    ...field('return', [`${why.reason}: ${item.title}`, ...item.sentences]),
+    ...field('prefers', [withCode(item.title, why.reason), ...item.sentences]),
     ...tryLines(seat, item.commands),
   ];
 }
@@ -297,13 +311,19 @@ function skewLines(view: DaemonView, local: LocalInstanceView): readonly Line[] 
 function waitingLines(
   view: DaemonView,
   service: ServiceView,
-  instance: InstanceView,
-  local: LocalInstanceView,
+  {
+    instance,
+    local,
+    commands,
+  }: {
+    readonly instance: InstanceView;
+    readonly local: LocalInstanceView;
+    readonly commands: readonly string[];
+  },
 ): readonly Line[] {
   if (local.waiting === null) return [];
   const peer = peerOf(local, local.waiting, view);
-  const about = peer === null || peer === instance.node ? '' : ` (${peer})`;
-  const isSaid = local.waiting.detail === '' || isOnlyUnfenced(local, local.waiting);
+  const why = withoutHint(waitDetail(view, local, local.waiting), commands);
   const fencing = [
     ...service.instances
       .filter(({state}) => state === 'STOP_FAILED' && local.waiting?.reason === 'peer-stop-failed')
@@ -314,13 +334,12 @@ function waitingLines(
   ];
   const next =
     local.waitMs === null
-      ? 'The wait has no time limit; an operator may have to act.'
-      : `The daemon checks this again in ${formatWait(local.waitMs)}.`;
+      ? 'This wait has no timeout, so an operator may have to act.'
+      : `The daemon checks again in ${formatWait(local.waitMs)}.`;
   const resting =
     isRunning(instance) || runningNodes(service).length >= (service.flex?.target ?? 1);
   return [
-    ...field('waits', [`${local.waiting.reason}${about}: ${waitText(view, local, local.waiting)}`]),
-    ...field('', isSaid ? [] : causeSentence(local.waiting)),
+    ...field('waits', [withCode(why, local.waiting.reason)]),
     ...field('', fencing),
     ...field('', (resting || fencing.length > 0) && local.waitMs === null ? [] : [next]),
   ];
@@ -342,7 +361,7 @@ function probeText(instance: InstanceView, local: LocalInstanceView): string {
   const age = local.probeAgeMs === null ? '' : `, ${formatAge(local.probeAgeMs)} ago`;
   if (!local.verified)
     return (
-      'the service can not be checked, so its state is assumed from its last completed start or ' +
+      'the service cannot be checked, so its state is assumed from its last completed start or ' +
       `stop${local.probeAgeMs === null ? '' : `; last attempt ${formatAge(local.probeAgeMs)} ago`}`
     );
   const parts = local.probe.resources.map(({rid, state}) => {
@@ -355,12 +374,12 @@ function probeText(instance: InstanceView, local: LocalInstanceView): string {
 }
 
 const decisions: Readonly<Record<VerdictView['verdict']['decision'], string>> = {
-  take: 'a takeover is allowed',
-  wait: 'a takeover has to wait',
-  fence: 'a takeover waits for fencing',
-  refuse: 'a takeover is not allowed',
-  hold: 'a takeover is held back',
-  yield: 'this node gives way',
+  take: 'is allowed',
+  wait: 'has to wait',
+  fence: 'waits for fencing',
+  refuse: 'is not allowed',
+  hold: 'is held back',
+  yield: 'is left to another node',
 };
 
 /**
@@ -372,14 +391,18 @@ function verdictLines(entry: VerdictView, all: boolean): readonly Line[] {
   const clauses = verdict.clauses.length === 0 ? '' : ` by ${verdict.clauses.join(', ')}`;
   const until = verdict.waitMs === null ? '' : `, checked again in ${formatWait(verdict.waitMs)}`;
   const numbers = `${verdict.decision}, proof ${verdict.proof}${clauses}`;
-  const summary = `${entry.node}: ${all ? numbers : decisions[verdict.decision]}${until}`;
+  const summary = all
+    ? `${entry.node}: ${numbers}${until}`
+    : `a takeover from ${entry.node} ${decisions[verdict.decision]}${until}`;
   const rows = verdict.evidence.map((evidence): readonly Piece[] => [
     evidenceWords(evidence.medium),
-    evidenceWords(evidence.says),
+    evidence.says === 'silent' || evidence.says === 'unchanged'
+      ? 'no heartbeat'
+      : evidenceWords(evidence.says),
     evidence.ageMs === null ? '' : formatAge(evidence.ageMs),
   ]);
   return [
-    ...field(all ? 'verdict' : 'about', [`${summary} (${verdict.cause.reason})`]),
+    ...field('verdict', [`${summary} (${verdict.cause.reason})`]),
     ...table(rows, {indent: labelWidth + 2}),
   ];
 }

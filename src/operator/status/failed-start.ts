@@ -3,7 +3,7 @@
 import type {DaemonView} from '../control/daemon-view.ts';
 import type {InstanceView} from '../../state/view-services.ts';
 import type {LocalInstanceView} from '../../state/view-local-instance.ts';
-import {reasons} from '../../base/common/reasons.ts';
+import {asSentence, causeText} from './sentences.ts';
 import type {Cause} from '../../base/common/words.ts';
 import {timeOfDay} from './log-line.ts';
 import {instantBefore} from './model.ts';
@@ -43,8 +43,8 @@ export function whatFollows(
   const {tries = 1} = local;
   const times = tries === 1 ? 'once' : `${tries} times`;
   return [
-    `The start failed ${times} on this node; next try at ${timeOfDay(at)}.`,
-    `To retry now: ha clear ${name}`,
+    `The start has failed ${times} on this node, and will be retried at ${timeOfDay(at)}.`,
+    `Fix the cause. To retry ${name} sooner, clear the failure.`,
   ];
 }
 
@@ -66,6 +66,5 @@ export function failureSentences(failed: readonly InstanceView[]): readonly stri
 /** Returns the details of a cause as a sentence, or its general meaning if it has no details. */
 export function causeSentence(cause: Cause | null): readonly string[] {
   if (cause === null) return [];
-  const text = cause.detail === '' ? reasons[cause.reason] : cause.detail;
-  return [/[.!?]$/.test(text) ? text : `${text}.`];
+  return [asSentence(causeText(cause))];
 }

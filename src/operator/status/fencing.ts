@@ -1,5 +1,6 @@
 /** Says how far the fencing of a node is, what follows a failed stop, and why a device fails. */
 
+import {causeText} from './sentences.ts';
 import type {DaemonView} from '../control/daemon-view.ts';
 import type {FenceView} from '../../state/view-nodes.ts';
 import type {InstanceView} from '../../state/view-services.ts';
@@ -22,23 +23,40 @@ export function isFenceBroken({fence}: NodeView): boolean {
 export function fencingText(node: NodeView): string | null {
   const {name, fence} = node;
   if (fence == null || fence.lied || fence.state === 'confirmed') return null;
-  if (isFenceBroken(node)) return `the fence device of ${name} fails`;
+  if (isFenceBroken(node)) return `${name}'s fence device is not working`;
   if (fence.state === 'failed') return `${name} could not be fenced`;
   if (fence.state === 'pending') return `${name} is being fenced`;
   if (fence.leftMs === undefined) return null;
   return `${name} will be fenced in ${formatWait(fence.leftMs)}`;
 }
 
-/** The reason of a wait. If it is a fencing, this names the node, and says how far that is. */
-export function waitText(view: DaemonView, local: LocalInstanceView, {reason}: Cause): string {
+/** Returns how far the fencing is, if the service waits for one. */
+function awaitedFencing(
+  view: DaemonView,
+  local: LocalInstanceView,
+  {reason}: Cause,
+): string | null {
   const isOfFence = reason === 'fencing' || reason === 'fence-failed';
   const judged = local.verdicts.find(({verdict}) => isOfFence && verdict.cause.reason === reason);
   const node = view.nodes.find(({name}) => name === judged?.node);
-  return (node && fencingText(node)) ?? reasons[reason];
+  return node === undefined ? null : fencingText(node);
+}
+
+/** Returns the reason for a wait in a few words, for the first line of the status. */
+export function waitText(view: DaemonView, local: LocalInstanceView, cause: Cause): string {
+  const peer = local.verdicts.find(({verdict}) => verdict.cause.reason === cause.reason)?.node;
+  const general = reasons[cause.reason].replace('the other node', (words) => peer ?? words);
+  return awaitedFencing(view, local, cause) ?? general;
+}
+
+/** Returns the reason for a wait in full. */
+export function waitDetail(view: DaemonView, local: LocalInstanceView, cause: Cause): string {
+  const fencing = isOnlyUnfenced(local, cause) ? awaitedFencing(view, local, cause) : null;
+  return fencing ?? causeText(cause);
 }
 
 /** True if the cause of a wait only repeats that a silent node is not fenced yet. */
-export function isOnlyUnfenced({verdicts}: LocalInstanceView, {reason}: Cause): boolean {
+function isOnlyUnfenced({verdicts}: LocalInstanceView, {reason}: Cause): boolean {
   const {clauses = [], proof = 'P4'} =
     verdicts.find(({verdict}) => verdict.cause.reason === reason)?.verdict ?? {};
   const isMereSilence = proofRank(proof) < proofRank('P2') && clauses.join() === 'D4,D10';
@@ -64,14 +82,15 @@ export function deviceSentences({fence}: NodeView, {isAlarmed = false} = {}): re
 }
 
 export const repairSentence =
-  'Check the power, the network and the password of that device. A password file is read anew at ' +
-  'each try.';
+  "Check the fence device's power, network and password. Its password file is read again for " +
+  'each attempt.';
 
 function nextTry({state, leftMs, errors}: FenceView): readonly string[] {
-  if (state === 'pending') return errors === undefined ? [] : ['The fencing is still being tried.'];
+  if (state === 'pending') return errors === undefined ? [] : ['Fencing is still in progress.'];
   if (leftMs === undefined) return [];
-  const again = state === 'failed' ? ' again' : '';
-  return [`Fencing is tried${again} in ${formatWait(leftMs)}.`];
+  return [
+    `Fencing will be ${state === 'failed' ? 'retried' : 'attempted'} in ${formatWait(leftMs)}.`,
+  ];
 }
 
 /** What follows if `service` can not be stopped on `stuck`. Empty if no fencing will come. */
@@ -82,20 +101,23 @@ export function fencingSentences(
 ): readonly string[] {
   const node = view.nodes.find(({name}) => name === stuck);
   if (node === undefined || node.frozen || node.fence?.lied === true) return [];
-  if (node.fence?.state === 'confirmed') return [`${stuck} has been switched off by fencing.`];
+  if (node.fence?.state === 'confirmed') return [`${stuck} has been powered off by fencing.`];
   if (node.fence?.state === 'pending' && !isFenceBroken(node))
-    return [`${stuck} is being switched off by fencing.`];
+    return [`${stuck} is being powered off by fencing.`];
   const heirs = heirsOf(view, service, stuck).map((one) => one.node);
   const isHeard = node.state === 'alive' || node.state === 'degraded';
   if (view.fencedIfStuck?.includes(node.name) !== true || !isHeard || heirs.length === 0) return [];
   const isDoubtful = isFenceBroken(node) || node.fence?.state === 'failed';
   const {dampedMs} = node.fence ?? {};
   return [
-    `${heirs.join(' or ')} ${isDoubtful ? 'tries to' : 'will'} switch ${stuck} off, with ` +
+    `${heirs.join(' or ')} ${isDoubtful ? 'tries to' : 'will'} power ${stuck} off, with ` +
       `everything that runs there, and then start ${service.name}.`,
     ...(dampedMs === undefined
       ? []
-      : [`That waits for ${formatWait(dampedMs)}, because ${stuck} was fenced recently.`]),
+      : [
+          `The fencing is delayed by ${formatWait(dampedMs)}, because ${stuck} was fenced ` +
+            `recently.`,
+        ]),
     ...deviceSentences(node, {isAlarmed: node.fence?.state === 'failed'}),
   ];
 }

@@ -11,7 +11,7 @@ import {formatAge} from '../../base/common/duration.ts';
 import {sourceWords} from '../../base/common/proof.ts';
 import {diskWord} from './medium-words.ts';
 import {overdueText} from './abnormal-nodes.ts';
-import {fencingText, waitText, withoutRepeatedTries} from './fencing.ts';
+import {fencingText, waitText} from './fencing.ts';
 import {countText} from './instances.ts';
 import {worstLevel, type Level} from '../../base/common/levels.ts';
 import {
@@ -25,7 +25,7 @@ import {
   runningNodes,
 } from './model.ts';
 import type {Stale} from './model.ts';
-import {problemsOf, type Problem} from './problems.ts';
+import {alarmItem, problemsOf, type Problem} from './problems.ts';
 import {firstClauses, unreadyNodes, weakestText} from './readiness.ts';
 import {servingOf, watchingItem} from './serving.ts';
 import {
@@ -153,7 +153,8 @@ function dualActive(view: DaemonView, problems: readonly Problem[]): string {
   const both = servicesOf(view, problems).find((one) => runningNodes(one).length > 1);
   return both === undefined
     ? problems[0]!.alarm!.text
-    : `${both.name} runs on ${runningNodes(both).join(' and ')}; an operator must stop it ` +
+    : `${both.name} runs on ${runningNodes(both).join(' and ')} (split brain); an operator must ` +
+        `stop it ` +
         'on one of them';
 }
 
@@ -167,7 +168,7 @@ function down(view: DaemonView, problems: readonly Problem[]): string | null {
   const names = someOf(services.map((service) => service.name));
   const which =
     services.length === 1
-      ? `${names}${whyAbsent(view, first, ',')}`
+      ? `${names}${whyAbsent(view, first, ', because')}`
       : `${services.length} services: ${names}`;
   return `${which}; ${presence(view)}`;
 }
@@ -179,13 +180,16 @@ function down(view: DaemonView, problems: readonly Problem[]): string | null {
 function whyAbsent(view: DaemonView, service: ServiceView, joint: string): string {
   const suspended = service.instances.find(isSuspended);
   if (suspended !== undefined)
-    return `${joint} suspended on ${suspended.node} until ${whenItResumes(suspended)}`;
+    return `${joint} it is suspended on ${suspended.node} until ${whenItResumes(suspended)}`;
   const failed = service.instances.find(isFailed);
-  if (failed !== undefined) return `${joint} ${failed.state} on ${failed.node}`;
+  if (failed !== undefined)
+    return (
+      `${joint} it failed to ${failed.state === 'STOP_FAILED' ? 'stop' : 'start'} on ` + failed.node
+    );
   const own = service.instances.find((instance) => instance.local !== null)?.local ?? null;
   if (own === null || own.waiting === null) return '';
   const damped = own.waiting.reason === 'fenced-recently' ? dampingText(view) : '';
-  const until = own.waitMs === null ? '' : `, next check in ${formatWait(own.waitMs)}`;
+  const until = own.waitMs === null ? '' : ` (next check in ${formatWait(own.waitMs)})`;
   return `${joint} ${waitText(view, own, own.waiting)}${damped || until}`;
 }
 
@@ -195,8 +199,11 @@ function notKnown(view: DaemonView, services: readonly ServiceView[]): string {
     return serving.word === 'unknown' ? serving.where.map(({node}) => node) : [];
   });
   const names = someOf(services.map(({name}) => name));
-  const nodes = [...new Set(where)].join(' or ');
-  return `not known whether ${names} ${services.length === 1 ? 'runs' : 'run'} on ${nodes}`;
+  const nodes = [...new Set(where)];
+  const isLost = view.nodes.every(({name, state}) => !nodes.includes(name) || state === 'silent');
+  const which = isLost ? `, which ${nodes.length === 1 ? 'is' : 'are'} unreachable` : '';
+  const run = services.length === 1 ? 'runs' : 'run';
+  return `not known whether ${names} ${run} on ${nodes.join(' or ')}${which}`;
 }
 
 const isNotKnown = ({code}: Problem): boolean => code === 'NOT_KNOWN';
@@ -205,12 +212,13 @@ const isNotKnown = ({code}: Problem): boolean => code === 'NOT_KNOWN';
 function criticalAlarm(view: DaemonView, problems: readonly Problem[]): string {
   const doubted = servicesOf(view, problems.filter(isNotKnown));
   if (doubted.length > 0) {
-    const why = doubted.length === 1 ? whyAbsent(view, doubted[0]!, ':') : '';
+    const joint = doubted[0]!.instances.some(isSuspended) ? ';' : '; no failover, because';
+    const why = doubted.length === 1 ? whyAbsent(view, doubted[0]!, joint) : '';
     return `${notKnown(view, doubted)}${why}; ${presence(view)}`;
   }
   const twice = problems.find(({code}) => code === 'STOP_FAILED');
   const {alarm, title} = problems[0]!;
-  const first = alarm === undefined ? title : `${alarm.code}: ${withoutRepeatedTries(alarm.text)}`;
+  const first = alarm === undefined ? title : alarmItem(alarm).title;
   return `${twice?.title ?? first}; ${presence(view)}`;
 }
 
@@ -228,7 +236,7 @@ function changing(view: DaemonView, problems: readonly Problem[]): string {
   const doubted = servicesOf(view, problems.filter(isNotKnown));
   const all = [...moving, ...restarts, ...(doubted.length > 0 ? [notKnown(view, doubted)] : [])];
   const rest = problems.map(({code, node, service, title}) =>
-    code === 'NOT_READY' ? `${node} gets ready for ${service}` : title,
+    code === 'NOT_READY' ? `${node} is getting ready for ${service}` : title,
   );
   return `${someOf(all.length > 0 ? all : rest)}; ${presence(view)}`;
 }
@@ -239,7 +247,7 @@ function frozen(view: DaemonView, problems: readonly Problem[]): string {
     .filter(({name}) => problems.some(({id}) => id === `NODE_FROZEN ${name}`))
     .map(({name}) => `node ${name}`);
   const services = servicesOf(view, problems).map((one) =>
-    isStoppedEverywhere(one) ? `${one.name} is stopped by order` : one.name,
+    isStoppedEverywhere(one) ? `${one.name} is stopped by an operator` : one.name,
   );
   const what = [...nodes, ...services];
   const others = nodes.length === 0 && services.length < view.services.length;
@@ -262,7 +270,8 @@ function degraded(view: DaemonView, problems: readonly Problem[]): string | null
   if (fencing.length > 0) return `${fencing.join(', ')}; ${presence(view)}`;
   const first = view.alarms.find(({service}) => service !== undefined);
   if (first !== undefined) {
-    return `${first.code}: ${firstClauses(first.text) || first.text}; ${presence(view)}`;
+    const {title} = alarmItem(first);
+    return `${firstClauses(title) || title}; ${presence(view)}`;
   }
   const unwell = problems.find(({code}) => code === 'NO_ANSWER' || code === 'PART_STOPPED');
   if (unwell !== undefined) return `${unwell.title}; ${presence(view)}`;

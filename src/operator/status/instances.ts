@@ -32,7 +32,7 @@ export function stateWords(
   const rest = role?.word === 'standby' ? 'STANDBY' : 'STOPPED';
   if (state !== 'FROZEN_STOP') return state === 'STOPPED' ? rest : state;
   const isOrdered = orders.some((one) => one.kind === 'stop' && appliesTo(one, node));
-  return isOrdered && rest === 'STOPPED' ? 'STOPPED by order' : `${rest}, frozen`;
+  return isOrdered && rest === 'STOPPED' ? 'STOPPED by operator' : `${rest}, frozen`;
 }
 
 /** Null if the state, as `stateWords` has it, says it all. */

@@ -55,7 +55,7 @@ const marks: Readonly<Record<Severity, {readonly mark: string; readonly tone: To
 };
 
 /** `ha status` shows at most this many commands for an item. */
-const commandsMax = 2;
+export const commandsMax = 2;
 
 export function itemLines(
   item: Graded,

@@ -141,7 +141,7 @@ function nodeCell(node: NodeView): Piece {
     node.leaving && !node.keeping && node.state !== 'left' ? 'leaving' : '',
     node.keeping ? 'maintenance' : '',
   ].filter((note) => note !== '');
-  const text = [node.state, ...notes].join(', ');
+  const text = [node.state === 'silent' ? 'unreachable' : node.state, ...notes].join(', ');
   return {text, tone: notes.length > 0 && node.state === 'alive' ? 'warn' : nodeTones[node.state]};
 }
 

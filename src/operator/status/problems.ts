@@ -10,6 +10,8 @@ import {nodeItems} from './abnormal-nodes.ts';
 import {readinessItems} from './abnormal-readiness.ts';
 import {serviceItems} from './abnormal-services.ts';
 import {withAdvice} from './advice.ts';
+import {guidanceFor} from './alarm-guidance.ts';
+import {splitFirstSentence} from './sentences.ts';
 import {confirmCommands, repairSentence, withoutRepeatedTries} from './fencing.ts';
 import {nodeSentences} from './freeze.ts';
 import {bySeverity, type Graded, type Item} from './item.ts';
@@ -49,7 +51,9 @@ function findProblems(view: DaemonView): Problem[] {
   const alarms: Problem[] = [];
   for (const alarm of view.alarms.filter((one) => !isChosen(view, one))) {
     const advice = fenceAdvice(view, alarm) ?? commitAdvice(view, alarm);
-    const problem = {...ofAlarm(alarm, view.node), ...advice, ...levelOfFailure(view, alarm), alarm};
+    const plain = ofAlarm(alarm, view.node);
+    const sentences = [...plain.sentences, ...(advice?.sentences ?? [])];
+    const problem = {...plain, ...advice, ...levelOfFailure(view, alarm), sentences, alarm};
     const at = found.findIndex((other) => saysMore(other, alarm));
     if (at < 0) alarms.push(problem);
     else found[at] = {alarm, ...found[at]!, level: worstLevel([found[at]!.level, problem.level])};
@@ -104,7 +108,7 @@ function commitAdvice(
   const silent = nodes.filter(({name, state}) => state === 'silent' && members.includes(name));
   if (silent.length === 0) return null;
   const names = silent.map(({name}) => name).join(' or ');
-  const sentences = [`They go on when ${names} is back, or is known to be off.`];
+  const sentences = [`The commits complete when ${names} is back, or is confirmed powered off.`];
   return {sentences, commands: [...confirmCommands(silent), ...remedies]};
 }
 
@@ -118,9 +122,16 @@ function saysMore({code, variant, service, node}: Problem, alarm: AlarmView): bo
   return code === other && variant === only && service === (alarm.service ?? null);
 }
 
-export function alarmItem({code, severity, text, ageMs, remedies, service}: AlarmView): Graded {
+/** The first sentence of the alarm's text becomes the title, which the first line may repeat. */
+export function alarmItem(alarm: AlarmView): Graded {
+  const {code, severity, text, ageMs, remedies, service} = alarm;
+  const {first, rest} = splitFirstSentence(withoutRepeatedTries(text));
   const {level = severity === 'critical' ? 'ALARM' : 'DEGRADED'} = meaningOf(code);
-  const said = {title: `${code}: ${withoutRepeatedTries(text)}`, sentences: [], commands: remedies};
+  const said = {
+    title: `${code}: ${first}`,
+    sentences: [...rest, ...guidanceFor(alarm)],
+    commands: remedies,
+  };
   return {code, severity, level, subject: service ?? '', ageMs, ...said};
 }
 

@@ -165,14 +165,14 @@ function textWithin({service, instance: {node}, word, checks}: Unready, widthMax
   const what =
     word === 'unknown' || checks[0]?.about === 'failure'
       ? `it is not known whether ${name} can ${arrive} ${node}`
-      : `${name} can not ${arrive} ${node}`;
+      : `${name} cannot ${arrive} ${node}`;
   const [check] = checks;
   const reason = check === undefined ? '' : briefOf(check, widthMax);
   if (reason !== '') return `${what}: ${checkText({...check!, detail: reason})}`;
   if (check !== undefined && widthMax < reasonWidthMax) return what;
   const where = `"ha status ${name}" on ${node} shows`;
   return word === 'behind'
-    ? `${what}: its copy is behind, and ${where} how far`
+    ? `${what}: its replica is behind, and ${where} how far`
     : `${what}: ${where} the reason`;
 }
 

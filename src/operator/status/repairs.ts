@@ -27,7 +27,7 @@ export function repairSentences(local: LocalInstanceView | null): readonly strin
       ...(restarts > 0 ? [`${plural(restarts, 'restart')} of ${restartsMax}${fades}`] : []),
     ];
     const isStaying = local?.waiting?.reason === 'check-fails';
-    const when = isStaying ? 'Now and then' : isFailed ? 'Next' : 'At the next failure';
-    return `${rid}: ${past.join('; ') || 'no restart counts'}. ${when}, ${nextTexts[one.next]}.`;
+    const when = isStaying ? 'At intervals' : isFailed ? 'As a result' : 'At the next failure';
+    return `${rid}: ${past.join('; ') || 'no recent restart'}. ${when}, ${nextTexts[one.next]}.`;
   });
 }

@@ -108,7 +108,7 @@ const copyTones: Readonly<Record<CopyState['word'], Tone>> = {
 };
 
 function copyLines({instances: all, nodes}: ServiceView): readonly Line[] {
-  const header = ['copy on', 'is', 'because'];
+  const header = ['data on', 'is', 'because'];
   const nodeWidth = Math.max(...[header[0]!, ...nodes].map((text) => displayWidth(text)));
   const width = Math.max(30, pageWidth - nodeWidth - '  asynchronous  '.length);
   const rows = all.flatMap(({node, copy}): (readonly Piece[])[] => {

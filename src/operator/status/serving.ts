@@ -81,12 +81,17 @@ function outagesOn(view: DaemonView, {name}: ServiceView, {node}: InstanceView):
     .map(({code}) => code);
 }
 
-/** For example `node1 is silent; web may still run there`. Null if no silent node may run it. */
+export const notServed = 'Clients are not served.';
+
+/**
+ * For example `web may be down, because node1 is unreachable`. Null if no unreachable node may be
+ * running the service.
+ */
 export function whereaboutsText(view: DaemonView, service: ServiceView): string | null {
   const serving = servingOf(view, service);
   if (serving.doubt !== 'silent') return null;
   const are = serving.where.length === 1 ? 'is' : 'are';
-  return `${namesOf(serving.where, 'and')} ${are} silent; ${service.name} may still run there`;
+  return `${service.name} may be down, because ${namesOf(serving.where, 'and')} ${are} unreachable`;
 }
 
 function namesOf(instances: readonly InstanceView[], word: string): string {
@@ -122,7 +127,9 @@ export function planOf(
 export function asKnown(view: DaemonView, service: ServiceView, down: Item): readonly Item[] {
   const serving = servingOf(view, service);
   if (serving.word !== 'unknown') {
-    if (planOf(view, service) !== 'move') return [down];
+    const isSaid = down.sentences.includes(notServed) || service.instances.some(isSuspended);
+    const sentences = isSaid ? down.sentences : [notServed, ...down.sentences];
+    if (planOf(view, service) !== 'move') return [{...down, sentences}];
     const title = `${service.name} is about to start`;
     return [{...down, code: 'MOVING', level: 'CHANGING', severity: 'note', title, commands: []}];
   }
@@ -133,13 +140,17 @@ export function asKnown(view: DaemonView, service: ServiceView, down: Item): rea
     `it is not known whether ${service.name} runs on ${namesOf(where, 'or')}`;
   const item = {...down, code: 'NOT_KNOWN', level: 'ALARM', title} as const;
   if (doubt !== 'unprobed') {
-    const isSuspension = service.instances.some(isSuspended);
-    return [isSuspension ? {...item, sentences: [`${down.title}.`, ...down.sentences]} : item];
+    const suspension = service.instances.some(isSuspended) ? [down.title] : [];
+    const served =
+      `Clients are served only if ${service.name} is running on ` +
+      `${namesOf(where, 'or')}, which cannot be checked from here.`;
+    const clients = doubt === 'silent' ? [served] : [];
+    return [{...item, sentences: [...clients, ...suspension, ...down.sentences]}];
   }
   const ageMs = Math.max(...where.map(({stateAgeMs}) => stateAgeMs));
   const unprobed = {...item, variant: doubt, ageMs};
   if (ageMs >= settleMs) return [unprobed];
-  const sentences = ['The daemon there has no clear result of a check yet.'];
+  const sentences = ['The checks on that node have not given a clear result yet.'];
   const commands = [`ha explain ${service.name}`];
   return [{...unprobed, level: 'CHANGING', severity: 'note', sentences, commands}];
 }
@@ -172,7 +183,7 @@ export function unwellItems(view: DaemonView, service: ServiceView): readonly It
       level: 'DEGRADED',
       node,
       subject: name,
-      title: `${name} on ${node}: a resource is stopped, or has not passed its last check`,
+      title: `a resource of ${name} on ${node} is stopped, or has not passed its last check`,
       ageMs: null,
       sentences: [],
       commands: [`ha explain ${name} --node ${node}`],

@@ -49,8 +49,9 @@ function threats({nodes}: DaemonView, held: readonly ServiceView[]): readonly st
   const [leased, addresses] = [named(false), named(true)];
   const isAlone = !nodes.some((node) => !node.local && isPresent(node));
   const ends =
-    `Unless a daemon is back in time, the guard suspends or ends ${leased} within the lease.` +
-    (isAlone ? ' It waits only while all other nodes are known to be off.' : '');
+    `Unless a daemon is back in time, the guard suspends or stops ${leased} when the lease ` +
+    `expires.` +
+    (isAlone ? ' It waits only while all other nodes are known to be powered off.' : '');
   const removes = `The guard removes the addresses of ${addresses} before another node adds them.`;
   return [...(leased === '' ? [] : [ends]), ...(addresses === '' ? [] : [removes])];
 }

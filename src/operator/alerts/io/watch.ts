@@ -208,7 +208,7 @@ export class Watch {
       // Alerts are sent even if the file can not be written. Some may then be repeated after a
       // restart.
       const why =
-        'can not save which alerts were sent, so some may be ' +
+        'cannot save which alerts were sent, so some may be ' +
         `sent again after a restart: ${(error as Error).message}`;
       if (why !== this.#saved) say(why);
       this.#saved = why;

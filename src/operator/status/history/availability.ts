@@ -103,5 +103,5 @@ export function availabilityText(one: Availability): string {
 
 /** What a reader must know if the journals of these nodes could not be read. */
 export function muteText(nodes: readonly string[]): string {
-  return `The journal of ${nodes.join(' and ')} can not be read now, so incidents may be missing.`;
+  return `The journal of ${nodes.join(' and ')} cannot be read now, so incidents may be missing.`;
 }

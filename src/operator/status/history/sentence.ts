@@ -35,9 +35,10 @@ export function sentenceOf(episode: Episode): string {
   const children = absences.filter(({isChild}) => isChild);
   const along = children.length === 0 ? '' : `${names(children)} had to stop too`;
   const parts = [along, done, ...results(absences)];
-  if (absences.length === 0 && 'upOn' in episode.first.data) parts.push('Other instances went on');
+  if (absences.length === 0 && 'upOn' in episode.first.data)
+    parts.push('Other instances kept running');
   if (backMs !== null && absences.length === 0) {
-    const what = episode.isMutual ? 'They heard each other' : `${node} was heard`;
+    const what = episode.isMutual ? 'They reached each other' : `${node} was reachable`;
     const who = done === '' ? what : what.replace(/^They /, 'they ');
     parts.push(`${who} again after ${formatAge(backMs - atMs)}`);
   }
@@ -50,7 +51,7 @@ export function sentenceOf(episode: Episode): string {
 /** Only a node that its device has found on is known to have been switched off. */
 function fenceDeed({data: {off, before}}: EventRecord, whom: string): string {
   if (off !== true) return `could not fence ${whom}`;
-  return before === 'on' ? `switched ${whom} off` : `fenced ${whom}`;
+  return before === 'on' ? `powered ${whom} off` : `fenced ${whom}`;
 }
 
 /** True if the fence device has reported the node as off without an order to switch it off. */
@@ -65,20 +66,22 @@ export function hasLostPower({records, node}: Episode): boolean {
 
 function silenceText(episode: Episode): string {
   const {node, first, records, isMutual, isKept} = episode;
-  if (first.data['automatic'] === false) return `An operator wanted ${node} off`;
+  if (first.data['automatic'] === false) return `An operator requested the fencing of ${node}`;
   if (first.kind === 'fence') return `${node} might still have run a service`;
   if (isMutual) return `${[node, first.node].sort().join(' and ')} lost contact`;
-  if (hasLostPower(episode)) return `${node} lost its power`;
-  const what = isKept ? `The daemon of ${node} was stopped for maintenance` : `${node} went silent`;
+  if (hasLostPower(episode)) return `${node} lost power`;
+  const what = isKept
+    ? `${node}'s daemon was stopped for maintenance`
+    : `${node} became unreachable`;
   const isConfirmed = records.some(({cause}) => cause.reason === 'operator-confirmed-dead');
-  return isConfirmed ? `${what}, and an operator confirmed that it is off` : what;
+  return isConfirmed ? `${what}, and an operator confirmed that it was powered off` : what;
 }
 
 const causes: Readonly<Record<string, string>> = {
   'failback': '{node} gave {what} back to the preferred node',
   'node-drained': '{who} drained {node}',
-  'node-leaving': 'The daemon of {node} was shut down',
-  'shutdown': 'The daemon of {node} was shut down',
+  'node-leaving': "{node}'s daemon was shut down",
+  'shutdown': "{node}'s daemon was shut down",
   'frozen-by-operator': '{who} stopped {what} on {node}',
   'operator-order': '{who} stopped {what} on {node}',
   'lease-lost': '{node} could not renew its lease and had to stop {what}',
@@ -94,11 +97,11 @@ const causes: Readonly<Record<string, string>> = {
   'address-removed': 'Another program removed an address of {what} on {node}',
   'resource-broken': 'A resource of {what} failed on {node}',
   'resource-unknown': 'A check of {what} gave no clear answer on {node}',
-  'not-serving': '{what} served no new client on {node}',
+  'not-serving': '{what} accepted no new clients on {node}',
   'commits-waiting': 'Commits of {what} had to wait on {node}',
   'track-failed': 'A check of {what} failed on {node}',
-  'reservation-lost': '{node} lost its hold on the disks of {what}',
-  'higher-epoch': '{what} ran on two nodes, and {node} gave way',
+  'reservation-lost': '{node} lost its reservation on the disks of {what}',
+  'higher-epoch': '{what} ran on two nodes (split brain), and {node} gave way',
   'start-failed-clean': '{what} failed to start on {node}',
   'undo-failed': '{what} failed to start on {node}',
   'not-possible-now': '{what} could not start on {node}',
@@ -108,8 +111,8 @@ const causes: Readonly<Record<string, string>> = {
 };
 
 const ordered: Readonly<Record<string, string>> = {
-  switch: '{who} ordered {what} to move from {node}',
-  restart: '{who} ordered a restart of {what}',
+  switch: '{who} requested a switchover of {what} from {node}',
+  restart: '{who} requested a restart of {what}',
 };
 
 function causeText({why, node, first, order, absences}: Episode): string {
@@ -139,7 +142,7 @@ function results(absences: readonly Absence[]): readonly string[] {
     tell('closed', (own) => awayText(own, own.length === absences.length)),
     tell('open', (own) => `${names(own)} ${own.length === 1 ? 'is' : 'are'} not back yet`),
     tell('doubted', (own) => `${names(own)} may still run on ${own[0]!.from}`),
-    tell('untimed', (own) => `${names(own)} ${was(own)} away for an unknown time`),
+    tell('untimed', (own) => `${names(own)} ${was(own)} down for an unknown time`),
   ];
 }
 
@@ -149,11 +152,11 @@ const was = (own: readonly Absence[]): string => (isMany(own) ? 'were' : 'was');
 const awayMs = ({fromMs, toMs}: Absence): number => toMs! - fromMs;
 
 function awayText(own: readonly Absence[], isAll: boolean): string {
-  if (own.every(({to}) => to === null)) return `${names(own)} then ran into a fault`;
+  if (own.every(({to}) => to === null)) return `${names(own)} then failed`;
   const longest = own.reduce((a, b) => (awayMs(b) > awayMs(a) ? b : a));
   const bound = own.length > 1 && longest.bound === 'exact' ? 'most' : longest.bound;
   const who = isMany(own) && isAll && own.every(({to}) => to !== null) ? 'they' : names(own);
-  return `${who} ${was(own)} away for ${boundWords[bound]}${spanText(awayMs(longest))}`;
+  return `${who} ${was(own)} down for ${boundWords[bound]}${spanText(awayMs(longest))}`;
 }
 
 function names(absences: readonly Absence[]): string {
