@@ -231,7 +231,7 @@ test('an all-clear names what its alert has named, whichever node sends it', asy
     await story.play(4, ...last);
     await story.play(3, 'repair-all');
     const [problem, clear] = story.messages.filter(({cause}) => cause.kind === 'CONFIG_PENDING');
-    expect(titleOf(clear!)).toBe(titleOf(problem!).replace('] ', '] over: '));
+    expect(titleOf(clear!)).toBe(titleOf(problem!).replace('] ', '] Resolved: '));
     expect(clear!.cause.severity).toBe('warning');
   }
 });

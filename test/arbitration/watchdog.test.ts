@@ -35,12 +35,12 @@ describe('a watchdog', () => {
     [
       'of software',
       {identity: 'Software Watchdog'},
-      'P2: Software Watchdog is a software timer: it can not reset the node if the kernel hangs',
+      'P2: Software Watchdog is a software timer: it cannot reset the node if the kernel hangs',
     ],
     [
       'of software, whatever is assumed',
       {identity: 'softdog', assume: 'no-vm-pause'},
-      'P2: softdog is a software timer: it can not reset the node if the kernel hangs',
+      'P2: softdog is a software timer: it cannot reset the node if the kernel hangs',
     ],
     [
       'that the end of a killed daemon disarms',

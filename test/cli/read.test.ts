@@ -205,7 +205,7 @@ describe('ha status --check', () => {
     const place = new Place();
     await serve(place, healthy({services}));
     const check = (name: string) => place.ha(['status', name, '--check']);
-    expect((await check('db')).stdout).toMatch(/^HA CRITICAL .*db, START_FAILED on node1/);
+    expect((await check('db')).stdout).toMatch(/^HA CRITICAL .*db, because it failed to start on node1/);
     expect((await check('web')).exit).toBe(0);
     expect(await check('wbe')).toMatchSnapshot({exit: 3});
   });

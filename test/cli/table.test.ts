@@ -281,7 +281,7 @@ describe('the documents', () => {
     const section = sectionOf('docs/status.md', 'States of a service');
     const there = {node: 'node1', isOff: false, orders: []};
     const shown = serviceStates.map((state) => stateWords({state}, there));
-    const more = ['STANDBY', 'off', 'STOPPED by order'];
+    const more = ['STANDBY', 'off', 'STOPPED by operator'];
     expect(firstColumn(section).toSorted()).toEqual([...shown, ...more].toSorted());
     for (const state of serviceStates) expect(section).toContain(`\`${state}\``);
   });

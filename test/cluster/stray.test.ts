@@ -29,7 +29,7 @@ describe('a stray address', () => {
     await pair.node('node2').must(['ip', 'addr', 'add', `${address}/24`, 'dev', 'eth0']);
     await untilBothSay(
       pair,
-      `on node2: ip#0: ${address} on eth0; to remove it, type on that node: ${removal}`,
+      `on node2: ip#0: ${address} on eth0; to remove it, run on that node: ${removal}`,
     );
     expect((await pair.ha('node1', 'status', '--check', serviceName)).code).toBe(2);
     const page = await pair.must('node1', 'status');

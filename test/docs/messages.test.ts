@@ -109,7 +109,7 @@ test('messages on the pages are those of the program, with `...` for insertions'
 
 test.each([
   ['a node that sleeps well', false],
-  ['this node is drained by USER ...', true],
+  ['this node was drained by USER ...', true],
 ])('%s', (message, said) => {
   expect(isSaid(message)).toBe(said);
 });

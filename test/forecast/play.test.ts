@@ -82,7 +82,7 @@ describe('the forecast of a fault', () => {
       ]
     `);
     const cut = faultOf(twoLinks + fences, 'network-cut');
-    expect(cut.summary).toBe('It stays on node1, which switches node2 off.');
+    expect(cut.summary).toBe('It stays on node1, which powers node2 off.');
     const off = faultOf(twoLinks + fences, 'daemon-crash').moments.map(({text}) => text);
     expect(off).toMatchSnapshot();
   });

@@ -43,7 +43,7 @@ export const memory: readonly Defect[] = [
     file: 'ownership/peers-stopped.ts',
     find:
       "return no('peer-stop-failed', " +
-      '`STOP_FAILED on ${name}: the service may still run there`);',
+      '`the service failed to stop on ${name}, and may still run there`);',
     replace: 'return {ok: true, judged: null};',
     by: {scenario: 'stop-failure'},
   },

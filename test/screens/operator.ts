@@ -21,7 +21,7 @@ const amidMax = 2;
 const afterMax = 12;
 /** The time that a command has for its effect, and that the cluster has after the repair, ms. */
 const effectMs = 30_000;
-const warning = /\binterrupt|\bcuts the power\b|\bThis (?:stops|restarts) /;
+const warning = /\binterrupt|\bpowers \S+ off\b|\bnext command (?:stops|restarts) /;
 
 const refusals: readonly number[] = [exitCodes.frozen, exitCodes.noProof, exitCodes.unsafe];
 const kinds = [drawWorkday, drawEdits, drawSchedule, drawCopies, drawMeddling, drawEdits];

@@ -20,8 +20,8 @@ const goldenOf = (name: string): readonly string[] =>
 /** What the screen says of a reason in words of its own. */
 const ownWords: Readonly<Record<string, string>> = {
   'fence-unsure': 'FENCE_UNSURE',
-  'service-down': 'may still run there',
-  'resource-impaired': 'but a resource is impaired',
+  'service-down': 'may be down, because',
+  'resource-impaired': 'but a resource is degraded',
 };
 /** What the simulator has no words for, and where it is tried. */
 const triedElsewhere: Readonly<Record<string, string>> = {

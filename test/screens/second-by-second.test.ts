@@ -73,7 +73,7 @@ test('a standby reads as one, and a stop by order as a stop', async () => {
   expect((await desk.ha(['status'])).stdout).toMatch(/^web +STARTED, primary +STANDBY$/m);
   expect(internalCodes((await desk.ha(['stop', 'web'])).stdout)).toEqual([]);
   const screens = await watch(stage, 1);
-  expect(screens).toContain('web is stopped by order');
+  expect(screens).toContain('web is stopped by an operator');
   expect(internalCodes(screens)).toEqual([]);
   expect((await desk.ha(['status', '-c'])).stdout).toContain('node1=FROZEN_STOP');
   for (const verb of ['status', 'explain']) {
@@ -89,8 +89,8 @@ test.each([
   stage.do(fault);
   stage.run(60_000);
   const {sentence} = incidentsOf(stage.events)[0]!;
-  expect(sentence.includes('switched it off')).toBe(isSaid);
-  expect(sentence.includes('lost its power')).toBe(!isSaid);
+  expect(sentence.includes('powered it off')).toBe(isSaid);
+  expect(sentence.includes('lost power')).toBe(!isSaid);
 });
 
 test('a freeze is said in plain words, whichever command meets it', async () => {

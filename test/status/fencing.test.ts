@@ -72,12 +72,12 @@ test('a fenced node is called off, and the alarms about it end with that', async
   const {stage, read} = await pair('fence=off', 'node2', ...deeds);
   let status = await read('status');
   expect(status).toContain('FENCE_FAILED');
-  for (let turn = 0; turn < 200 && status.includes('node1 is silent'); turn += 1) {
+  for (let turn = 0; turn < 200 && status.includes('node1 is unreachable'); turn += 1) {
     stage.run(300);
     status = await read('status');
   }
   expect(status).toContain('node1 is off');
-  expect(status).not.toMatch(/FENCE_FAILED|fails|is silent/);
+  expect(status).not.toMatch(/FENCE_FAILED|fails|is unreachable/);
 });
 
 test.each([

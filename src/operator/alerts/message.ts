@@ -2,6 +2,7 @@
 
 import {formatAge} from '../../base/common/duration.ts';
 import {someOf} from '../../base/common/plural.ts';
+import {conditionOf} from '../status/condition.ts';
 import {printable} from '../status/text.ts';
 import type {Cause} from './causes.ts';
 import type {What} from './due.ts';
@@ -47,6 +48,11 @@ export function titleOf({what, cluster, cause, others}: Message): string {
   return printable(`[${cluster}] ${words}${cause.sentence}${more}`);
 }
 
+/** A dangerous command is preceded by the same warning as in `ha status`. */
+function commandLines(command: string): readonly string[] {
+  return [conditionOf(command) ?? [], `  ${command}`].flat();
+}
+
 export function textOf(message: Message): string {
   const {what, cause, others, sinceMs, nowMs, teller, events} = message;
   const began = new Date(sinceMs).toISOString();
@@ -68,7 +74,7 @@ export function textOf(message: Message): string {
     ],
     isOver || cause.commands.length === 0
       ? []
-      : ['Next:', ...cause.commands.slice(0, 2).map((command) => `  ${command}`)],
+      : ['What to do:', ...cause.commands.slice(0, 2).flatMap(commandLines)],
     events.length === 0 ? [] : [`Events on ${teller}:`, ...events.map((line) => `  ${line}`)],
   ];
   return blocks

@@ -49,7 +49,7 @@ function withoutProof(
       : {...base, outcome: 'down', summary: `It is missing until ${owner} is back.`};
   }
   const begins = {...start, node: ground.contender, text: `starts ${service.name}`, reason: null};
-  const surplus = runsOn ? ` When ${owner} is heard again, one instance is stopped.` : '';
+  const surplus = runsOn ? ` When ${owner} is reachable again, one instance is stopped.` : '';
   return {
     ...base,
     outcome: 'moves',
@@ -65,7 +65,7 @@ function withOthers(one: FaultForecast, {min, max, target}: Flex): FaultForecast
   const {outcome, fault, summary} = one;
   if (outcome === 'split') return {...one, summary: `${summary} That passes flex_max = ${max}.`};
   if (outcome !== 'down' || target < 2 || everywhere.includes(fault)) return one;
-  const left = `The clone goes on with ${plural(target - 1, 'instance')}`;
+  const left = `The clone continues with ${plural(target - 1, 'instance')}`;
   const few = target > min ? '' : `, fewer than flex_min = ${min}`;
   return {...one, outcome: 'fewer', summary: `${left}${few}. ${summary.replace('It', 'This one')}`};
 }

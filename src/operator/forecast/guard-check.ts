@@ -135,7 +135,7 @@ function checkMachine(question: GuardQuestion, leased: readonly Leased[], report
   if (sharesMachine(config)) {
     const message =
       'the heartbeats stay on one machine, so the guard resets no node: a service whose stop ' +
-      'fails, and that the guard cannot end, may run twice';
+      'fails, and that the guard cannot end, may run on two nodes';
     report('HA_CONF_GUARD_ONE_MACHINE', clusterFile, message);
     return;
   }
@@ -177,8 +177,8 @@ function whyNoReset({config, node, machine}: GuardQuestion, of: NodeName): strin
 
 function unknownRemedy(service: ServiceName): string {
   return (
-    `If the server was restarted by hand, type: ha restart ${service}. If a script hands it to ` +
-    'systemd or to an engine of containers, write [systemd#N] or [container#N] instead. To ' +
+    `If the server was restarted by hand, run: ha restart ${service}. If a script hands it to ` +
+    'systemd or to a container engine, write [systemd#N] or [container#N] instead. To ' +
     'forbid the reset, write guard_reset = no.'
   );
 }

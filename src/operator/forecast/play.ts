@@ -105,7 +105,7 @@ function ownerOf(ground: Ground, spec: FaultSpec, contender: ContenderForecast):
   const owner = forecastOwner(ground, spec.signs, spec.owner);
   if (contender.verdict.cause.reason !== 'fenced' || spec.owner === 'off') return owner;
   const off = contender.moments.at(-1)!;
-  const text = 'switched off, with all its services';
+  const text = 'powered off, with all its services';
   const moments = owner.moments.filter(({fromMs}) => fromMs < (off.untilMs ?? Infinity));
   return {
     ...owner,
@@ -128,13 +128,13 @@ function contenderIsOff(
   const lastMs = Math.max(...config.links.map(({deadMs}) => deadMs)) + config.timing.delayMs;
   const span = {fromMs: firstMs, untilMs: lastMs + fenceMsMax(config, contender)};
   const text =
-    `is switched off by ${owner}, which fences first because it runs more services ` +
+    `is powered off by ${owner}, which fences first because it runs more services ` +
     `than ${contender}`;
   return {
     ...named,
     outcome: 'stays',
     condition: null,
-    summary: `It stays on ${owner}, which switches ${contender} off.`,
+    summary: `It stays on ${owner}, which powers ${contender} off.`,
     start: null,
     proof: null,
     moments: [{...span, node: contender, text, reason: 'fencing'}],
@@ -168,14 +168,14 @@ function summaryOf(ground: Ground, played: Played): string {
     case 'down':
       return (
         `It stays down: ${whyDown(service, verdict.cause)}. ` +
-        `Once ${owner} is off, type on ${contender}: ` +
+        `Once ${owner} is powered off, run on ${contender}: ` +
         `ha confirm-dead ${owner} --i-have-checked`
       );
     case 'split':
       return (
         `It starts on ${contender} ${spanText(start!)} and ${splitText(ground, played)}. ` +
         (isLax(service)
-          ? `Class ${service.serviceClass} allows it to run twice.`
+          ? `Class ${service.serviceClass} allows it to run on two nodes.`
           : closedBy(played))
       );
     case 'fewer':
@@ -194,7 +194,7 @@ function whyDown(
   return reason === 'lease-unguarded' || reason === 'ping-unanswered' ? reasons[reason] : detail;
 }
 
-/** What must happen besides the fault for the service to run twice. */
+/** What must happen besides the fault for the service to run on two nodes. */
 function conditionOf(
   {service}: Ground,
   {spec, owner, outcome}: Pick<Played, 'spec' | 'owner' | 'outcome'>,
@@ -296,7 +296,7 @@ function forecastClients(ground: Ground): FaultForecast {
   if (config.takeover === 'manual' || service.orchestrate !== 'ha') {
     const summary =
       `It stays on ${owner}, where clients cannot reach it. ` +
-      `To move it, type: ha switch ${name}`;
+      `To move it, run: ha switch ${name}`;
     return {...base, ...nothing, outcome: 'stays', summary};
   }
   const {deadMs, delayMs, stallMs, clockErrorRatio} = config.timing;

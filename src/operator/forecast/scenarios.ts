@@ -129,7 +129,8 @@ function safeguardDays({config, service, weak}: Question): readonly Day[] {
   const among = {nodes, weak, unguarded: isUnguarded(config, service, weak)};
   const {source, possible, proofNeeded} = takeoverOf(config, serviceClass, among);
   if (source === 'fencing') {
-    const title = 'a node becomes silent, and its fence device cannot confirm that it is off';
+    const title =
+      'a node becomes unreachable, and its fence device cannot confirm that it is powered off';
     return [{kind: 'down', title, condition: null, remedy: ''}];
   }
   if (!possible || proofNeeded !== 'P3') return [];
@@ -156,5 +157,5 @@ function textOf({kind, title, condition}: Day, services: readonly ServiceName[])
     return `${head}${who} may run twice${condition === null ? '' : ` if ${condition}`}.`;
   }
   const stay = services.length === 1 ? 'stays' : 'stay';
-  return `${head}${who} ${stay} down until an operator types "ha confirm-dead".`;
+  return `${head}${who} ${stay} down until an operator runs "ha confirm-dead".`;
 }

@@ -33,7 +33,10 @@ export function eventLine(record: EventRecord): Line {
   const head = [dim(at), ` ${node} ${service === null ? '' : `${service} `}`, ...what(record)];
   // Its reason is a first guess: a node that has just died is recorded as `one-way`.
   if (kind === 'peer' && data['to'] === 'degraded') return head;
-  const detail = plainStates(withoutRepeatedTries(cause.detail));
+  // The detail of an alarm begins with its code, which the head has already shown.
+  const said =
+    kind === 'alarm' ? cause.detail.replace(`${word(data['code'])}: `, '') : cause.detail;
+  const detail = plainStates(withoutRepeatedTries(said));
   return [...head, dim(`  ${cause.reason}`), detail === '' ? '' : `: ${detail}`];
 }
 

@@ -47,6 +47,7 @@ const withFragment: ReadonlySet<ReasonCode> = new Set([
 /** Returns one clause that explains the cause. */
 export function causeText({reason, detail}: Cause): string {
   if (detail === '' || reason === 'found-stopped') return reasons[reason];
+  if (reason === 'stop-failed') return detail.replace(/^not stopped: /, 'the stop failed at ');
   return withFragment.has(reason) ? `${reasons[reason]} (${detail})` : detail;
 }
 

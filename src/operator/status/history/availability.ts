@@ -92,7 +92,7 @@ export function awayText({unplannedMs, plannedMs, incidents}: Availability): str
     ...(unplannedMs > 0 ? [`${spanText(unplannedMs)} unplanned`] : []),
     ...(plannedMs > 0 ? [`${spanText(plannedMs)} planned`] : []),
   ];
-  return parts.length === 0 ? count : `${count}, away ${parts.join(' and ')}`;
+  return parts.length === 0 ? count : `${count}, downtime ${parts.join(' and ')}`;
 }
 
 export function availabilityText(one: Availability): string {

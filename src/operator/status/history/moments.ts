@@ -29,7 +29,7 @@ const proofs: Readonly<Record<string, string>> = {
   P1: 'the node that takes over has a working network',
   P2: 'the other node is no longer allowed to run the service',
   P3: 'the other node was reset or has stopped the service',
-  P4: 'the other node is off, or has shut down cleanly',
+  P4: 'the other node is powered off, or has shut down cleanly',
 };
 
 /** The start or stop of a resource is worth a line if it takes this long. */
@@ -102,7 +102,7 @@ function tell(record: EventRecord): Told {
     case 'step':
       return tellStep(record);
     case 'stall':
-      return {tone: 'warn', title: `the daemon of ${node} stood still`};
+      return {tone: 'warn', title: `${node}'s daemon stalled`};
     case 'peer':
       return tellPeer(node, data);
     case 'alarm':
@@ -144,7 +144,7 @@ function tellFence({node, cause, data}: EventRecord): Told {
   if (cause.reason === 'fencing') return {tone: 'warn', title: `${node} fences ${over}`};
   if (data['recalled'] === true) return {tone: 'plain', title: `${node} stops fencing ${over}`};
   return data['off'] === true
-    ? {tone: 'plain', title: `the fence device reports that ${over} is off`, because: ''}
+    ? {tone: 'plain', title: `the fence device reports that ${over} is powered off`, because: ''}
     : {tone: 'bad', title: `${node} could not fence ${over}`};
 }
 
@@ -210,7 +210,7 @@ function tellAlarm(record: EventRecord): Told {
     const was = reasonText({...record, cause: {...record.cause, detail: ''}});
     return {
       tone: 'plain',
-      title: `${record.node} ends an alarm${about}`,
+      title: `${record.node} clears an alarm${about}`,
       because: `it was: ${was}`,
     };
   }
@@ -227,14 +227,14 @@ function tellPeer(node: string, data: EventRecord['data']): Told {
   const peer = word(data['peer']);
   if (to === 'left') return {tone: 'plain', title: `${peer} has signed off`, because: ''};
   if (to === 'dead')
-    return {tone: 'plain', title: `${node} knows that ${peer} is off`, because: ''};
+    return {tone: 'plain', title: `${node} knows that ${peer} is powered off`, because: ''};
   if (to === 'silent') {
     const because =
       typeof heardAgeMs === 'number' ? `no heartbeat for ${formatAge(heardAgeMs)}` : '';
-    return {tone: 'bad', title: `${node} does not hear ${peer}`, because};
+    return {tone: 'bad', title: `${node} cannot reach ${peer}`, because};
   }
   if (!isHeard(to) || isHeard(from)) return null;
-  return {tone: 'good', title: `${node} hears ${peer}`, because: ''};
+  return {tone: 'good', title: `${node} reaches ${peer}`, because: ''};
 }
 
 function tellTransition({node, service, data}: EventRecord): Told {
