@@ -49,7 +49,7 @@ pairTest('a drill makes the fault, and says whether it came as forecast', {}, as
   const refused = await pair.ha('node2', 'drill', '--cut', 'hb#1=1s', '--yes');
   expect([refused.code, refused.stderr]).toEqual([
     107,
-    expect.stringContaining('node1 is silent') as string,
+    expect.stringContaining('node1 is unreachable') as string,
   ]);
 });
 

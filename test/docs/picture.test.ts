@@ -35,7 +35,7 @@ test('the picture of a takeover shows what ha prints', async () => {
   stage.run(5_000);
   const [moved = '', services = ''] = (await screen()).split('\n\n');
   const text = [
-    'node1 lost its power some seconds ago:',
+    'node1 lost power some seconds ago:',
     '',
     'root@node2:~# ha status',
     waiting,

@@ -100,7 +100,7 @@ async function refusal(
   const ill = [
     ...view.nodes
       .filter(({state}) => state !== 'alive')
-      .map(({name, state}) => `${name} is ${state}`),
+      .map(({name, state}) => `${name} is ${state === 'silent' ? 'unreachable' : state}`),
     ...[...stuckIn(view)].map(([service, node]) => `${service} is STOP_FAILED on ${node}`),
     // The forecast takes each standby for fit.
     ...unreadyNodes(view)
