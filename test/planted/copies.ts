@@ -71,8 +71,8 @@ export const copies: readonly Defect[] = [
   {
     name: 'the doubt about a writer ends when it is removed from the cluster',
     file,
-    find: 'if (removed !== undefined) return',
-    replace: 'if (removed === null) return',
+    find: 'if (removed !== undefined)',
+    replace: 'if (removed === null)',
     by: {seeds: 40, from: 6_000_000},
   },
   {

@@ -42,8 +42,8 @@ export const memory: readonly Defect[] = [
     name: 'a failed stop elsewhere is no obstacle',
     file: 'ownership/peers-stopped.ts',
     find:
-      "return no('peer-stop-failed', " +
-      '`the service failed to stop on ${name}, and may still run there`);',
+      "return no(\n        'peer-stop-failed',\n        " +
+      '`the service failed to stop on ${name}, and may still run there`,\n      );',
     replace: 'return {ok: true, judged: null};',
     by: {scenario: 'stop-failure'},
   },

@@ -12,7 +12,7 @@ describe('a node that was never heard', () => {
     service(name, {serviceClass, instances: [own('STOPPED'), other('UNKNOWN')]});
   const [web, mail] = [ofClass('web', 'exclusive'), ofClass('mail', 'address')];
   const restOfSentence =
-    'until it receives a heartbeat from that node, or has proof that the node is off.';
+    'until it receives a heartbeat from that node, or has proof that the node is powered off.';
   test.each([
     ['silent', [web], [`This daemon does not start any services ${restOfSentence}`]],
     [
@@ -31,7 +31,9 @@ describe('a node that was never heard', () => {
   ] as const)('%s, %#: says only what waits for it', (state, services, sentences) => {
     const nodes = [node(), peerNode({state, heardAgeMs: null})];
     const items = abnormal(healthy({nodes, services}));
-    expect(items.find(({subject}) => subject === 'node2')?.sentences).toEqual(sentences);
+    const causes = state === 'silent' ? [expect.stringContaining('lost power')] : [];
+    const item = items.find(({subject}) => subject === 'node2');
+    expect(item?.sentences).toEqual([...sentences, ...causes]);
   });
 });
 

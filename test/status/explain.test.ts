@@ -86,9 +86,9 @@ describe('explain', () => {
 
   test.each([
     ['STOP_FAILED', 'web may still run on node1'],
-    ['STOPPED', 'web runs nowhere'],
-    ['START_FAILED', 'web runs nowhere'],
-    ['UNKNOWN', 'web might run on node1 (UNKNOWN there)'],
+    ['STOPPED', 'web is not running on any node'],
+    ['START_FAILED', 'web is not running on any node'],
+    ['UNKNOWN', 'web might run on node1'],
   ] as const)('begins with what %s means for where it runs', (state, expected) => {
     const instances = [own(state), own('STOPPED', {node: node2, local: null})];
     const view = healthy({services: [service('web', {instances})]});
@@ -116,10 +116,11 @@ describe('explain', () => {
     expect(text(view)).toMatchSnapshot();
     // What must be true stands before the command that believes it.
     const wanted =
-      '  try     Run the next command only if node2 has no power. Check its power\n' +
-      '          button, its console or its management port. If node2 still runs a\n' +
-      '          service, that service will run twice. If node2 has power, type\n' +
-      '          "service ha restart" there instead.\n' +
+      '  try     Run the next command only if node2 is powered off. Check that at its\n' +
+      '          console, its management port or its power button, because a service\n' +
+      '          that still runs on node2 would then run on two nodes (split brain). If\n' +
+      '          node2 is powered on, repair its network, or run "service ha restart"\n' +
+      '          there if its daemon has died or hangs.\n' +
       '          ha confirm-dead node2 --i-have-checked\n';
     expect(text(view)).toContain(wanted);
   });

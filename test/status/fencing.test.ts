@@ -27,14 +27,14 @@ const stuck = 'script node1 web stop fail';
 
 test.each(['node1', 'node2'])('a failed switch on %s announces the fencing', async (seat) => {
   const {stage, read} = await pair('fence=off', seat, stuck);
-  expect(await read('switch web')).toContain('node2 will switch node1 off');
+  expect(await read('switch web')).toContain('node2 will power node1 off');
   stage.run(60_000);
   expect(stage.broken).toEqual([]);
 });
 
 test.each(['stopfailed=latch', 'takeover=manual'])('%s announces no fencing', async (key) => {
   const {stage, read} = await pair(`fence=off ${key}`, 'node2', stuck);
-  expect(await read('switch web')).not.toContain('switch node1 off');
+  expect(await read('switch web')).not.toContain('power node1 off');
   stage.run(30_000);
   for (const line of ['status', 'explain web']) {
     expect(await read(line)).toContain('STOP_FAILED');
@@ -46,10 +46,10 @@ test('status and explain tell of a fencing that fails after a failed stop', asyn
   const deeds = [stuck, 'bmc node1 refuse', 'ha node1 switch web', 'run 10s'];
   const {read} = await pair('fence=off', 'node2', ...deeds);
   for (const line of ['status', 'explain web']) {
-    expect(await read(line)).toContain('node2 tries to switch node1 off');
+    expect(await read(line)).toContain('node2 tries to power node1 off');
   }
   await read('freeze web');
-  expect(await read('status')).not.toContain('switch node1 off');
+  expect(await read('status')).not.toContain('power node1 off');
 });
 
 test('takeover = manual is named as the reason why nothing is taken over', async () => {
@@ -63,7 +63,7 @@ test('the error of a power check is shown while the fencing is still to come', a
   const json = JSON.parse(await read('status --json')) as StatusJson;
   const fence = {state: 'none', errors: [naming('fence#node1')], leftMs: expect.any(Number)};
   expect(json.nodes['node1']).toMatchObject({fence});
-  expect(json.summary).toContain('fence device of node1 fails');
+  expect(json.summary).toContain("node1's fence device is not working");
   expect(await read('status')).toMatch(/-> ha confirm-dead node1.*\[fence#node1\].*password/);
 });
 
@@ -76,8 +76,8 @@ test('a fenced node is called off, and the alarms about it end with that', async
     stage.run(300);
     status = await read('status');
   }
-  expect(status).toContain('node1 is off');
-  expect(status).not.toMatch(/FENCE_FAILED|fails|is unreachable/);
+  expect(status).toContain('node1 is powered off');
+  expect(status).not.toMatch(/FENCE_FAILED|not working|is unreachable/);
 });
 
 test.each([
@@ -96,13 +96,13 @@ test.each([
 
 test('without a fence device no fencing is announced', async () => {
   const {read} = await pair('', 'node1', stuck);
-  expect(await read('switch web')).not.toContain('switch node1 off');
-  expect(await read('status')).not.toContain('switch node1 off');
+  expect(await read('switch web')).not.toContain('power node1 off');
+  expect(await read('status')).not.toContain('power node1 off');
 });
 
 test('a failed fencing offers the confirmation, and no fencing after it', async () => {
   const {stage, read} = await pair('fence=off', 'node2', 'bmc node1 hang', 'crash node1', 'run 5m');
-  expect(await read('status')).toMatch(/only if node1 has no power.*-> ha confirm-dead node1/);
+  expect(await read('status')).toMatch(/only if node1 is powered off.*-> ha confirm-dead node1/);
   await read('confirm-dead node1 --i-have-checked');
   stage.run(5_000);
   const after = await read('status');

@@ -50,6 +50,6 @@ describe('the guard in the status', () => {
     const instances = [own('START_FAILED'), other('UNKNOWN', {owner: true})];
     const nodes = [guarded.nodes[0]!, peerNode({state: 'silent'})];
     const view = {...guarded, nodes, services: [service('web', {instances})]};
-    expect(headline(view, null).text).toEqual(naming('node2', 'START_FAILED'));
+    expect(headline(view, null).text).toEqual(naming('node2', 'failed to start'));
   });
 });

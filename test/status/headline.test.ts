@@ -135,7 +135,7 @@ const rows: readonly (readonly [string, DaemonView, string, number])[] = [
   [
     'a service that could not be stopped on one node and runs on the other',
     healthy({services: [service('web', {instances: [own('STARTED'), other('STOP_FAILED')]})]}),
-    'ALARM - web is STOP_FAILED on node2; 2/2 nodes, 3/3 links',
+    'ALARM - web failed to stop on node2; 2/2 nodes, 3/3 links',
     2,
   ],
   [
@@ -162,15 +162,16 @@ const rows: readonly (readonly [string, DaemonView, string, number])[] = [
   [
     'a takeover waits for proof',
     takeoverWaiting(),
-    "ALARM - not known whether web runs on node2: the other node's lease has not expired yet, " +
-      'next check in 6.8 s; 1/2 nodes, 0/3 links',
+    'ALARM - not known whether web runs on node2, which is unreachable; no failover yet, ' +
+      "because node2's lease has not expired yet " +
+      '(next check in 6.8 s); 1/2 nodes, 0/3 links',
     2,
   ],
   [
     'a latched service',
     healthy({services: [service('web', {instances: [latched, other('STOPPED')]})]}),
-    'DOWN - web, this node took the service over recently; to prevent flapping, the next ' +
-      'takeover is delayed; 2/2 nodes, 3/3 links',
+    'DOWN - web, because this node took the service over recently, and the next ' +
+      'takeover is delayed to prevent flapping; 2/2 nodes, 3/3 links',
     2,
   ],
   [
@@ -194,7 +195,7 @@ const rows: readonly (readonly [string, DaemonView, string, number])[] = [
   [
     'two owners',
     dualActive(),
-    'DUAL_ACTIVE - web runs on node1 and node2; an operator must stop it on one of them',
+    'DUAL_ACTIVE - web runs on node1 and node2 (split brain); an operator must stop it on one of them',
     2,
   ],
   ['frozen services', frozen(), 'FROZEN - web, db; 2/2 nodes, 3/3 links', 1],

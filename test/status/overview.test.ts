@@ -146,7 +146,7 @@ describe('the overview', () => {
       service(`s${at}`, {instances: [own('START_FAILED'), other('STOPPED')]}),
     );
     const text = page(healthy({services}));
-    expect(text.match(/^!! .*$/gm)).toEqual(['!! 12 times: s0 is START_FAILED on node1']);
+    expect(text.match(/^!! .*$/gm)).toEqual(['!! 12 times: s0 failed to start on node1']);
     expect(text).toEqual(naming(/s1, s2, s3, s4, s5, s6, s7, s8 \D*3\b/));
   });
 
@@ -155,9 +155,9 @@ describe('the overview', () => {
       service(name, {instances: [own('START_FAILED'), other('START_FAILED')]}),
     );
     const two = page(healthy({services: services.slice(0, 2)}));
-    expect(two).toContain('!! b is START_FAILED on node1 and node2');
+    expect(two).toContain('!! b failed to start on node1 and node2');
     const four = page(healthy({services}));
-    expect(four).toContain('!! 4 times: a is START_FAILED on node1 and node2\n');
+    expect(four).toContain('!! 4 times: a failed to start on node1 and node2\n');
     expect(four).toEqual(naming(/ b, c, d\./));
   });
 
@@ -274,7 +274,7 @@ describe('a quiet cluster', () => {
         code: 'IMPAIRED',
         severity: 'warning',
         title: naming('web', 'node1'),
-        sentences: ['disk#1: tank DEGRADED, sdb OFFLINE'],
+        sentences: ['disk#1: tank DEGRADED, sdb OFFLINE.', expect.any(String)],
       },
     ]);
     expect(toText(tree(view, view.services[0]!), {colour: false})).toContain(

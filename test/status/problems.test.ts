@@ -79,5 +79,7 @@ test('a standby that lacks writes is named by the cause, and by nothing unchecke
 test('a service without a complete copy is not said to lack a proof', () => {
   const takeover = {possible: false, source: 'none', proof: 'P0', worstMs: null} as const;
   const view = healthy({takeover, services: [service('db', {noTakeover: 'no-copy'})]});
-  expect(problemsOf(view)).toMatchObject([{id: 'UNPROTECTED', sentences: [naming('copy', 'db')]}]);
+  expect(problemsOf(view)).toMatchObject([
+    {id: 'UNPROTECTED', sentences: [naming('all the data', 'db')]},
+  ]);
 });

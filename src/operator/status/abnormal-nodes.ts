@@ -239,7 +239,7 @@ const booting = {
   commands: ['ha events'],
 };
 const possibleCauses =
-  'It may have lost power, crashed or lost its network, or its daemon may have died.';
+  'The node may have lost power, crashed or lost its network, or its daemon may have died.';
 const returnSentence = 'Power it on again. It rejoins automatically when its daemon has started.';
 const notJoined = {title: 'has not joined yet', commands: ['ha invite']};
 

@@ -65,10 +65,10 @@ const classNeeds: Readonly<Record<ServiceView['serviceClass'], string>> = {
   address: 'needs missing heartbeats, and a working network on the node that takes over',
   exclusive:
     'needs proof that the old node has stopped the service: fencing, an expired lease, a clean ' +
-    'shutdown or "ha confirm-dead"',
+    "shutdown or an operator's confirmation",
   data:
     'needs proof that the old node was reset or is powered off: fencing, an expired lease ' +
-    'with a watchdog, a clean shutdown or "ha confirm-dead"',
+    "with a watchdog, a clean shutdown or an operator's confirmation",
 };
 
 function needsText({flex, nodes, serviceClass, noTakeover}: ServiceView): string {

@@ -3,7 +3,7 @@
 import type {DaemonView} from '../control/daemon-view.ts';
 import type {InstanceView} from '../../state/view-services.ts';
 import type {LocalInstanceView} from '../../state/view-local-instance.ts';
-import {asSentence, causeText} from './sentences.ts';
+import {asSentence, causeText, failureText} from './sentences.ts';
 import type {Cause} from '../../base/common/words.ts';
 import {timeOfDay} from './log-line.ts';
 import {instantBefore} from './model.ts';
@@ -54,7 +54,8 @@ export function failureSentences(failed: readonly InstanceView[]): readonly stri
     const {local} = one;
     if (local !== null)
       return causeSentence(isInTheWay(local) ? local.waiting : local.cause).join();
-    return toldFailure(one)?.replace(/(?<![.!?])$/, '.') ?? '';
+    const told = toldFailure(one);
+    return told ? asSentence(failureText(told)) : '';
   };
   const alike = Map.groupBy(failed, causeOf);
   return [...alike].flatMap(([text, group]) => {

@@ -208,11 +208,20 @@ function notKnown(view: DaemonView, services: readonly ServiceView[]): string {
 
 const isNotKnown = ({code}: Problem): boolean => code === 'NOT_KNOWN';
 
+/** Returns the words that introduce why a service has not been started on another node. */
+function failoverJoint({instances}: ServiceView): string {
+  if (instances.some(isSuspended)) return ';';
+  const isComing = instances.some(
+    ({local}) => local?.waitMs != null || local?.waiting?.reason === 'fencing',
+  );
+  return `; no failover${isComing ? ' yet' : ''}, because`;
+}
+
 /** A service that may be down, or may run twice, is named before any alarm. */
 function criticalAlarm(view: DaemonView, problems: readonly Problem[]): string {
   const doubted = servicesOf(view, problems.filter(isNotKnown));
   if (doubted.length > 0) {
-    const joint = doubted[0]!.instances.some(isSuspended) ? ';' : '; no failover, because';
+    const joint = failoverJoint(doubted[0]!);
     const why = doubted.length === 1 ? whyAbsent(view, doubted[0]!, joint) : '';
     return `${notKnown(view, doubted)}${why}; ${presence(view)}`;
   }

@@ -44,10 +44,29 @@ const withFragment: ReadonlySet<ReasonCode> = new Set([
   'stop-done',
 ]);
 
+/**
+ * The result of a failed start or stop lists its steps in the terse form of the action's log. These
+ * pairs turn that list into sentences. A part that none of them matches is shown as it is.
+ */
+const stepWordings: readonly (readonly [RegExp, string])[] = [
+  [/^not stopped: (\S+): /, '$1 could not be stopped: '],
+  [/; may still run here: (\S+): /, '. The rollback failed too, because $1 could not be stopped: '],
+  [/ be stopped: tried twice: /g, ' be stopped in two attempts: '],
+  [/: (?:start|stop): (?=exit code|timed out)/g, ': '],
+  [/; found (up|down): /g, '. A check then found it $1: '],
+  [/; found unknown: /g, '. The check after that was inconclusive: '],
+  [/; undone: ([^;]+)$/, '. The start of $1 was rolled back'],
+];
+
+export function failureText(detail: string): string {
+  return stepWordings.reduce((text, [terse, plain]) => text.replace(terse, plain), detail);
+}
+
 /** Returns one clause that explains the cause. */
 export function causeText({reason, detail}: Cause): string {
   if (detail === '' || reason === 'found-stopped') return reasons[reason];
-  if (reason === 'stop-failed') return detail.replace(/^not stopped: /, 'the stop failed at ');
+  if (['start-failed-clean', 'undo-failed', 'stop-failed'].includes(reason))
+    return failureText(detail);
   return withFragment.has(reason) ? `${reasons[reason]} (${detail})` : detail;
 }
 
