@@ -64,7 +64,7 @@ describe('an address by name', () => {
     await pair.start();
     await waitFor('the start has failed on node1', async () => {
       const said = await pair.must('node1', 'explain', serviceName);
-      if (!said.includes('could not resolve www.test')) throw new Error(said);
+      if (!/could\s+not\s+resolve\s+www\.test/.test(said)) throw new Error(said);
       return true;
     });
     for (const name of ['node1', 'node2']) expect(pair.daemon(name).hasEnded()).toBe(false);

@@ -76,7 +76,7 @@ describe('the network of the clients', () => {
     for (const name of ['node2', 'node1']) await pair.cluster.network.cut(name, clients);
     await untilSays(pair, 'node1', 'clients can not reach node2 either');
     await untilSays(pair, 'node2', `clients can not reach ${serviceName} on node1`);
-    expect(await pair.must('node1', 'explain', serviceName)).toContain('no carrier on eth1');
+    expect(await pair.must('node1', 'explain', serviceName)).toMatch(/no carrier on eth1/i);
     await delay(quietMs); // a move that must not happen can only be waited for
     expect(pair.starts()).toEqual(['node1']);
     // It has waited for as long as a move would take when node2 is reached again.

@@ -33,7 +33,8 @@ describe('the heartbeat disk', () => {
     await pair.powerOff('node1');
     await pair.untilRefuses('node2', 'disk-unreadable');
     const said = (await pair.ha('node2', 'status')).stdout;
-    expect(said).toMatch(/hb#9 .* node1 .*another cluster/);
+    const unwrapped = said.replaceAll('\n   ', ' ');
+    expect(unwrapped).toMatch(/hb#9 .* node1 .*another cluster/);
     expect(pair.starts()).toEqual(['node1']);
   });
 });

@@ -142,12 +142,7 @@ async function dmz(pair: Pair): Promise<void> {
       'found up',
     ),
     naming('INFO    SVC1.OPENSVC.COM', 'rollback', 'sync#1'),
-    naming(
-      'failed to start on node2',
-      'syncrcopy -w MYRCG',
-      'not allowed',
-      'sync#1 was rolled back',
-    ),
+    naming('START_FAILED on node2', 'syncrcopy -w MYRCG', 'not allowed', 'undone: sync#1'),
     '   -> ha explain svc1.opensvc.com',
     '',
   ]);

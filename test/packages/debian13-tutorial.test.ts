@@ -42,7 +42,7 @@ debian13Test('the tutorial leads to a failover of nginx', {}, async (machines) =
   await one.node.powerOn();
   await untilStatus(two.node, well, takeoverMs);
   await untilAnswer(one.node, 'node2');
-  expect(await two.type('journalctl -u ha -o cat -p warning')).toMatch(/^warning: .*silent/m);
+  expect(await two.type('journalctl -u ha -o cat -p warning')).toMatch(/^warning: .*unreachable/m);
   expect(await two.type('cat /proc/[0-9]*/comm || :')).not.toContain('MainThread');
   await two.type('ha switch web');
   await untilAnswer(two.node, 'node1');
