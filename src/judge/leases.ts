@@ -242,7 +242,8 @@ function judgeQuorum(peer: PeerEvidence): RuleDecision | null {
   if (quorum === null) return null;
   const {needed, waitMs, stopMs, stepMs} = quorum;
   if (peer.short?.byMajority === true) {
-    const detail = `${shortEndedText(peer)}, and ${needed} nodes have received no request to extend it`;
+    const unasked = `${needed} nodes have received no request to extend it`;
+    const detail = `${shortEndedText(peer)}, and ${unasked}`;
     return {decision: 'take', proof: 'P2', reason: 'quorum-granted', detail, clauses: ['D27']};
   }
   // `quietMs` becomes the time for which a whole majority has had no heartbeat from the peer.
@@ -259,7 +260,8 @@ function judgeQuorum(peer: PeerEvidence): RuleDecision | null {
   const restMs = Math.max(waitMs - quietMs, remainingRunTimeMs(peer, stopMs));
   if (restMs > 0) {
     const age = formatAge(restMs);
-    const detail = `${peer.node} had quorum until recently, so its services might run for another ${age}`;
+    const risk = `its services might run for another ${age}`;
+    const detail = `${peer.node} had quorum until recently, so ${risk}`;
     // Wait at least one heartbeat interval, because only new heartbeats from the other nodes can
     // change the result.
     return {...wait, detail, waitMs: Math.max(restMs, stepMs)};

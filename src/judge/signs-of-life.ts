@@ -44,7 +44,8 @@ function refuseIfAliveOnLink({node, links}: PeerEvidence): RuleDecision | null {
   }
   if (fresh[0] === undefined) return null;
   const {medium} = fresh[0];
-  const detail = `heartbeats from ${node} arrive on ${medium}, but ${node} receives none from this node`;
+  const arriving = `heartbeats from ${node} arrive on ${medium}`;
+  const detail = `${arriving}, but ${node} receives none from this node`;
   return refusal('refuse', 'one-way', detail, 'D1');
 }
 

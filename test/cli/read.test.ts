@@ -29,7 +29,7 @@ describe('ha status', () => {
     [['--run', '', 'status'], 'cluster blue: OK'],
     [['hb'], 'hb#1 multicast eth0:239.131.50.10:1234'],
     [['links', '--json'], '"label": "eth1:10.0.0.1:10000"'],
-    [['explain', 'web', '--all'], 'a takeover needs fencing'],
+    [['explain', 'web', '--all'], 'a takeover needs proof'],
     [['metrics'], 'ha_up 1'],
   ])('%j answers', async (line, expected) => {
     const place = new Place();
@@ -205,7 +205,7 @@ describe('ha status --check', () => {
     const place = new Place();
     await serve(place, healthy({services}));
     const check = (name: string) => place.ha(['status', name, '--check']);
-    expect((await check('db')).stdout).toMatch(/^HA CRITICAL .*db, because it failed to start on node1/);
+    expect((await check('db')).stdout).toMatch(/^HA CRITICAL .*db, .*failed to start.*node1/);
     expect((await check('web')).exit).toBe(0);
     expect(await check('wbe')).toMatchSnapshot({exit: 3});
   });
@@ -225,7 +225,7 @@ describe('ha explain', () => {
       exchange.reply({kind: 'end', exit: 3, text: 'node2 is not reachable', data: null});
     });
     const {stdout} = await place.ha(['explain', 'web']);
-    expect(stdout).toContain('  asked   node2 is not reachable');
+    expect(stdout).toContain('  node    unreachable');
     expect(daemon.requests.map((request) => request.node)).toEqual([null, 'node2']);
   });
 

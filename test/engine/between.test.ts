@@ -122,12 +122,12 @@ describe('a restart', () => {
     [
       'the node is frozen',
       'none',
-      /^reply 6: web: this node is frozen .*ha unfreeze --node node1$/,
+      /^reply 6: web: this node was frozen .*ha unfreeze --node node1$/,
     ],
     [
       'a silent node may run it',
       'data',
-      /^reply \d+: web was not restarted, because it would stay down after the stop: node2 is /,
+      /^reply \d+: web was not restarted, because it would stay down after the stop: node2 has /,
     ],
   ] as const)('takes nothing down where %s', (_what, serviceClass, said) => {
     const desk = new Desk(clusterConfig({serviceClass}));

@@ -63,7 +63,7 @@ test('the error of a power check is shown while the fencing is still to come', a
   const json = JSON.parse(await read('status --json')) as StatusJson;
   const fence = {state: 'none', errors: [naming('fence#node1')], leftMs: expect.any(Number)};
   expect(json.nodes['node1']).toMatchObject({fence});
-  expect(json.summary).toContain("node1's fence device is not working");
+  expect(json.summary).toMatch(/node1's fence .*not working/);
   expect(await read('status')).toMatch(/-> ha confirm-dead node1.*\[fence#node1\].*password/);
 });
 

@@ -195,7 +195,8 @@ const rows: readonly (readonly [string, DaemonView, string, number])[] = [
   [
     'two owners',
     dualActive(),
-    'DUAL_ACTIVE - web runs on node1 and node2 (split brain); an operator must stop it on one of them',
+    'DUAL_ACTIVE - web runs on node1 and node2 (split brain); ' +
+      'an operator must stop it on one of them',
     2,
   ],
   ['frozen services', frozen(), 'FROZEN - web, db; 2/2 nodes, 3/3 links', 1],

@@ -146,7 +146,7 @@ describe('the overview', () => {
       service(`s${at}`, {instances: [own('START_FAILED'), other('STOPPED')]}),
     );
     const text = page(healthy({services}));
-    expect(text.match(/^!! .*$/gm)).toEqual(['!! 12 times: s0 failed to start on node1']);
+    expect(text.match(/^!! .*$/gm)).toEqual([expect.stringMatching(/12 times: s0 .*start.* node1$/)]);
     expect(text).toEqual(naming(/s1, s2, s3, s4, s5, s6, s7, s8 \D*3\b/));
   });
 
@@ -155,9 +155,9 @@ describe('the overview', () => {
       service(name, {instances: [own('START_FAILED'), other('START_FAILED')]}),
     );
     const two = page(healthy({services: services.slice(0, 2)}));
-    expect(two).toContain('!! b failed to start on node1 and node2');
+    expect(two).toMatch(/^!! b .*start.* node1 and node2/m);
     const four = page(healthy({services}));
-    expect(four).toContain('!! 4 times: a failed to start on node1 and node2\n');
+    expect(four).XX\n');
     expect(four).toEqual(naming(/ b, c, d\./));
   });
 

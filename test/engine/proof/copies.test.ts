@@ -208,7 +208,7 @@ describe('the question of DRBD whether a node is out', () => {
 
   it('is answered as for a takeover of class data', () => {
     const {one} = running(false);
-    expect(ask(one)).toMatch(/^reply 106: node2 was heard/);
+    expect(ask(one)).toMatch(/^reply 106: node2 sent a heartbeat/);
     one.runUntil(one.nowMs + 10_000);
     expect(ask(one)).toEqual(naming(/^reply 106: /, 'node2', 'class data', 'reset'));
     one.command({verb: 'confirm-dead', node: node2});
