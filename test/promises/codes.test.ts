@@ -25,6 +25,7 @@ const alarmFiles = [
   'src/operator/status/headline',
   'src/operator/status/levels',
   'src/operator/status/abnormal-services',
+  'src/operator/status/guard',
 ];
 
 const words: Readonly<Record<string, readonly string[]>> = {

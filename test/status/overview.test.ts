@@ -146,7 +146,9 @@ describe('the overview', () => {
       service(`s${at}`, {instances: [own('START_FAILED'), other('STOPPED')]}),
     );
     const text = page(healthy({services}));
-    expect(text.match(/^!! .*$/gm)).toEqual([expect.stringMatching(/12 times: s0 .*start.* node1$/)]);
+    expect(text.match(/^!! .*$/gm)).toEqual([
+      expect.stringMatching(/12 times: s0 .*start.* node1$/),
+    ]);
     expect(text).toEqual(naming(/s1, s2, s3, s4, s5, s6, s7, s8 \D*3\b/));
   });
 
@@ -157,7 +159,7 @@ describe('the overview', () => {
     const two = page(healthy({services: services.slice(0, 2)}));
     expect(two).toMatch(/^!! b .*start.* node1 and node2/m);
     const four = page(healthy({services}));
-    expect(four).XX\n');
+    expect(four).toMatch(/^!! 4 times: a .*start.* node1 and node2$/m);
     expect(four).toEqual(naming(/ b, c, d\./));
   });
 
