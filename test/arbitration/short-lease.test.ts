@@ -76,8 +76,8 @@ describe('a short lease that has ended', () => {
   it('names the node, and who has seen no request', () => {
     const detailOf = (change: Partial<PeerEvidence>): string =>
       verdictOn({peer: change}).cause.detail;
-    expect(detailOf({short: onDisks, disks: [silent]})).toEqual(naming('short', 'node1', 'hb#9'));
-    expect(detailOf({short: byMajority, quorum})).toEqual(naming('short', 'node1', '2 nodes'));
+    expect(detailOf({short: onDisks, disks: [silent]})).toEqual(naming('lease', 'node1', 'hb#9'));
+    expect(detailOf({short: byMajority, quorum})).toEqual(naming('lease', 'node1', '2 nodes'));
   });
 
   it('allows fencing at once only if the disk has no request', () => {

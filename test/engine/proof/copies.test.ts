@@ -210,7 +210,7 @@ describe('the question of DRBD whether a node is out', () => {
     const {one} = running(false);
     expect(ask(one)).toMatch(/^reply 106: node2 sent a heartbeat/);
     one.runUntil(one.nowMs + 10_000);
-    expect(ask(one)).toEqual(naming(/^reply 106: /, 'node2', 'class data', 'reset'));
+    expect(ask(one)).toEqual(naming(/^reply 106: /, 'node2', 'class data', 'powered off'));
     one.command({verb: 'confirm-dead', node: node2});
     expect(ask(one)).toMatch(/^reply 0: .* confirmed that node2 is dead/);
   });

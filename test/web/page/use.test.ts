@@ -175,7 +175,7 @@ describe.skipIf(findChromium() === null)('in Chromium', () => {
       .getByRole('button', {name: /^node1/})
       .first()
       .click();
-    await page.getByRole('dialog').getByText('holding 1').waitFor();
+    await page.getByRole('dialog').getByText('protecting 1').waitFor();
     await page.close();
   });
 
