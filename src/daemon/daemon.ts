@@ -41,6 +41,7 @@ import {Orders} from './loop/waiting-clients.ts';
 import type {PatchingPorts} from './patch/patching.ts';
 import type {DaemonSetup} from './setup.ts';
 import {Peers} from './peers/peers.ts';
+import {RevokedTokens} from './peers/revoked-tokens.ts';
 import {openControl} from './requests/open-control.ts';
 import {ReaderTurns} from './requests/reader-turns.ts';
 import {Requests} from './requests/requests.ts';
@@ -72,6 +73,7 @@ export class Daemon {
   readonly #arbiter: Arbiter;
   readonly #sideProcesses: SideProcesses;
   readonly #peers: Peers;
+  readonly #tokens: RevokedTokens;
   readonly #tasks: NodeTasks;
   readonly #copies: Copies;
   readonly #applier: Applier;
@@ -121,7 +123,9 @@ export class Daemon {
       this.#services.announcements.announcer.heed(hint);
       this.#requests.heed(hint);
     });
-    this.#sideProcesses = new SideProcesses({...this.#sharedPorts(), options}, prepared.bootId);
+    this.#tokens = new RevokedTokens({...this.#sharedPorts(), conf: options.conf});
+    const beside = {...this.#sharedPorts(), options, tokens: this.#tokens};
+    this.#sideProcesses = new SideProcesses(beside, prepared.bootId);
     this.#arbiter = new Arbiter({node: this.#node, keys: () => this.#keys, give});
     this.#executor = createExecutor(prepared, this.#effectPorts());
     this.#peers = new Peers({
@@ -135,6 +139,7 @@ export class Daemon {
         this.#copies.reached(node);
         this.#services.wake.reached(node);
         this.#applier.look();
+        this.#tokens.poll();
       },
     });
     this.#tasks = this.#createTasks();
@@ -245,6 +250,7 @@ export class Daemon {
       'scheduling the tasks': () => this.#tasks.apply(),
       'configuring the sync resources': () => this.#copies.apply(),
       'comparing the files with the other nodes': () => this.#applier.look(),
+      'fetching the revoked HTTP tokens': () => this.#tokens.poll(),
       'configuring the HTTP port and the alerts': () => this.#sideProcesses.apply(this.#config),
       "setting the service manager's watchdog": () => this.#setup.manager.follow(this.#config),
     });
@@ -415,6 +421,7 @@ export class Daemon {
       give: (input, done) => this.#loop.give(input, done),
       registry: this.#services.registry,
       tasks: this.#tasks,
+      tokens: this.#tokens,
       wake: this.#services.wake,
       copies: this.#copies,
       applier: this.#applier,
@@ -494,16 +501,8 @@ export class Daemon {
     const {journal, store, actions, lock} = prepared;
     await this.#services.endActions();
     this.#loop.stop();
-    await closeInTurn([
-      this.#patch,
-      this.#sideProcesses,
-      this.#files,
-      this.#applier,
-      this.#tasks,
-      this.#copies,
-      this.#services.registry,
-      this.#senses,
-    ]);
+    await closeInTurn([this.#patch, this.#sideProcesses, this.#tokens, this.#files, this.#applier]);
+    await closeInTurn([this.#tasks, this.#copies, this.#services.registry, this.#senses]);
     await closeInTurn([this.#executor, this.#fencer, this.#watchdog, this.#arbiter, this.#media]);
     await closeInTurn([this.#services.guard, this.#viewFile, this.#peers, this.#events]);
     await inTurn({'closing the control socket': () => this.#server?.close()});

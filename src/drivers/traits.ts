@@ -4,6 +4,7 @@
  * loads none of those, and needs it also for resources that an earlier release has saved.
  */
 
+import {parseAddress} from '../base/common/ip-address.ts';
 import {clientInCommand, type Client} from '../base/common/clients.ts';
 import type {DiskSource} from '../base/common/disk-source.ts';
 import {familyOf, resourceFamilies, type ResourceFamily} from '../base/common/families.ts';
@@ -293,6 +294,14 @@ export function clientAddress(resource: ResourceConfig): string | null {
   if (resource.type === 'ip') return resource.name;
   if (resource.type === 'ip.carp') return resource.address.text;
   return resource.type === 'ip.netns' ? (resource.plug?.name ?? null) : null;
+}
+
+/** The host names, as opposed to IP addresses, under which clients reach the services. */
+export function serviceHostsOf(
+  services: readonly {readonly resources: readonly ResourceConfig[]}[],
+): readonly string[] {
+  const all = services.flatMap(({resources}) => resources.flatMap((r) => clientAddress(r) ?? []));
+  return [...new Set(all.filter((name) => parseAddress(name) === null))];
 }
 
 /** Only for an address that ha itself adds does it hold clients back, and wake them. */

@@ -62,6 +62,7 @@ describe('a request', () => {
     ['copy-ready', {...base, op: 'copy-ready', service: 'web', rid: 'sync#1'}],
     ['copy-done', {...base, op: 'copy-done', service: 'web', rid: 'sync#1', ageMs: 60_000}],
     ['copy-lags', {...base, op: 'copy-lags', service: null}],
+    ['revoked-tokens', {...base, op: 'revoked-tokens', revoke: {name: 'a', atMs: 2e12, by: 'n1'}}],
     ['hardware', {...base, op: 'hardware'}],
     ['agent-news', {...base, op: 'agent-news', service: 'web', rid: 'ocf#1', lines: ['a']}],
     ['storage-ids', {...base, op: 'storage-ids', service: 'web'}],

@@ -149,6 +149,30 @@ test('a task gets the value, and without it only on_error runs', async () => {
   expect(await folder.read('ran')).toBe(secret);
 });
 
+// A script stands in for podman, which may be too slow for the time limit of reading a log.
+test('the values of "environment" are masked in the command and the log of a container', async () => {
+  const podman = await folder.script(
+    'engine',
+    `case $1 in
+run) exit 1;;
+logs) echo "${marked}-dsn 1 true /var/data";;
+*) echo 'no such container' >&2; exit 125;;
+esac`,
+  );
+  registry = createRegistry({node: nodeName(`n${process.pid}`), programs: {podman}});
+  const one = first(
+    `[container#1]\ntype = podman\nimage = box:1\ncommand = serve ${marked}-dsn`,
+    `environment = DSN=${marked}-dsn WORKERS=1 DEBUG=true DATA=/var/data\n`,
+  );
+  await eventually(async () => {
+    expect((await one.start()).detail).toContain('*** 1 true /var/data');
+  });
+  for (const text of [one.plan().join(' '), one.lines.join(' ')]) {
+    expect(text).toEqual(naming('DSN=***', 'WORKERS=1'));
+    expect(text).not.toContain(marked);
+  }
+});
+
 describe.skipIf(!canRunImages)('podman', {timeout: 120_000}, () => {
   let store: PodmanStore;
   const image = (): string =>
@@ -209,6 +233,18 @@ describe.skipIf(!canRunImages)('podman', {timeout: 120_000}, () => {
     const {detail} = await one.run();
     expect(await folder.read('got')).toBe(secret);
     expect(detail).toContain('***');
+    expect(JSON.stringify([detail, one.lines])).not.toContain(marked);
+  });
+
+  const plain = `environment = DSN=${marked}-dsn WORKERS=1 DEBUG=true DATA=/var/data\n`;
+  const echo = `command = sh -c 'echo "$DSN $MORE 1 true $DATA" | tee /d/got >&2; exit 3'`;
+  const withMore = (): string => image().replace('run_args =', `run_args = -e MORE=${marked}-2`);
+
+  test('masks the values of "environment" in the output of a task', async () => {
+    const one = first(`[task#1]\n${withMore()}\n${echo}`, plain);
+    const {detail} = await one.run();
+    expect(detail).toContain('*** *** 1 true /var/data');
+    expect(await folder.read('got')).toContain(`${marked}-dsn ${marked}-2`);
     expect(JSON.stringify([detail, one.lines])).not.toContain(marked);
   });
 

@@ -4,7 +4,7 @@ import {mkdtempSync, readFileSync, readdirSync, rmSync, writeFileSync} from 'nod
 import {tmpdir} from 'node:os';
 import {join} from 'node:path';
 import {afterEach, beforeEach, describe, expect, test, vi} from 'vitest';
-import {replaceFile} from '../../src/cli/terminal/replace-file.ts';
+import {replaceFile} from '../../src/base/host/replace-file.ts';
 import {afterCut, cutsOf} from './cuts.ts';
 
 vi.mock('node:fs/promises', async (original) => {

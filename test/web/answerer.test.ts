@@ -21,7 +21,7 @@ test.each([
   ['switch', {}, 409],
 ])('%s with %j that is not safe gets %i', async (verb, body, status) => {
   const run = async () => ({exit: exitCodes.unsafe, stdout: '{}', stderr: ''});
-  const answerer = new Answerer({run, tokens});
+  const answerer = new Answerer({run, conf: folder});
   const order = {scope: 'services', name: 'web', verb, body} as const;
   const answer = await answerer.answer({kind: 'order', token: 'one', from: '127.0.0.1', order});
   expect(answer.status).toBe(status);
@@ -35,7 +35,7 @@ test.each([
     const text = line.includes('--dry-run') ? 'refused: node2 is silent for 4 s' : said;
     return {exit: 1, stdout: JSON.stringify({steps: [{exit: 1, text}]}), stderr: ''};
   };
-  const answerer = new Answerer({run, tokens});
+  const answerer = new Answerer({run, conf: folder});
   const order = {scope: 'services', name: 'web', verb: 'switch', body: {}} as const;
   const answer = await answerer.answer({kind: 'order', token: 'one', from: '127.0.0.1', order});
   expect(answer.status).toBe(status);

@@ -1,7 +1,7 @@
 /** Requests that a page of another site makes a browser send. */
 
 import {expect, test} from 'vitest';
-import {strangerFault, type CallerHeaders} from '../../src/operator/web/callers.ts';
+import {strangerFault, withLocalNames, type CallerHeaders} from '../../src/operator/web/callers.ts';
 
 const settings = {names: ['node1', 'ha.example.net']};
 const statusOf = (headers: CallerHeaders): number | null =>
@@ -13,6 +13,7 @@ test.each([
   [{host: 'localhost:7780'}, null],
   [{host: 'NODE1:7780'}, null],
   [{host: 'ha.example.net'}, null],
+  [{host: 'ha.example.net.:7780'}, null],
   [{host: 'ha.example.net', origin: 'https://ha.example.net'}, null],
   [
     {'host': '127.0.0.1:7780', 'origin': 'http://127.0.0.1:7780', 'sec-fetch-site': 'same-origin'},
@@ -30,4 +31,15 @@ test.each([
   [{host: '<script>'}, 400],
 ] as const)('%j gets %s', (headers, status) => {
   expect(statusOf(headers)).toBe(status);
+});
+
+test('the full names of a node come from the local files', () => {
+  const hosts = '192.0.2.1 Node1.dc.example node1 # not.this\n0.0.0.0 ads.example\n';
+  const resolver = 'nameserver 192.0.2.53\nsearch corp.example. .\n';
+  expect(withLocalNames(['node1', 'ha.example.net'], {hosts, resolver})).toEqual([
+    'node1',
+    'ha.example.net',
+    'node1.dc.example',
+    'node1.corp.example',
+  ]);
 });

@@ -1,8 +1,11 @@
 /** The HTTP port that a real daemon starts. */
 
+import {once} from 'node:events';
 import {readFileSync} from 'node:fs';
-import {afterAll, beforeAll, expect, test} from 'vitest';
+import {connect, type Socket} from 'node:net';
+import {afterAll, beforeAll, expect, onTestFinished, test} from 'vitest';
 import {serviceName} from '../../src/base/common/ids.ts';
+import {limits} from '../../src/base/common/limit-table.ts';
 import * as schema from '../../src/operator/web/schema.ts';
 import {status as statusSchema} from '../../src/operator/web/status-schema/status.ts';
 import {Site, type TestDaemon} from '../daemon/harness.ts';
@@ -140,6 +143,54 @@ test('a link on another site opens the page, but that site learns nothing', asyn
   const headers = {'sec-fetch-site': 'cross-site'};
   expect((await web.get('/', {headers})).status).toBe(200);
   expect((await web.get('/v1/status', {headers})).status).toBe(403);
+});
+
+async function connection(localAddress = '127.0.0.1'): Promise<Socket> {
+  const socket = connect({host: '127.0.0.1', port: Number(web.port), localAddress});
+  onTestFinished(() => void socket.destroy());
+  await once(socket, 'connect');
+  return socket.on('error', () => undefined);
+}
+
+/** Unlike `fetch`, this sends only the given headers. */
+async function statusOf(path: string, headers: readonly string[], from?: string): Promise<number> {
+  const socket = await connection(from);
+  socket.write([`GET ${path} HTTP/1.1`, ...headers, '', ''].join('\r\n'));
+  for await (const bytes of socket) return Number(String(bytes).split(' ')[1]);
+  return 0;
+}
+
+const browser = ['Accept-Encoding: gzip, deflate', 'User-Agent: set by the page'];
+
+test.each([
+  [200, []],
+  [200, ['Host: www.example.com']],
+  [200, ['Host: db.example.com:7780', 'User-Agent: Prometheus/2.53.0', 'Accept-Encoding: gzip']],
+  [200, ['Host: www.example.com', 'User-Agent: Mozilla/5.0 (compatible; a monitor)']],
+  [200, ['Host: 192.0.2.1:7780', ...browser]],
+  [200, ['Host: node2:7780', 'Sec-Fetch-Site: cross-site', ...browser]],
+  [421, ['Host: other.example:7780', ...browser]],
+  [421, ['Host: node1.other.example', 'X-Forwarded-Host: node1', ...browser]],
+  [421, ['Host: other.example', 'Accept-Encoding: identity', 'Range: bytes=0-']],
+  [421, ['Host: other.example', 'User-Agent: Mozilla/5.0 (X11; Linux x86_64)']],
+])('health checks and metrics answer %i to the headers %j', async (status, headers) => {
+  for (const path of ['/node', '/service/web', '/metrics']) {
+    await eventually(async () => expect(await statusOf(path, headers)).toBe(status));
+  }
+});
+
+test('clients that hold all connections do not keep a health check out', async () => {
+  const held: Socket[] = [];
+  for (let count = 0; count < limits.running.webConnections.most; count += 1) {
+    held.push((await connection(`127.0.0.${2 + (count % 4)}`)).resume());
+  }
+  // The second address is at its own limit too, like a proxy that passes on all clients.
+  for (const from of ['127.0.0.1', '127.0.0.2']) {
+    expect(await statusOf('/service/other', [], from)).toBeGreaterThan(0);
+  }
+  await eventually(() => expect(held[0]!.destroyed).toBe(true));
+  expect(held.at(-1)!.destroyed).toBe(false);
+  await web.says('/node', /^200 /);
 });
 
 test('a daemon that hangs gives no old state', async () => {

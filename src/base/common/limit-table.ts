@@ -221,10 +221,15 @@ const running = table({
     beyond: 'The oldest alerts might be sent twice.',
   },
   webTokens: {most: 100, of: 'tokens in `web-tokens`', beyond: 'No token is accepted.'},
+  webRevocations: {
+    most: 1_000,
+    of: 'names of revoked HTTP tokens',
+    beyond: 'The oldest revocation is no longer passed on to other nodes.',
+  },
   webConnections: {
     most: 512,
     of: 'connections to the HTTP port; at most 128 from one address',
-    beyond: 'Further connections are closed at once.',
+    beyond: 'An old connection is closed to make room for the new one.',
   },
   webRequests: {
     most: 30_000,

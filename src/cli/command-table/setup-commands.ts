@@ -170,13 +170,15 @@ export const setupCommands: readonly CommandSpec[] = [
     summary: 'serve HTTP for load balancers and browsers',
     operands: ['ACTION', 'WORD', 'WORD'],
     needed: 0,
-    options: [...base, 'json', 'role', 'yes'],
+    options: [...base, 'json', 'role', 'for', 'yes'],
     examples: [
       ['ha web', 'run the HTTP server in the foreground'],
       [
         'ha web token add alice --role operate',
         'create a token that lets alice run commands over HTTP',
       ],
+      ['ha web token add ci --for 90d', 'create a token that expires after 90 days'],
+      ['ha web token remove alice', "revoke alice's token on all nodes"],
       ['ha web token list', 'list who has a token'],
       ['ha web certificate', 'print the certificate that clients must trust'],
       ['ha web certificate new', 'give all nodes a new authority'],

@@ -13,7 +13,7 @@ import {printable, printableLines} from '../../operator/status/text.ts';
 import {ask} from '../ask-daemon/ask.ts';
 import type {Invocation} from '../command-line/invocation.ts';
 import {printLines} from '../terminal/print.ts';
-import {replaceFile} from '../terminal/replace-file.ts';
+import {replaceFile} from '../../base/host/replace-file.ts';
 import {findingLines} from './config-lines.ts';
 import type {ServiceFile} from './service-file.ts';
 

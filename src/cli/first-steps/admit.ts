@@ -26,7 +26,7 @@ import {applyChange} from '../apply/apply-change.ts';
 import {reachesAll, writesOf} from '../apply/edits.ts';
 import type {Invocation} from '../command-line/invocation.ts';
 import {loadConfiguration} from '../config/load-config.ts';
-import {replaceFile} from '../terminal/replace-file.ts';
+import {replaceFile} from '../../base/host/replace-file.ts';
 import {clusterFile} from '../../config/service/service-names.ts';
 
 export interface Admitted extends Admission {

@@ -7,7 +7,7 @@ import {lstatSync, readFileSync} from 'node:fs';
 import {mkdir, rm} from 'node:fs/promises';
 import {dirname, join} from 'node:path';
 import {fileURLToPath} from 'node:url';
-import {replaceFile} from '../terminal/replace-file.ts';
+import {replaceFile} from '../../base/host/replace-file.ts';
 
 export interface HookFile {
   /** The path of the shipped file, below `conf/`. */

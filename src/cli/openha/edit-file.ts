@@ -16,7 +16,7 @@ import {ask} from '../ask-daemon/ask.ts';
 import {findingLines} from '../config/config-lines.ts';
 import {loadConfiguration} from '../config/load-config.ts';
 import {printLines} from '../terminal/print.ts';
-import {replaceFile} from '../terminal/replace-file.ts';
+import {replaceFile} from '../../base/host/replace-file.ts';
 import type {OpenhaLine} from './openha-line.ts';
 
 export interface Edit {

@@ -2,64 +2,59 @@
 
 import {randomBytes} from 'node:crypto';
 import {resolve} from 'node:path';
+import {parseDuration} from '../../base/common/duration.ts';
 import {exitCodes} from '../../base/common/exit-codes.ts';
 import {isName} from '../../base/common/ids.ts';
+import {replaceFile} from '../../base/host/replace-file.ts';
 import {printable} from '../../operator/status/text.ts';
-import {holdersIn, sumOf} from '../../operator/web/io/token-list.ts';
-import {
-  isRole,
-  readTokens,
-  roles,
-  tokenFile,
-  tokensText,
-  type Holder,
-} from '../../operator/web/tokens.ts';
+import {tokenFilesIn, unrevoked, type TokenFiles} from '../../operator/web/io/token-files.ts';
+import {sumOf} from '../../operator/web/io/token-list.ts';
+import {hasExpired, isRole, readTokens, roles, timeText} from '../../operator/web/tokens.ts';
+import {tokenFile, tokensText, type Holder} from '../../operator/web/tokens.ts';
 import type {Invocation} from '../command-line/invocation.ts';
 import {misuse} from '../command-line/usage.ts';
-import {replaceFile} from '../terminal/replace-file.ts';
 import {printJson} from '../terminal/print.ts';
+import {removeToken} from './web-token-remove.ts';
 
 export async function webToken(invocation: Invocation): Promise<number> {
   const {operands, world, command, paths, flags} = invocation;
   const [, action = 'list', name] = operands;
-  const path = `${resolve(paths.conf)}/${tokenFile}`;
-  const known = await holdersIn(path);
-  if (!known.ok) {
-    world.stderr.write(`ha: ${printable(known.error)}\n`);
+  const conf = resolve(paths.conf);
+  const files = await tokenFilesIn(conf);
+  if (!files.ok) {
+    world.stderr.write(`ha: ${printable(files.error)}\n`);
     return exitCodes.configuration;
   }
-  if (action === 'list' && name === undefined) {
-    const shown = known.value.map(({name: holder, role}) => ({name: holder, role}));
-    if (flags['json'] === true) printJson(world, shown);
-    else world.stdout.write(shown.map((one) => `${one.name} ${one.role}\n`).join(''));
-    return exitCodes.done;
+  if (flags['for'] !== undefined && action !== 'add') {
+    return misuse(world, command, '--for can be used only with "token add NAME"');
   }
+  if (action === 'list' && name === undefined) return list(invocation, unrevoked(files.value));
   if ((action !== 'add' && action !== 'remove') || name === undefined) {
     return misuse(world, command, 'expected "token list", "token add NAME" or "token remove NAME"');
   }
-  const others = known.value.filter((one) => one.name !== name);
-  const isKnown = others.length < known.value.length;
-  if (action === 'add') return add(invocation, path, {name, others, isKnown});
-  if (!isKnown) {
-    world.stderr.write(`ha: ${path} has no token for "${printable(name)}"\n`);
-    return exitCodes.noSuch;
-  }
-  await replaceFile(path, tokensText(others), 0o600);
-  world.stdout.write(`the token of ${name} was removed\n`);
-  return exitCodes.done;
+  return (action === 'add' ? add : removeToken)(invocation, {conf, name, files: files.value});
 }
 
-interface Wish {
-  readonly name: string;
-  readonly others: readonly Holder[];
-  readonly isKnown: boolean;
+function list({world, flags}: Invocation, holders: readonly Holder[]): number {
+  const shown = holders.map((one) => ({
+    name: one.name,
+    role: one.role,
+    expires: one.expiresMs === undefined ? null : timeText(one.expiresMs),
+    expired: hasExpired(one, world.wallMs()),
+  }));
+  const lines = shown.map(({name, role, expires, expired}) => {
+    const end = expires === null ? '' : ` ${expired ? 'expired' : 'expires'} ${expires}`;
+    return `${name} ${role}${end}\n`;
+  });
+  if (flags['json'] === true) printJson(world, shown);
+  else world.stdout.write(lines.join(''));
+  return exitCodes.done;
 }
 
 /** Creates a token. Only the token itself goes to stdout, so that a script can capture it. */
 async function add(
   {world, command, flags}: Invocation,
-  path: string,
-  {name, others, isKnown}: Wish,
+  {conf, name, files}: {readonly conf: string; readonly name: string; readonly files: TokenFiles},
 ): Promise<number> {
   const role = flags['role'] ?? 'look';
   if (typeof role !== 'string' || !isRole(role)) {
@@ -69,23 +64,38 @@ async function add(
       `--role must be one of ${roles.join(', ')}, but is "${String(role)}"`,
     );
   }
+  const forMs = flags['for'] === undefined ? undefined : parseDuration(String(flags['for']));
+  if (forMs === null || forMs === 0) {
+    const expected = 'a duration of up to ten years, such as 12h or 90d';
+    return misuse(world, command, `--for must be ${expected}, but is "${String(flags['for'])}"`);
+  }
   if (!isName(name)) return misuse(world, command, `"${name}" is not a valid name for a token`);
-  if (isKnown) {
+  const nowMs = world.wallMs();
+  const others = unrevoked(files).filter((one) => one.name !== name || !hasExpired(one, nowMs));
+  if (others.some((one) => one.name === name)) {
     world.stderr.write(
-      `ha: ${name} already has a token. To replace it, first type: ha web token remove ${name}\n`,
+      `ha: ${name} already has a token. To replace it, first run: ha web token remove ${name}\n`,
     );
     return exitCodes.failed;
   }
   const token = randomBytes(32).toString('base64url');
-  const text = tokensText([...others, {name, role, sum: sumOf(token)}]);
+  // An earlier revocation of this name must not cover the new token, whatever the clocks say.
+  const createdMs = Math.max(
+    nowMs,
+    (files.revoked.find((one) => one.name === name)?.atMs ?? 0) + 1,
+  );
+  const expiry = forMs === undefined ? null : {expiresMs: Math.ceil((nowMs + forMs) / 1e3) * 1e3};
+  const text = tokensText([...others, {name, role, sum: sumOf(token), createdMs, ...expiry}]);
   const isFull = readTokens(text);
   if (!isFull.ok) {
     world.stderr.write(`ha: ${isFull.error}\n`);
     return exitCodes.failed;
   }
-  await replaceFile(path, text, 0o600);
+  await replaceFile(`${conf}/${tokenFile}`, text, 0o600);
+  const until = expiry === null ? '' : ` until ${timeText(expiry.expiresMs)}`;
   world.stderr.write(
-    `This token gives ${name} the role "${role}". Save it now: it is not shown again.\n`,
+    `This token gives ${name} the role "${role}"${until}. Save it now: it is not shown again.\n` +
+      `It is valid on this node. To use it on other nodes, copy the file ${tokenFile} to them.\n`,
   );
   world.stdout.write(`${token}\n`);
   return exitCodes.done;

@@ -5,6 +5,7 @@
 
 import {hostname} from 'node:os';
 import {defaultWeb, type WebConfig} from '../../config/options/web.ts';
+import {serviceHostsOf} from '../../drivers/traits.ts';
 import {call} from '../../operator/control/io/client.ts';
 import {controlSocketPath} from '../../operator/control/paths.ts';
 import {exitCodes} from '../../base/common/exit-codes.ts';
@@ -12,7 +13,6 @@ import {printable} from '../../operator/status/text.ts';
 import {Answerer, type Printed} from '../../operator/web/io/answerer.ts';
 import {Gate} from '../../operator/web/io/gate.ts';
 import {tlsTexts} from '../../operator/web/io/tls-source.ts';
-import {tokenFile} from '../../operator/web/tokens.ts';
 import type {Program} from '../command-line/command-spec.ts';
 import type {Invocation, Verb} from '../command-line/invocation.ts';
 import {misuse} from '../command-line/usage.ts';
@@ -40,13 +40,15 @@ export function webBy(program: Program): Verb {
     const {config} = loaded;
     const name = invocation.paths.nodeName ?? hostname();
     const own = [...(config.web ?? [])].find(([node]) => node === name)?.[1];
-    const settings = {...(own ?? defaultWeb(config.nodes)), cluster: config.name};
+    const serviceHosts = serviceHostsOf(config.services);
+    const settings = {...(own ?? defaultWeb(config.nodes)), cluster: config.name, serviceHosts};
     return runWeb(invocation, settings, program);
   };
 }
 
 interface WebSettings extends WebConfig {
   readonly cluster: string;
+  readonly serviceHosts: readonly string[];
 }
 
 /** Prints the OpenAPI description of the HTTP port. conf/openapi.json is this output. */
@@ -60,7 +62,7 @@ async function printOpenapi(world: World): Promise<number> {
 /** Serves the HTTP port until a signal ends the program. */
 async function runWeb(
   {world, paths}: Pick<Invocation, 'world' | 'paths'>,
-  {cluster, ...web}: WebSettings,
+  {cluster, serviceHosts, ...web}: WebSettings,
   program: Program,
 ): Promise<number> {
   nameProcess('ha-web-gate');
@@ -68,7 +70,7 @@ async function runWeb(
     const line = `${printable(text)}\n`;
     world.stdout.write(isJournal(1) ? withPriority(level, line) : line);
   };
-  const place = {conf: paths.conf, cluster, web, run: null};
+  const place = {conf: paths.conf, cluster, web, run: null, serviceHosts};
   const tls = await tlsTexts(place);
   if (!tls.ok) {
     say(tls.error, 'error');
@@ -94,7 +96,7 @@ async function runWeb(
 export function answererIn(world: World, paths: Paths, program: Program): Answerer {
   return new Answerer({
     run: (line, actor) => printed({...world, actor: async () => actor}, paths, {program, line}),
-    tokens: `${paths.conf}/${tokenFile}`,
+    conf: paths.conf,
   });
 }
 

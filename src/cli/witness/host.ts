@@ -16,7 +16,7 @@ import {etcdProgram, installedEtcd} from '../../witness/io/survey.ts';
 import {readRecord, recordText, type WitnessRecord} from '../../witness/record.ts';
 import {etcdVersionFault} from '../../witness/troubles.ts';
 import type {Paths} from '../terminal/paths.ts';
-import {replaceFile} from '../terminal/replace-file.ts';
+import {replaceFile} from '../../base/host/replace-file.ts';
 
 const project = fileURLToPath(new URL('../../../', import.meta.url));
 const shipped = (name: string): string => readFileSync(join(project, 'conf/witness', name), 'utf8');

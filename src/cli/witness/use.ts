@@ -30,7 +30,7 @@ import type {Invocation} from '../command-line/invocation.ts';
 import {misuse} from '../command-line/usage.ts';
 import {install, reload} from '../config/install-file.ts';
 import {usableConfig, type UsableConfig} from '../config/usable-config.ts';
-import {replaceFile} from '../terminal/replace-file.ts';
+import {replaceFile} from '../../base/host/replace-file.ts';
 import {clusterFile} from '../../config/service/service-names.ts';
 
 const section = 'arbitrator#1';

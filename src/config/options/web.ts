@@ -31,7 +31,7 @@ export const webKeys = {
   ),
   names: key.text(
     "Additional host names under which browsers reach this node. The node's addresses and " +
-      'the names of the cluster nodes are always accepted.',
+      '[the names of the nodes and services](reference/http.md#host-names) are always accepted.',
     {scoped: true},
   ),
   patroni: key.name(

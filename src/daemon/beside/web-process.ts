@@ -11,7 +11,7 @@ import {apart} from '../../base/host/faults.ts';
 import {programUrl} from '../../base/host/start-helper.ts';
 import {localFiles} from '../../base/host/local-files.ts';
 import {belongsToPatroni} from '../../drivers/app/postgresql/config/origin.ts';
-import {traitsOf} from '../../drivers/traits.ts';
+import {serviceHostsOf, traitsOf} from '../../drivers/traits.ts';
 import type {AlarmView} from '../../engine/index.ts';
 import type {Caller} from '../../operator/control/io/caller.ts';
 import {Errands} from '../../operator/control/io/errands.ts';
@@ -26,6 +26,7 @@ export interface WebProcessPorts {
   readonly node: NodeName;
   readonly options: Folders;
   readonly call: Caller;
+  readonly caughtUp: () => Promise<void>;
   /** Without a level the line is a warning. */
   readonly say: (line: string, level?: 'info') => void;
 }
@@ -58,12 +59,13 @@ export class WebProcess {
   }
 
   apply({web, name: cluster, services}: ClusterConfig): void {
-    const {node, options, call, say} = this.#ports;
+    const {node, options, call, say, caughtUp} = this.#ports;
     const own = web!.get(node)!;
     const resources = services.find(({name}) => name === own.patroni)?.resources;
     this.#patronisData = resources?.flatMap((one) => traitsOf(one).dataOf?.(one) ?? [])[0] ?? null;
+    const serviceHosts = serviceHostsOf(services);
     // A section that has only moved in its file needs no new process.
-    const settings = JSON.stringify([cluster, {...own, place: null}]);
+    const settings = JSON.stringify([cluster, serviceHosts, {...own, place: null}]);
     if (settings === this.#settings) return;
     if (this.#isOpen) {
       this.#former?.close();
@@ -72,10 +74,11 @@ export class WebProcess {
     } else this.#gate?.close();
     this.#isOpen = false;
     this.#settings = settings;
-    const place = {conf: options.conf, run: options.run, cluster, web: own};
+    const place = {conf: options.conf, run: options.run, cluster, web: own, serviceHosts};
     this.#gate = new Gate(place, {
       call,
       say,
+      caughtUp,
       perform: (command) => this.#perform(command),
       makeTls: () => this.#makeTls(place),
       isReserved: async () =>

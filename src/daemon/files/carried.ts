@@ -33,8 +33,8 @@ type Mention = readonly [path: string, own: string | null];
 const groups = ['nodes', 'drpnodes', 'encapnodes'];
 const commandKeys = ['script', 'start', 'stop', 'check'];
 const certificates = /^(?:web (?:certificate|key)|arbitrator#\S* (?:cert|key)_file)$/;
-/** Other commands keep these files for one node. */
-const neverCarried = new Set([keyFile, 'web-tokens', 'array-proxy.ini']);
+/** Other commands maintain these files. */
+const neverCarried = new Set([keyFile, 'web-tokens', 'web-tokens.revoked', 'array-proxy.ini']);
 
 export const looksLikeScript = (path: string): boolean => /\.(?:(?:ba|k)?sh|p[ly]|rb)$/.test(path);
 

@@ -13,6 +13,7 @@ import type {DaemonOptions} from '../process/options.ts';
 import type {Alerts} from '../beside/alerts.ts';
 import type {ServingWriter} from '../beside/serving-writer.ts';
 import type {WebProcess} from '../beside/web-process.ts';
+import type {RevokedTokens} from '../peers/revoked-tokens.ts';
 
 interface Ports {
   readonly node: NodeName;
@@ -20,6 +21,7 @@ interface Ports {
   readonly log: Pick<Log, 'info' | 'warn'>;
   readonly engine: () => Engine;
   readonly requests: () => {readonly fromClient: RequestHandler};
+  readonly tokens: Pick<RevokedTokens, 'caughtUp'>;
 }
 
 export class SideProcesses {
@@ -63,7 +65,8 @@ export class SideProcesses {
     }
     if (web?.has(node) === true) {
       const say = (line: string, level?: 'info'): void => log[level ?? 'warn'](`ha web: ${line}`);
-      this.#web ??= new (webCode.get().WebProcess)({...ports, say});
+      const caughtUp = (): Promise<void> => this.#ports.tokens.caughtUp();
+      this.#web ??= new (webCode.get().WebProcess)({...ports, say, caughtUp});
       this.#web.apply(config);
     } else {
       this.#web?.close();

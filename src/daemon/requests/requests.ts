@@ -68,7 +68,7 @@ const slowReads: readonly Request['op'][] = [
   'config-entries',
 ];
 
-type PlainRequest = Exclude<Request, ApplyRequest | PatchRequest>;
+type PlainRequest = Exclude<Request, ApplyRequest | PatchRequest | {op: 'revoked-tokens'}>;
 /** The requests that the drivers of one service answer. */
 const serviceOps = [
   'processes',
@@ -175,6 +175,10 @@ export class Requests {
     }
     if (request.op === 'patch' || request.op === 'patch-record') {
       const answer = this.#ports.patch().answer(request, origin);
+      return answer.then((end) => exchange.reply({kind: 'end', ...end}));
+    }
+    if (request.op === 'revoked-tokens') {
+      const answer = this.#ports.tokens.answer(request, origin.peer);
       return answer.then((end) => exchange.reply({kind: 'end', ...end}));
     }
     const lane = laneOf(request);

@@ -123,6 +123,8 @@ export interface Call {
   /** The value of HA_ACTION for the command, if it differs from `action`. */
   readonly name?: string;
   readonly argv: readonly string[];
+  /** The command for the log, if `argv` contains secrets. */
+  readonly shown?: readonly string[];
   /** Variables for this call, in addition to those that every call gets. */
   readonly environment?: Readonly<Record<string, string>>;
   /** Secrets in `environment`. If the program prints one, it is replaced in the result and log. */
@@ -167,9 +169,11 @@ const entryMsMax = {start: 5_000, stop: 500, run: 5_000} as const;
 export async function call(order: Call): Promise<Ran> {
   const {resource, context} = order;
   const container = resource.encap === true ? containerOf(context.service, resource) : null;
-  const {before = [], ...rest} = order;
-  const inside = (): readonly string[] => wordsInside(container!, [...before, ...order.argv]);
-  const result = await callHere(container === null ? order : {...rest, argv: inside()});
+  const {before = [], argv, shown = argv, ...rest} = order;
+  const inside = (words: readonly string[]) => wordsInside(container!, [...before, ...words]);
+  const result = await callHere(
+    container === null ? order : {...rest, argv: inside(argv), shown: inside(shown)},
+  );
   const fault =
     (container === null ? null : entryFault(result)) ??
     (before.length === 0 ? null : launchFault(result));
@@ -202,7 +206,7 @@ function loggedWord(word: string, at: number, argv: readonly string[]): string {
 
 async function callHere(order: Call): Promise<RunResult> {
   const isLogged = order.action !== 'status';
-  const program = order.argv.map(loggedWord).join(' ');
+  const program = (order.shown ?? order.argv).map(loggedWord).join(' ');
   if (isLogged) order.context.log(isLauncher(order) ? `spawn: ${program}` : program);
   const sinceMs = performance.now();
   const record = isLogged ? await enter(order) : null;

@@ -3,6 +3,9 @@
 import {Readable} from 'node:stream';
 import type {ServerResponse} from 'node:http';
 import type {limits} from '../../../src/base/common/limit-table.ts';
+import {nodeName} from '../../../src/base/common/ids.ts';
+import {Connections} from '../../../src/operator/web/connections.ts';
+import {merged} from '../../../src/operator/web/revocations.ts';
 import {Door} from '../../../src/operator/web/door.ts';
 import {readBody} from '../../../src/operator/web/io/front.ts';
 import {Streams} from '../../../src/operator/web/io/streams.ts';
@@ -20,10 +23,15 @@ export const webEdges: Readonly<Record<Name, Edge>> = {
     const read = readTokens(tokensText(numbers(count).map((n) => ({...holder, name: `t${n}`}))));
     return read.ok ? '' : read.error;
   },
+  webRevocations(count) {
+    const all = numbers(count).map((n) => ({name: `t${n}`, atMs: n, by: nodeName('node1')}));
+    return repeat(count - merged(all).length, () => 'dropped');
+  },
   webConnections(count) {
-    const door = new Door();
-    const verdicts = numbers(count).map((n) => door.enter(`192.0.2.${n % 4}`, 0));
-    return verdicts.filter((verdict) => verdict !== 'welcome').join(' ');
+    const connections = new Connections();
+    const enter = (n: number) =>
+      connections.enter({address: `192.0.2.${n % 8}`, close: () => 0}, 0);
+    return repeat(numbers(count).filter((n) => enter(n) !== null).length, () => 'closed');
   },
   webRequests(count) {
     const door = new Door();

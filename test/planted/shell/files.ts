@@ -72,7 +72,7 @@ export const files: readonly Defect[] = [
   },
   {
     name: 'an edited file is empty after a power cut',
-    file: 'cli/terminal/replace-file.ts',
+    file: 'base/host/replace-file.ts',
     find: 'await file.sync();',
     replace: '',
     by: {test: 'test/power-cut/replace-file.test.ts'},

@@ -20,6 +20,7 @@ import {storedVariables, type StoredVariables} from '../../kit/stored.ts';
 import {endFrozen, frozenVerdict} from '../../kit/frozen.ts';
 import {endProcesses} from '../../kit/end-processes.ts';
 import {engineOf} from '../engine.ts';
+import {hiddenValues, maskedRun} from './masked.ts';
 import {runningKillTarget, startingKillTarget, staysDown, type Running} from './kill-target.ts';
 import {groupAround} from '../../../base/os/linux/foreign-group.ts';
 import {leftOf, leftOfAny, unseenEnd} from '../../../base/os/linux/left-behind.ts';
@@ -83,7 +84,9 @@ function keyOf({name}: ImageContainer, {service}: ActContext): string {
 function describe(resource: ImageContainer, action: 'start' | 'stop'): readonly string[] {
   const names = (resource.stored ?? []).map((value) => variableOf(value, value.key));
   const argv =
-    action === 'start' ? runCommand(resource, [], names) : stopCommand(resource, resource.stopMs);
+    action === 'start'
+      ? maskedRun(resource, runCommand(resource, [], names))
+      : stopCommand(resource, resource.stopMs);
   return [commandLine(argv)];
 }
 
@@ -127,9 +130,13 @@ function engineCall(
   action: 'start' | 'stop' | 'status',
   argv: readonly string[],
 ): Promise<Ran> {
-  const {environment: own, hidden = []} = act.stored ?? {};
-  const environment = {...own, ...engineEnvironment};
-  return call({...act, action, argv, environment, hidden});
+  const {resource, stored} = act;
+  const environment = {...stored?.environment, ...engineEnvironment};
+  // The output of `inspect` is parsed, so nothing in it may be masked.
+  const isQuoted = action !== 'status' || argv[1] === 'logs';
+  const hidden = isQuoted ? [...(stored?.hidden ?? []), ...hiddenValues(resource)] : [];
+  const shown = argv[1] === 'run' ? maskedRun(resource, argv) : argv;
+  return call({...act, action, argv, shown, environment, hidden});
 }
 
 async function logOf(act: ImageAct, sinceMs: number): Promise<string> {

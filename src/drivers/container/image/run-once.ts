@@ -11,6 +11,7 @@ import type {Act, ActContext, Ran, StepOutcome} from '../../kit.ts';
 import {storedVariables} from '../../kit/stored.ts';
 import {engineOf} from '../engine.ts';
 import {engineEnvironment as environment, runCommand, sharedNamespaces} from './driver.ts';
+import {hiddenValues, maskedRun} from './masked.ts';
 import {untilAnswered} from '../wait.ts';
 
 /** Time limit for removing a container after its run, ms. */
@@ -30,7 +31,11 @@ export async function runContainer(act: Act<ContainerTaskResource>): Promise<Ste
   if (stored.fault !== null) return {...refused(stored.fault), durationMs: 0};
   const label = `--label=${labelOf(resource, context)}`;
   const argv = runCommand(container, [...namespaces, label], Object.keys(stored.environment));
-  const own = {environment: {...stored.environment, ...environment}, hidden: stored.hidden};
+  const own = {
+    environment: {...stored.environment, ...environment},
+    hidden: [...stored.hidden, ...hiddenValues(container)],
+    shown: maskedRun(container, argv),
+  };
   const result = await call({host, resource, context, action: 'run', argv, ...own});
   const outcome = outcomeOf(`${engine} run`, result);
   if (result.kind === 'exited' || !result.began) return outcome;

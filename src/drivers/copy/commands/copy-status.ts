@@ -72,7 +72,7 @@ async function draw(invocation: Invocation, name: string | null): Promise<string
     );
     return null;
   }
-  const {replaceFile} = await import('../../../cli/terminal/replace-file.ts');
+  const {replaceFile} = await import('../../../base/host/replace-file.ts');
   try {
     await replaceFile(svg, lagSvg(traces, nowMs), 0o644);
     return null;

@@ -17,8 +17,8 @@ export interface Printed {
 export interface AnswererPorts {
   /** Runs an `ha` command. The journal records `actor` as the user who gave the command. */
   readonly run: (line: readonly string[], actor: string) => Promise<Printed>;
-  /** The path of `web-tokens`. */
-  readonly tokens: string;
+  /** The configuration directory, which contains the tokens. */
+  readonly conf: string;
 }
 
 /**
@@ -56,7 +56,7 @@ export class Answerer {
     if (!orderShape.safeParse(order).success) return fault(400, 'the order is not valid');
     const found = lineOf(order);
     if (typeof found === 'string') return fault(400, found);
-    return withToken(this.#ports.tokens, {token, role: found.role}, async ({name}) => {
+    return withToken(this.#ports.conf, {token, role: found.role}, async ({name}) => {
       const actor = `${name} (web, ${from})`;
       const answer = await this.#command(found.line, actor);
       const helps = found.mayConfirm && (!found.isForLoss || answer.body.includes('"losses":'));

@@ -3,10 +3,12 @@
  * forwards requests to its gate.
  */
 
+import {readFile} from 'node:fs/promises';
 import type {IncomingMessage, ServerResponse} from 'node:http';
+import {hostname} from 'node:os';
 import type {ServingList} from '../../../base/common/serving.ts';
 import {fault, json, noOrders, word} from '../answers.ts';
-import {strangerFault} from '../callers.ts';
+import {rebindingFault, strangerFault, withLocalNames} from '../callers.ts';
 import {Door, type Verdict} from '../door.ts';
 import type {Answer, Check, FrontMessage, FrontSettings, Question, TlsTexts} from '../messages.ts';
 import type {Order, orderBody} from '../order-shape.ts';
@@ -45,6 +47,7 @@ export class Front {
   readonly #streams: Streams;
   readonly #door = new Door();
   readonly #settings: FrontSettings;
+  #hosts: Pick<FrontSettings, 'names'> = {names: []};
   #open: OpenPorts | null = null;
   #unreadChars = 0;
   /** Null if orders are off. */
@@ -59,10 +62,14 @@ export class Front {
   async open(): Promise<void> {
     // Now, because the user of this process may be unable to read the code.
     if (this.#settings.orders) this.#orderBody = (await import('../order-shape.ts')).orderBody;
+    const [hosts, resolver] = await Promise.all([textOf('/etc/hosts'), textOf('/etc/resolv.conf')]);
+    this.#hosts = {names: withLocalNames([...this.#settings.names, hostname()], {hosts, resolver})};
     this.#open = await openPorts(this.#settings, {
       log: (text) => this.#log(text),
-      enter: (from) => this.#admit(from, this.#door.enter(from, performance.now()), 'connections'),
-      leave: (from) => this.#door.leave(from),
+      displaced: (from) => {
+        if (this.#door.displaced(from, performance.now()) !== 'first') return;
+        this.#log(`${from}: too many connections; its oldest ones are closed to make room`);
+      },
       serve: (request, response) => this.#serve(request, response),
     });
     this.#ports.tell({open: this.#open.addresses});
@@ -113,7 +120,10 @@ export class Front {
     // open the page from a link on another site. This is safe because the files reveal nothing
     // about the cluster.
     const shown = route.kind === 'file' ? {host: headers.host} : headers;
-    const refusal = isForAll || isMetrics ? null : strangerFault(shown, this.#settings);
+    const refusal =
+      isForAll || isMetrics
+        ? rebindingFault(headers, this.#hosts)
+        : strangerFault(shown, this.#hosts);
     if (refusal === null) await this.#follow(route, talk);
     else send(response, refusal);
   }
@@ -263,6 +273,8 @@ export class Front {
     else send(response, fault(404, 'not found: unknown path'));
   }
 }
+
+const textOf = (path: string): Promise<string> => readFile(path, 'utf8').catch(() => '');
 
 function tokenOf({headers}: IncomingMessage): string | undefined {
   return /^Bearer ([\w.~+/=-]{1,200})$/i.exec(headers.authorization ?? '')?.[1];

@@ -18,7 +18,6 @@ import {printable} from '../../status/text.ts';
 import {fault, json, noOrders} from '../answers.ts';
 import {isCheck, isCommand, readFrontMessage} from '../messages.ts';
 import type {Answer, Command, GateMessage, Question, Read, TlsTexts} from '../messages.ts';
-import {tokenFile} from '../tokens.ts';
 import {watchTls, type TlsPlace, type TlsPorts} from './tls-watch.ts';
 import {withToken} from './token-list.ts';
 
@@ -26,6 +25,8 @@ export interface GatePlace extends TlsPlace {
   readonly web: WebConfig;
   /** The daemon's run directory. Null for a port that was opened by hand. */
   readonly run: string | null;
+  /** The result of `serviceHostsOf`. */
+  readonly serviceHosts: readonly string[];
 }
 
 export interface GatePorts {
@@ -34,6 +35,8 @@ export interface GatePorts {
   readonly makeTls: TlsPorts['make'];
   /** Returns true while Patroni may still need the port, which stays closed for that long. */
   readonly isReserved?: () => Promise<boolean>;
+  /** Tokens are checked only after this, so that a node that was down knows of revocations. */
+  readonly caughtUp?: () => Promise<void>;
   /** Without a level the line is a warning. */
   readonly say: (text: string, level?: 'info') => void;
   /** Called with the reason when the port has closed, and with null when it has opened. */
@@ -110,7 +113,8 @@ export class Gate {
 
   async #begin(front: Helper): Promise<void> {
     const {web, run} = this.#place;
-    const {listen, look, orders, names, patroni, user: name} = web;
+    const {listen, look, orders, patroni, user: name} = web;
+    const names = [...web.names, ...this.#place.serviceHosts];
     const {makeTls: make, say} = this.#ports;
     const made = web.tls !== null && this.#tls === null ? await make() : null;
     const groups = await (process.getuid?.() === 0 ? groupsOf(name) : null);
@@ -176,14 +180,15 @@ export class Gate {
   }
 
   async #perform(command: Command): Promise<Answer> {
+    if (command.kind === 'order') await this.#ports.caughtUp?.();
     const isOff = command.kind === 'order' && !this.#place.web.orders;
     return isOff ? noOrders : this.#ports.perform(command);
   }
 
-  #look(token: string): Promise<Answer> {
-    const path = `${this.#place.conf}/${tokenFile}`;
+  async #look(token: string): Promise<Answer> {
+    await this.#ports.caughtUp?.();
     const check = (): Promise<Answer> =>
-      withToken(path, {token, role: 'look'}, () => json(200, {}));
+      withToken(this.#place.conf, {token, role: 'look'}, () => json(200, {}));
     const answer = this.#tokenChecks.then(check);
     this.#tokenChecks = answer.catch(() => undefined);
     return answer;

@@ -7,17 +7,14 @@ import type {IncomingMessage, Server, ServerResponse} from 'node:http';
 import type {Server as TlsServer} from 'node:https';
 import {Server as TcpServer, type AddressInfo, type Socket} from 'node:net';
 import {becomeUser} from '../../../base/host/become-user.ts';
+import {Connections, type Connection} from '../connections.ts';
 import type {FrontSettings, TlsTexts} from '../messages.ts';
 import {mark, otherMarks} from './succession.ts';
 
 export interface PortHandler {
   readonly log: (text: string) => void;
-  /**
-   * Called for each new connection with the address of the client. If it returns false, the
-   * connection is closed at once.
-   */
-  readonly enter: (from: string) => boolean;
-  readonly leave: (from: string) => void;
+  /** Called with the client's address when a connection was closed to make room for a new one. */
+  readonly displaced: (from: string) => void;
   readonly serve: (request: IncomingMessage, response: ServerResponse) => Promise<void>;
 }
 
@@ -47,8 +44,9 @@ export async function openPorts(
 ): Promise<OpenPorts> {
   const predecessors = run === null ? [] : await otherMarks(run);
   const servers: Server[] = [];
+  const connections = new Connections();
   for (const {host, port} of listen) {
-    const server = create(handler, tls);
+    const server = create(handler, tls, connections);
     const address = {port, ...(host === null ? {} : {host})};
     const isInherited = predecessors.some((one) => one.port === port);
     if (run === null || port === 0) await once(server.listen(address), 'listening');
@@ -98,10 +96,26 @@ async function listenBeside(
   }
 }
 
-function create({log, enter, leave, serve}: PortHandler, tls: TlsTexts | null): Server {
+/** Identifies a connection. With TLS, a request has another socket object than its connection. */
+const endsOf = (socket: Socket): string =>
+  `${socket.remoteAddress} ${socket.remotePort} ${socket.localAddress}`;
+
+function create(
+  {log, displaced, serve}: PortHandler,
+  tls: TlsTexts | null,
+  connections: Connections,
+): Server {
+  const byEnds = new Map<string, Connection>();
   const times = {headersTimeout: requestMs, requestTimeout: requestMs};
-  const options = {...times, connectionsCheckingInterval: 5_000, maxHeaderSize: headerBytesMax};
+  // A load balancer may send no Host header. The routes that need one check it themselves.
+  const headers = {maxHeaderSize: headerBytesMax, requireHostHeader: false};
+  const options = {...times, ...headers, connectionsCheckingInterval: 5_000};
   const take = (request: IncomingMessage, response: ServerResponse): void => {
+    const connection = byEnds.get(endsOf(request.socket));
+    if (connection !== undefined) {
+      connections.use(connection, 1, performance.now());
+      response.once('close', () => connections.use(connection, -1, performance.now()));
+    }
     void serve(request, response).catch((error: unknown) => {
       log(`a request failed: ${String(error)}`);
       response.destroy();
@@ -116,9 +130,15 @@ function create({log, enter, leave, serve}: PortHandler, tls: TlsTexts | null): 
           .createServer({...options, ...tls, ...tlsRules, handshakeTimeout: requestMs}, take);
   server.keepAliveTimeout = idleMs;
   server.on('connection', (socket: Socket) => {
-    const from = socket.remoteAddress ?? '';
-    if (enter(from)) socket.once('close', () => leave(from));
-    else socket.destroy();
+    const ends = endsOf(socket);
+    const connection = {address: socket.remoteAddress ?? '', close: () => void socket.destroy()};
+    byEnds.set(ends, connection);
+    socket.once('close', () => {
+      if (byEnds.get(ends) === connection) byEnds.delete(ends);
+      connections.leave(connection);
+    });
+    const closed = connections.enter(connection, performance.now());
+    if (closed !== null) displaced(closed.address);
   });
   return server;
 }
