@@ -1,6 +1,6 @@
-// `npm run test:versions [-- 14 17 18 upgrade]`: the driver of PostgreSQL on the versions that
-// Debian lacks, and the upgrade from Debian's version to the newest. micromamba installs them once,
-// from conda-forge.
+// `npm run test:versions [-- 14 17 18 upgrade glibc]`: the driver of PostgreSQL on the versions
+// that Debian lacks, the upgrade from Debian's version to the newest, and our native calls on the C
+// library of RHEL 8. micromamba installs them once, from conda-forge.
 
 import {build} from './build.mjs';
 import {installFromConda} from './conda.mjs';
@@ -25,11 +25,23 @@ async function testDriver(major, args) {
 function testUpgrade(major, args) {
   process.env.HA_TEST_POSTGRESQL = `${folderOf(major)}/bin`;
   process.env.HA_TEST_POSTGRESQL_NEXT = process.env.HA_TEST_POSTGRESQL;
-  return runTests(['--config', 'test/versions/vitest.config.ts', ...args]);
+  return runTests(['--config', 'test/versions/vitest.config.ts', 'major-upgrade', ...args]);
+}
+
+async function testGlibc(args) {
+  const folder = '/var/cache/understudy-tests/glibc';
+  if (!(await installFromConda('sysroot_linux-64=2.28 libstdcxx', folder))) return 1;
+  return runTests(['--config', 'test/versions/vitest.config.ts', 'glibc', ...args]);
+}
+
+async function testPart(part, args) {
+  if (part === 'glibc') return testGlibc(args);
+  const [major, test] = part === 'upgrade' ? [majors.at(-1), testUpgrade] : [part, testDriver];
+  return (await install(major)) ? test(major, args) : 1;
 }
 
 export async function testVersions(words) {
-  const all = [...majors.map(String), 'upgrade'];
+  const all = [...majors.map(String), 'upgrade', 'glibc'];
   const named = all.filter((part) => words.includes(part));
   const args = words.filter((word) => !all.includes(word));
   installPackages();
@@ -37,9 +49,6 @@ export async function testVersions(words) {
   const built = await build();
   if (built !== 0) return built;
   const codes = [];
-  for (const part of named.length > 0 ? named : all) {
-    const [major, test] = part === 'upgrade' ? [majors.at(-1), testUpgrade] : [part, testDriver];
-    codes.push((await install(major)) ? await test(major, args) : 1);
-  }
+  for (const part of named.length > 0 ? named : all) codes.push(await testPart(part, args));
   return interrupted() || Math.max(...codes);
 }

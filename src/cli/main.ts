@@ -77,6 +77,10 @@ const world: World = {
     return actorName(process.env);
   },
   isVirtual: async () => (await import('../config/io/host.ts')).isVirtualMachine(),
+  async missingCalls() {
+    const {system} = await import('../base/os/system.ts');
+    return (await system.machine.missingCalls?.()) ?? [];
+  },
   async machine(guardPid) {
     const {resetFault} = await import('../base/host/reset.ts');
     const {findTracking} = await import('../base/host/cgroup-place.ts');

@@ -39,7 +39,9 @@ const rows: readonly Row[] = [
     platform: 'RHEL, SUSE, Ubuntu',
     tests:
       'understudy has never run there. The rpm was installed on Debian, without its dependencies ' +
-      'and without starting the daemon.',
+      "and without starting the daemon. The guard's reset timer and `ha check` are tested on " +
+      "RHEL 8's C library.",
+    slices: /^glibc\//,
   },
   {
     platform: 'SELinux',

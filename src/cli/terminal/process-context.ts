@@ -3,6 +3,7 @@
  * this as a parameter, so that tests can replace it. No command reads the environment directly.
  */
 
+import type {MissingCalls} from '../../base/os/parts/machine.ts';
 import type {Machine} from '../../operator/forecast/guard-known.ts';
 import type {ViewMemory} from './seen-view.ts';
 
@@ -51,6 +52,8 @@ export interface World {
    * guard its cgroups are tried instead of ours, because its unit may be denied more.
    */
   readonly machine?: (guardPid?: number) => Promise<Machine>;
+  /** The functions of the C library that this host lacks. If absent, none. */
+  readonly missingCalls?: () => Promise<readonly MissingCalls[]>;
   /** Whether this is a virtual machine. Null or absent if that is unknown. */
   readonly isVirtual?: () => Promise<boolean | null>;
   /** Wall clock, ms since 1970. */

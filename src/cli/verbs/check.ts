@@ -35,6 +35,7 @@ import {findingLines} from '../config/config-lines.ts';
 import type {Invocation} from '../command-line/invocation.ts';
 import {daemonView, guardFacts, measuredStops} from '../config/guard-facts.ts';
 import {loadConfiguration} from '../config/load-config.ts';
+import {nativeFindings} from '../config/native-findings.ts';
 import {parentsNotes} from '../config/parents-notes.ts';
 import {poolFaultLines, poolFaults} from '../config/pool-faults.ts';
 import {bucketLines, shortLeaseLines} from '../output/lease-lines.ts';
@@ -61,7 +62,8 @@ export async function check(invocation: Invocation): Promise<number> {
   const advisers = [hungFindings, noMediumNotes, strictModeNotes];
   const advice = config === null ? [] : advisers.flatMap((findingsOf) => findingsOf(config));
   const ofHost = [...ofGuard, ...ofParents, ...(await ofPoolers(config, node))];
-  const findings = [...loaded.findings.map(withImport), ...ofHost, ...advice];
+  const ofLibrary = nativeFindings((await world.missingCalls?.()) ?? []);
+  const findings = [...loaded.findings.map(withImport), ...ofHost, ...ofLibrary, ...advice];
   const all = flags['all'] === true;
   const differences = view?.differences ?? {};
   const hostIds = config === null ? [] : await poolFaults(config, node, view);

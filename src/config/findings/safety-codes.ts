@@ -133,6 +133,14 @@ export const safetyCodes = {
     'On Linux, run the daemon as root, with the cgroup file system mounted for writing. Its unit ' +
       'needs ProtectControlGroups=no.',
   ),
+  HA_CONF_NATIVE_MISSING: warning(
+    'ha cannot call a function of the C library on this host, so a feature or a safeguard is off.',
+    'Install a release package, which includes koffi, on a system with glibc 2.28 or newer.',
+  ),
+  HA_CONF_NATIVE_FALLBACK: note(
+    'The C library of this host lacks a function, so ha uses a slower alternative.',
+    'No action is needed. The function is in glibc 2.34 and newer.',
+  ),
   HA_CONF_GUARD_NO_FREEZER: warning(
     'A test of the cgroup freezer and of killing a cgroup failed on this host, so suspending a ' +
       'service may not work.',

@@ -19,6 +19,7 @@ export const machine: Machine = {
   bootId,
   lock,
   reset: {fault, denial: rebootDenial, byKernel, command: ['reboot', '-f', '-f'], openTimer},
+  missingCalls: async () => (await import('./native-calls.ts')).missingCalls(),
   swapFree: () => swapFreeIn(readOr(() => readFileSync('/proc/meminfo', 'utf8'))),
   terminalName: () => readOr(() => readlinkSync('/proc/self/fd/0')).replace(/^\/dev\//, '') || null,
   shutdownLimits: [],

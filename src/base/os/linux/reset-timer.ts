@@ -13,7 +13,16 @@ const event = {bytes: 64, value: 0, notify: 12, routine: 16};
 /** Returns the function that sets the timer. The time 0 stops it. */
 export async function openTimer(): Promise<((ms: number) => void) | null> {
   if (!['x64', 'arm64'].includes(process.arch)) return null;
-  const libc = (await import('koffi')).load(null);
+  const koffi = await import('koffi');
+  const libc = koffi.load(null);
+  // Before glibc 2.34, as on RHEL 8, the timers are in librt, which Node.js does not load.
+  const bindTimer = (prototype: string) => {
+    try {
+      return libc.func(prototype);
+    } catch {
+      return koffi.load('librt.so.1').func(prototype);
+    }
+  };
   const reboot = BigInt(
     libc.func('uintptr_t dlsym(void *, const char *)')(null, 'reboot') as number,
   );
@@ -22,9 +31,9 @@ export async function openTimer(): Promise<((ms: number) => void) | null> {
   order.writeInt32LE(inThread, event.notify);
   order.writeBigUInt64LE(reboot, event.routine);
   const id = Buffer.alloc(8);
-  const create = libc.func('int timer_create(int, void *, void *)');
+  const create = bindTimer('int timer_create(int, void *, void *)');
   if (reboot === 0n || create(monotonicClock, order, id) !== 0) return null;
-  const setTime = libc.func('int timer_settime(int64_t, int, void *, void *)');
+  const setTime = bindTimer('int timer_settime(int64_t, int, void *, void *)');
   return (ms) => {
     // struct itimerspec: no interval, then the seconds and nanoseconds.
     const times = BigInt64Array.of(

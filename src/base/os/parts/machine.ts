@@ -37,12 +37,24 @@ export interface ShutdownLimit {
   readonly usual: number;
 }
 
+/** Functions of the C library that ha would use, but cannot call on this host. */
+export interface MissingCalls {
+  /** Empty if no function at all can be called, because koffi cannot be loaded. */
+  readonly names: readonly string[];
+  /** A clause that says what happens without them. */
+  readonly effect: string;
+  /** True if a fallback does the same work at a higher cost. */
+  readonly isHarmless: boolean;
+}
+
 export interface Machine {
   /** The same during one boot, whatever happens to the clock. */
   bootId(ask: Ask, place: BootPlace): Promise<Result<string>>;
   /** Null if another process has the lock. It ends with the process. */
   lock(directory: string): Promise<Lock | null>;
   readonly reset: Reset;
+  /** Absent if this is not checked on this system. */
+  missingCalls?(): Promise<readonly MissingCalls[]>;
   /** The free fraction of the swap space. 1 if the system does not tell. Never waits for a disk. */
   swapFree(): number;
   /** The terminal on standard input, such as `pts/1`. Null if the system does not name it. */
