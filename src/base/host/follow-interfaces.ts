@@ -49,7 +49,8 @@ async function listen(): Promise<void> {
   // A takeover adds up to a thousand addresses, and each look lists them all.
   const heed = (hint: Hint | null): void =>
     lookWithin(hint?.words[0] === 'ADDRESS' ? interfaceLookMs : gatherMs);
-  if ((table?.listen(heed) ?? null) !== null) kernel = 'heard';
+  // A link uses a service address while the host has no other, and this daemon may remove that.
+  if ((table?.listen(heed, {withOwn: true}) ?? null) !== null) kernel = 'heard';
 }
 
 function lookWithin(ms: number): void {

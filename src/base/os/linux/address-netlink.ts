@@ -21,6 +21,8 @@ const attributes = {familySettings: 26, ipv4Settings: 1, promote: 20, filter: 29
 const withoutCounters = 0x8;
 /** How often a list is read again if addresses changed meanwhile. */
 const listTries = 5;
+/** The index of `lo` in every network namespace. */
+const loopbackIndex = 1;
 
 /** Null without koffi, or if the system refuses the socket. */
 export async function openAddressNetlink(): Promise<KernelAddresses | null> {
@@ -79,8 +81,23 @@ export class AddressNetlink implements KernelAddresses {
     return this.#change(types.address, flags.onlyNew, newAddressBody(index, place));
   }
 
-  delete(index: number, {address, prefix}: InterfaceAddress): string | null {
+  delete(index: number, {address, prefix}: Pick<InterfaceAddress, 'address' | 'prefix'>): string | null {
     return this.#change(types.deleteAddress, 0, addressBody(index, address, prefix));
+  }
+
+  /**
+   * Linux cannot reorder addresses, so this removes the address and adds it again. Meanwhile `lo`
+   * has the address, so that no packet is refused and no route loses its source. An address that
+   * somebody else, such as the guard, has just removed is not added.
+   */
+  moveToEnd(index: number, place: KnownPlacement): string | null {
+    // Without this setting, the removal of a primary address takes the host's own with it.
+    const refusal = this.keepSecondaries(index);
+    if (refusal !== null) return refusal;
+    const parked = {...place, prefix: 32, label: null, isCovered: false};
+    const isParked = this.add(loopbackIndex, parked) === null;
+    const fault = this.delete(index, place) ?? this.add(index, place);
+    return (isParked ? this.delete(loopbackIndex, parked) : null) ?? fault;
   }
 
   /** True if the kernel has confirmed the removal. */
@@ -89,13 +106,13 @@ export class AddressNetlink implements KernelAddresses {
   }
 
   /** Switches `promote_secondaries` on for an interface. This also works if /proc is read-only. */
-  keepSecondaries(index: number): void {
+  keepSecondaries(index: number): string | null {
     const link = Buffer.alloc(sizes.link);
     link.writeInt32LE(index, 4);
     const on = attribute(attributes.promote, Buffer.from([1, 0, 0, 0]));
     const ipv4 = attribute(afInet, attribute(attributes.ipv4Settings, on));
     const body = Buffer.concat([link, attribute(attributes.familySettings, ipv4)]);
-    this.#change(types.setLink, 0, body);
+    return this.#change(types.setLink, 0, body);
   }
 
   #dump(type: number, body: Buffer): readonly Buffer[] | null {

@@ -55,7 +55,8 @@ class Table implements AddressTable {
   readonly #fd: number;
   readonly #kernel: AddressNetlink;
   readonly #part = Buffer.alloc(partBytes);
-  readonly #listeners = new Set<(hint: Hint | null) => void>();
+  /** The value is true if the listener also wants the changes that this table has made. */
+  readonly #listeners = new Map<(hint: Hint | null) => void, boolean>();
   /** By the index of the link. */
   #rows = new Map<number, Row>();
   /** By the text of the address, and then by `identityOf`: several links may have it. */
@@ -103,10 +104,14 @@ class Table implements AddressTable {
     return this.#kernel.delete(index, held);
   }
 
-  listen(tell: (hint: Hint | null) => void): (() => void) | null {
+  moveToEnd(index: number, place: KnownPlacement): string | null {
+    return this.#kernel.moveToEnd(index, place);
+  }
+
+  listen(tell: (hint: Hint | null) => void, {withOwn} = {withOwn: false}): (() => void) | null {
     if (this.#unwatch === null) this.#watch();
     if (this.#unwatch === null) return null;
-    this.#listeners.add(tell);
+    this.#listeners.set(tell, withOwn);
     return () => void this.#listeners.delete(tell);
   }
 
@@ -162,17 +167,21 @@ class Table implements AddressTable {
 
   #lose(): void {
     this.#listedMs = -Infinity;
-    for (const tell of this.#listeners) tell(null);
+    for (const tell of this.#listeners.keys()) tell(null);
   }
 
   /** Tells the same words as `hintOfIp` has. */
   #take(message: Buffer): void {
     const type = message.readUInt16LE(4);
     const body = message.subarray(sizes.header);
+    const isOfLink = type === types.link || type === types.deleteLink;
+    const isOwn = !isOfLink && this.#kernel.hasCaused(message);
     const tell = (...said: readonly string[]): void => {
-      for (const one of this.#listeners) one({source: 'ip', words: said});
+      for (const [one, withOwn] of this.#listeners) {
+        if (withOwn || !isOwn) one({source: 'ip', words: said});
+      }
     };
-    if (type === types.link || type === types.deleteLink) {
+    if (isOfLink) {
       this.#listedMs = -Infinity;
       const [link, index] = [linkIn(body), masterIn(body)];
       const state = type === types.link && link?.hasCarrier === true ? 'UP' : 'DOWN';
@@ -180,7 +189,6 @@ class Table implements AddressTable {
       if (link !== null) tell('LINK', link.name, state, ...(master === null ? [] : [master]));
     } else if (type === types.address || type === types.deleteAddress) {
       const held = this.#note(body, {isThere: type === types.address});
-      if (this.#kernel.hasCaused(message)) return;
       const index = body.readUInt32LE(4);
       const known = this.#listedMs === -Infinity ? undefined : this.#rows.get(index);
       const name = known?.link.name ?? this.#calls.nameOf(index);

@@ -65,11 +65,16 @@ export interface AddressTable {
   /** These do what `addCommand` and `deleteCommand` do. They return null, or why they failed. */
   add(index: number, place: KnownPlacement): string | null;
   delete(index: number, held: InterfaceAddress): string | null;
+  /** Makes an IPv4 address the newest of its interface. Returns null, or why that has failed. */
+  moveToEnd(index: number, place: KnownPlacement): string | null;
   /**
-   * Tells each change, except the own ones of IPv4, and null for lost ones. Returns how to end
-   * that, or null if it can not.
+   * Reports each change, and null for lost ones. The changes of IPv4 addresses that this table has
+   * made are reported only with `withOwn`. Returns how to end that, or null if it can not listen.
    */
-  listen(tell: (hint: Hint | null) => void): (() => void) | null;
+  listen(
+    tell: (hint: Hint | null) => void,
+    options?: {readonly withOwn: boolean},
+  ): (() => void) | null;
 }
 
 /** Each returns null without koffi, or a message if the system refuses the socket. */

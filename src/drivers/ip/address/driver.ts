@@ -21,6 +21,7 @@ import {insideCode} from '../lazy.ts';
 import {AddressMonitor} from './monitor.ts';
 import {probeAddress} from './probe.ts';
 import {firstIp, Searches} from './searches.ts';
+import {SourceOrder} from './source-order.ts';
 import {
   concernsAddress,
   findAddress,
@@ -83,10 +84,13 @@ class IpDriver {
   readonly #ofServices = new Set<string>();
   /** The prefix with which each address was added, by `ipname`. */
   readonly #prefixes = new Map<string, number>();
+  /** Only the daemon has one. */
+  readonly #order: SourceOrder | undefined;
 
   constructor(host: DriverHost) {
     this.#host = host;
     this.#announcer = host.announcer ?? new Announcer();
+    this.#order = host.announcer && new SourceOrder(host.announcer, this.#ofServices);
     const state = host.environment?.['HA_STATE'];
     this.#names = new Names(state === undefined ? {} : {file: `${state}/addresses`});
     const {signal} = new AbortController();
@@ -109,7 +113,10 @@ class IpDriver {
       return insideCode.get().probeInside({host: this.#host, resource, context}, address);
     if (typeof address === 'string') return answer('unknown', address);
     if (this.#ofServices.size < ofServicesMax) this.#ofServices.add(address.text);
-    return probeAddress(resource, address);
+    const seen = await probeAddress(resource, address);
+    const owner = {service: context.service.name, device: resource.device, label: resource.label};
+    if (address.family === 4) this.#order?.probed(address.text, seen.state === 'up' ? owner : null);
+    return seen;
   }
 
   async foresee(
