@@ -11,6 +11,12 @@ function listed(): ReturnType<typeof networkInterfaces> {
   }
 }
 
+/** All addresses of the working interfaces, except for those of the loopback interface. */
+export function localAddresses(): readonly string[] {
+  const all = Object.values(listed()).flatMap((infos) => infos ?? []);
+  return all.filter(({internal}) => !internal).map(({address}) => address);
+}
+
 /**
  * One address for each interface that works: IPv4 if it has one, else IPv6, and a link-local one
  * only if it has no other.

@@ -5,7 +5,7 @@
 
 import type {InitialChoice} from '../../config/edit/initial.ts';
 import {bucketUrlFault} from '../../config/cluster/bucket.ts';
-import {parseAddress} from '../../base/common/ip-address.ts';
+import {parseAddress, sameAddress} from '../../base/common/ip-address.ts';
 import {isName} from '../../base/common/ids.ts';
 import {nodesMax} from '../../base/common/limits.ts';
 import {printable} from '../../operator/status/text.ts';
@@ -17,6 +17,8 @@ import type {Sight} from './sight.ts';
 export interface Circumstances {
   readonly flags: Flags;
   readonly ownName: string;
+  /** The IP addresses of this machine. If absent, `--addresses` is not compared with them. */
+  readonly localAddresses?: readonly string[];
   /** The configuration directory. */
   readonly conf?: string;
   readonly openha: {readonly nodes: readonly string[] | null; readonly monitor: boolean};
@@ -54,9 +56,10 @@ export async function chooseByOptions(given: Circumstances): Promise<InitialChoi
 }
 
 function cloudChoice(
-  {flags, conf, openha}: Circumstances,
+  given: Circumstances,
   nodes: readonly string[],
 ): Pick<InitialChoice, 'addresses' | 'bucket'> | string {
+  const {flags, conf, openha} = given;
   const addresses = wordsOf(flags['addresses']);
   const url = typeof flags['bucket'] === 'string' ? flags['bucket'] : null;
   if (addresses !== null && (flags['iface'] !== undefined || openha.monitor))
@@ -68,6 +71,8 @@ function cloudChoice(
     (addresses.length !== nodes.length || new Set(addresses).size < nodes.length)
   )
     return `--addresses must list one address for each of ${nodes.join(', ')}`;
+  const swapped = addresses === null ? null : faultOfOrder(given, nodes, addresses);
+  if (swapped !== null) return swapped;
   if (url !== null && flags['disk'] !== undefined) return 'choose either --disk or --bucket';
   const fault = url === null ? null : bucketUrlFault(url);
   if (fault !== null) return `the URL of --bucket ${fault}, as in https://STORE/BUCKET/FOLDER`;
@@ -75,6 +80,27 @@ function cloudChoice(
     ...(addresses && {addresses}),
     ...(url !== null && {bucket: {url, file: `${conf}/bucket.key`}}),
   };
+}
+
+/**
+ * Finds an address of this machine that `--addresses` gives to another node. Nodes that share one
+ * machine are no mistake, because this node's own address is then local too.
+ */
+function faultOfOrder(
+  {ownName, localAddresses = []}: Circumstances,
+  nodes: readonly string[],
+  addresses: readonly string[],
+): string | null {
+  const local = localAddresses.flatMap((text) => parseAddress(text) ?? []);
+  const isLocal = addresses.map((text) =>
+    local.some((one) => sameAddress(one, parseAddress(text)!)),
+  );
+  const [own, found] = [nodes.indexOf(ownName), isLocal.indexOf(true)];
+  if (own < 0 || found < 0 || isLocal[own] === true) return null;
+  return (
+    `--addresses gives ${addresses[found]} to ${nodes[found]}, but that address belongs to this ` +
+    `machine, ${ownName}. List the addresses in the order of the nodes: ${nodes.join(', ')}`
+  );
 }
 
 /**

@@ -9,6 +9,7 @@ import {mkdir, readFile} from 'node:fs/promises';
 import {hostname} from 'node:os';
 import {resolve} from 'node:path';
 import {messageOf} from '../../base/common/result.ts';
+import {localAddresses} from '../../base/host/own-addresses.ts';
 import {silent} from '../../config/findings/findings.ts';
 import {initialClusterConf, initialDead, type InitialChoice} from '../../config/edit/initial.ts';
 import {regionIn} from '../../config/cluster/bucket.ts';
@@ -71,7 +72,8 @@ async function choose(invocation: Invocation): Promise<InitialChoice | string | 
     nodes: await openhaNodes(paths.conf),
     monitor: existsSync(`${paths.conf}/monitor`),
   };
-  const given = {flags, openha, conf: resolve(paths.conf), ownName: paths.nodeName ?? hostname()};
+  const machine = {ownName: paths.nodeName ?? hostname(), localAddresses: localAddresses()};
+  const given = {flags, openha, conf: resolve(paths.conf), ...machine};
   const wrong = await chooseByOptions(given);
   if (typeof wrong === 'string' || !world.canAsk || flags['yes'] === true) return wrong;
   if (existsSync(`${paths.conf}/cluster.conf`)) return wrong;

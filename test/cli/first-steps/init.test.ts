@@ -3,7 +3,7 @@
 import {copyFileSync, mkdirSync, readFileSync, symlinkSync, writeFileSync} from 'node:fs';
 import {join} from 'node:path';
 import {describe, expect, it} from 'vitest';
-import {askForRest} from '../../../src/cli/first-steps/choose.ts';
+import {askForRest, chooseByOptions} from '../../../src/cli/first-steps/choose.ts';
 import {emptyDisks, whyNotEmpty} from '../../../src/cli/first-steps/empty-disk.ts';
 import {knownNeighbours, type Sight} from '../../../src/cli/first-steps/sight.ts';
 import type {World} from '../../../src/cli/terminal/process-context.ts';
@@ -156,4 +156,32 @@ it('a neighbour is a name of /etc/hosts whose machine has answered', () => {
   ].join('\n');
   const hosts = '127.0.0.1 localhost\n192.0.2.2\tnode2 node2.example # mine\n192.0.2.3 node3\n';
   expect(knownNeighbours(hosts, arp)).toEqual(['node2']);
+});
+
+describe('--addresses is compared with the addresses of this machine', () => {
+  const choose = (addresses: string, localAddresses: readonly string[], ownName = 'a') =>
+    chooseByOptions({
+      flags: {nodes: 'a,b', addresses},
+      openha: {nodes: null, monitor: false},
+      ownName,
+      localAddresses,
+    });
+
+  it.each([
+    ['192.0.2.2,192.0.2.1', '192.0.2.1'],
+    ['fd00::2,fd00:0::1', 'fd00::1'],
+  ])('%s is refused on the machine %s', async (addresses, own) => {
+    expect(await choose(addresses, ['198.51.100.1', own])).toEqual(
+      naming('--addresses', addresses.split(',')[1]!),
+    );
+  });
+
+  it.each([
+    ['the right order', ['192.0.2.1'], 'a'],
+    ['a machine whose address is not up yet', [], 'a'],
+    ['two nodes on one machine', ['192.0.2.2', '192.0.2.1'], 'b'],
+    ['a machine that is not a node', ['192.0.2.2'], 'c'],
+  ])('%s is accepted', async (_, local, ownName) => {
+    expect(await choose('192.0.2.1,192.0.2.2', local, ownName)).toMatchObject({nodes: ['a', 'b']});
+  });
 });
