@@ -10,6 +10,7 @@ import {pairTest, type Pair, type PairOptions} from '../cluster/kit/pair.ts';
 import {cloudAddress, cloudToken, origin, withCloud} from '../emulators/cloud/cloud.ts';
 import type {Cloud} from '../emulators/cloud/cloud.ts';
 import {floatingName} from '../emulators/cloud/hetzner.ts';
+import {naming} from '../naming.ts';
 
 const resources = [
   '[ip#1]',
@@ -195,6 +196,31 @@ cloudTest(
       .map((one) => readFileSync(join(one.parentPath, one.name), 'latin1'));
     expect(texts.filter((one) => one.includes('unauthorized'))).not.toEqual([]);
     expect(texts.filter((one) => one.includes(cloudToken))).toEqual([]);
+  },
+);
+
+cloudTest(
+  'a command fails if the provider refuses the claim, and waits for a slow one',
+  {
+    intervalMs: seldom,
+    by: [
+      unasked[0]!.replace('hcloud', '[ ! -e /tmp/slow ] || sleep 4; hcloud'),
+      unasked[1]!,
+    ],
+  },
+  async (pair, cloud) => {
+    cloud.setMode('refuse', 'node2');
+    const refused = {code: 1, stderr: naming(cloudAddress, 'node2', 'unauthorized')};
+    expect(await pair.ha('node1', 'switch', 'web', '--to', 'node2')).toMatchObject(refused);
+    expect(await pair.ha('node2', 'start', 'web')).toMatchObject(refused);
+    expect([pair.holders(), cloud.holder]).toEqual([['node2'], 'node1']);
+    cloud.setMode('well');
+    await untilServed(pair, cloud, 'node2');
+
+    // The start itself waits for only half of its 6 s.
+    await pair.node('node1').must(['touch', '/tmp/slow']);
+    await pair.must('node2', 'switch', 'web', '--to', 'node1');
+    expect(cloud.holder).toBe('node1');
   },
 );
 

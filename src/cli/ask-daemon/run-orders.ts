@@ -12,6 +12,7 @@ import {stepWords} from '../../base/common/roles.ts';
 import {withoutRepeatedTries} from '../../operator/status/fencing.ts';
 import {printable, printableLines} from '../../operator/status/text.ts';
 import {ask, explainFailure, askPart, viewOf} from './ask.ts';
+import {awaitClaims, type Claimants} from './await-claims.ts';
 import {confirm} from './confirm.ts';
 import type {Invocation} from '../command-line/invocation.ts';
 import {limitOf, patienceOf, type Patience} from './wait-options.ts';
@@ -58,6 +59,8 @@ export interface Step {
   readonly loss?: readonly string[];
   /** Sentences that say what follows if the service can not be stopped. */
   readonly ifStuck?: readonly string[];
+  /** Set if the command succeeds only once a provider has moved the service's addresses. */
+  readonly claimants?: Claimants;
 }
 
 interface StepEnd {
@@ -106,6 +109,7 @@ export async function runSteps(
     ends.push(end);
     if (!json) say(invocation, step, {...end, alone: steps.length === 1});
   };
+  let claimExit: number = exitCodes.done;
   try {
     for (const step of steps) {
       // With `--no-wait`, a step that is still running does not count as failed, so the next step
@@ -113,6 +117,12 @@ export async function runSteps(
       const known = patience.wait ? ends : ends.filter(({exit}) => exit !== exitCodes.running);
       if (isSkipped(step, worstExit(steps, known))) left.push(step);
       else note(step, await runStep(invocation, step, {line, patience, signal: interrupt.signal}));
+    }
+    const claiming = steps.find(({claimants}) => claimants !== undefined);
+    if (claiming !== undefined && patience.wait && worstExit(steps, ends) === exitCodes.done) {
+      const end = await claimEnd(invocation, claiming, {line, patience, signal: interrupt.signal});
+      if (end !== null) note({...claiming, title: end.title}, end);
+      claimExit = end?.exit ?? claimExit;
     }
   } finally {
     line.close();
@@ -122,7 +132,7 @@ export async function runSteps(
   // sent. Report them as skipped.
   const isCut = left.length > 0 && worstExit(steps, ends) === exitCodes.running;
   for (const step of isCut ? left : []) note(step, notOrdered(step));
-  const exit = isCut ? exitCodes.failed : worstExit(steps, ends);
+  const exit = isCut ? exitCodes.failed : worstExit(steps, ends) || claimExit;
   const afterword = exit === exitCodes.done ? after() : '';
   if (json) printJson(invocation.world, {exit, ...lossOf(steps), steps: ends});
   else if (afterword !== '') invocation.world.stdout.write(`${afterword}\n`);
@@ -149,6 +159,19 @@ interface StepContext {
   readonly line: WaitLine;
   readonly patience: Patience;
   readonly signal: AbortSignal;
+}
+
+/** Waits for the provider. Returns null if it has moved the service's addresses. */
+async function claimEnd(
+  invocation: Invocation,
+  {claimants}: Step,
+  {line, patience, signal}: StepContext,
+): Promise<StepEnd | null> {
+  const title = `claim the addresses of ${claimants!.service}`;
+  line.begin(title, () => Promise.resolve(null));
+  const verdict = await awaitClaims(invocation, claimants!, limitOf(patience, signal));
+  line.end();
+  return verdict && {title, ...verdict, data: null};
 }
 
 async function runStep(

@@ -8,6 +8,7 @@ import {isFailed, isFrozenInstance, isPresent, runningNodes} from '../../operato
 import {copyOn, newestNode} from '../../operator/status/copy-states.ts';
 import {fencingSentences} from '../../operator/status/fencing.ts';
 import {askView, nodeFlag} from '../ask-daemon/ask.ts';
+import {claimantsOf} from '../ask-daemon/await-claims.ts';
 import {confirm} from '../ask-daemon/confirm.ts';
 import {changesSite, confirmLoss, copyLoss, type Consent} from '../ask-daemon/confirm-loss.ts';
 import {findService} from '../config/find-service.ts';
@@ -138,6 +139,7 @@ function startSteps(target: Target, node: NodeName, consent: Consent | null): re
       title: `start ${service.name} on ${node}`,
       loss,
       duty: 'needed',
+      ...claimantsOf(view, service),
     },
     ...(service.flex === undefined && orders.some((one) => one.node !== node) ? [everywhere] : []),
   ];
@@ -213,6 +215,7 @@ export async function restart(invocation: Invocation): Promise<number> {
       command: {verb: 'restart', service: service.name},
       title: `restart ${service.name} on ${isAll ? 'its standbys, then on ' : ''}${node}`,
       duty: 'needed',
+      ...claimantsOf(view, service),
     },
   ]);
 }
@@ -271,6 +274,7 @@ export async function switchOver(invocation: Invocation): Promise<number> {
       title: `switch ${service.name} from ${node}${toNode === null ? '' : ` to ${toNode}`}`,
       duty: 'needed',
       ifStuck: fencingSentences(view, service, node),
+      ...claimantsOf(view, service),
     },
   ]);
 }
@@ -293,6 +297,7 @@ export async function takeover(invocation: Invocation): Promise<number> {
       command: {verb: 'takeover', service: service.name},
       title: `take over ${service.name} on ${node}`,
       duty: 'needed',
+      ...claimantsOf(view, service),
     },
   ]);
 }

@@ -3,6 +3,7 @@
  * that starts, stops and probes them. The engine gets the progress and the result of each plan.
  */
 
+import type {ClaimState} from '../../base/common/claim-state.ts';
 import type {PeerClient} from '../../operator/control/io/peer-client.ts';
 import type {ClusterConfig, ServiceConfig} from '../../config/types.ts';
 import {searchTimes} from '../../config/times/address-search.ts';
@@ -29,7 +30,7 @@ import {Announcements} from './announcements.ts';
 import {knownServices, type KnownServices} from './known-services.ts';
 import {leftoversOf, type Leftovers} from './leftovers.ts';
 import {serviceCommands} from './service-commands.ts';
-import {resourceLabels, type ResourceLabels} from './resource-labels.ts';
+import {resourceLabels, withClaimStates, type ResourceLabels} from './resource-labels.ts';
 import {peersForDrivers} from '../peers/for-drivers.ts';
 
 export interface LocalServicesPorts {
@@ -81,7 +82,9 @@ export function createLocalServices(ports: LocalServicesPorts): LocalServices {
   let labels: ResourceLabels | null = null;
   const environment = {HA_CONF: options.conf, HA_STATE: options.state, HA_RUN: options.run};
   const announcements = new Announcements(ports);
+  const claims = new Map<string, () => ClaimState>();
   const registry = createRegistry({
+    claims,
     announcer: announcements.announcer,
     node,
     environment,
@@ -125,7 +128,8 @@ export function createLocalServices(ports: LocalServicesPorts): LocalServices {
     labels() {
       labels ??= labelsOf(registry, config().services);
       const older = [...known.values()].filter(({resources}) => resources.some((one) => one.older));
-      return older.length === 0 ? labels : {...labels, ...labelsOf(registry, older)};
+      const all = older.length === 0 ? labels : {...labels, ...labelsOf(registry, older)};
+      return withClaimStates(all, claims);
     },
     adopt: (effect) => apart('adopting processes', () => passOn(effect, {registry, known})),
     expectStart: (effect) => expect(registry, known.get(effect.service), effect),

@@ -1,5 +1,6 @@
 /** Builds the labels with which the status shows each configured resource. */
 
+import type {ClaimState} from '../../base/common/claim-state.ts';
 import type {ResourceConfig, ServiceConfig} from '../../config/types.ts';
 import type {ResourceLabel} from '../../operator/control/daemon-view.ts';
 import {clientAddress} from '../../drivers/traits.ts';
@@ -29,7 +30,21 @@ export function resourceLabels(
   return labels;
 }
 
-function addressOf(resource: ResourceConfig): Pick<ResourceLabel, 'address'> {
+function addressOf(resource: ResourceConfig): Pick<ResourceLabel, 'address' | 'claim'> {
   const address = resource.disabled ? null : clientAddress(resource);
-  return address === null ? {} : {address};
+  if (address === null) return {};
+  return 'claim' in resource ? {address, claim: {state: 'none'}} : {address};
+}
+
+/** Adds the current state of each claim. `claims` has those of the addresses that are up here. */
+export function withClaimStates(
+  labels: ResourceLabels,
+  claims: ReadonlyMap<string, () => ClaimState>,
+): ResourceLabels {
+  if (claims.size === 0) return labels;
+  const current = (one: ResourceLabel): ResourceLabel => {
+    const claim = one.claim && claims.get(one.address ?? '')?.();
+    return claim === undefined ? one : {...one, claim};
+  };
+  return Object.fromEntries(Object.entries(labels).map(([name, all]) => [name, all.map(current)]));
 }

@@ -4,6 +4,7 @@
  * OpenSVC.
  */
 
+import type {ClaimState} from '../../base/common/claim-state.ts';
 import {shellWord} from '../../base/common/shell-word.ts';
 import type {ArrayConfig, RsyncResource} from '../types.ts';
 import type {SearchTimes} from '../../config/times/address-search.ts';
@@ -89,6 +90,8 @@ export interface DriverHost {
   readonly hardwareOn?: (node: NodeName) => Promise<readonly string[] | null>;
   /** Has a resource checked now, because its driver has learned something. */
   readonly recheck?: (service: ServiceName, rid: ResourceId) => void;
+  /** The driver of addresses keeps the state of each claim from a provider here, by `ipname`. */
+  readonly claims?: Map<string, () => ClaimState>;
   /** Called when the text that describes a resource has changed. */
   readonly relabelled?: () => void;
   /** Records each action while it runs. If absent, actions are not recorded. */

@@ -3,6 +3,7 @@
  * of the daemon. A field is optional if older daemons do not send it.
  */
 
+import type {ClaimState} from '../../base/common/claim-state.ts';
 import type {EngineView} from '../../state/view.ts';
 import type {CopyView} from '../../base/common/copy-view.ts';
 import type {PatchView} from '../../base/common/patch.ts';
@@ -56,6 +57,8 @@ export interface ResourceLabel {
   readonly label: string;
   /** The address or host name at which clients reach the service through this resource. */
   readonly address?: string;
+  /** Set for an address that is claimed from a provider. */
+  readonly claim?: ClaimState;
   readonly optional: boolean;
   readonly disabled: boolean;
   /**

@@ -54,6 +54,28 @@ test.each([500, 10_000, 600_000])('a claim of a loser that is %i ms late is undo
   expect(world.told).toEqual([expect.stringContaining('loser'), null]);
 });
 
+test.each([
+  ['well', 'confirmed'],
+  ['read-only', 'failed'],
+  ['silent', 'pending'],
+  ['deaf', 'failed'],
+] as const)('the claim from an API that is %s is %s', async (mode, state) => {
+  const {world, pointer} = provider();
+  world.mode = mode;
+  void pointer.take();
+  expect(pointer.state).toEqual({state: 'pending'});
+  await pass(1_500);
+  expect(pointer.state.state).toBe(state);
+});
+
+test('a confirmed claim stays confirmed while the API fails', async () => {
+  const {world, pointer} = provider();
+  await pointer.take();
+  world.mode = 'failing';
+  await pass(1_500);
+  expect([pointer.fault, pointer.state]).toEqual([expect.any(String), {state: 'confirmed'}]);
+});
+
 test('after a claim that is refused, the fault says where the clients go', async () => {
   const {world, pointer} = provider();
   world.mode = 'read-only';

@@ -1,7 +1,8 @@
 /**
  * Adds the claim from a provider to the driver of addresses. What the provider says never changes
  * the state of an address, so no failure of its API fails a start or stops a service. It only
- * makes the address impaired, or a node not ready.
+ * makes the address impaired, or a node not ready. A command such as `ha switch` reads the state of
+ * the claim afterwards, and fails if the claim has.
  */
 
 import {actOf, allOf, Deadline, notReady, quotedOutput, ready as isReady} from '../../../kit.ts';
@@ -169,11 +170,13 @@ class Claims {
     });
     const kept: Kept = {pointer, resource, context, isStopping: false};
     this.#kept.set(resource.name, kept);
+    this.#host.claims?.set(resource.name, () => pointer.state);
     return kept;
   }
 
   #forget(resource: IpResource): void {
     this.#kept.get(resource.name)?.pointer.leave();
     this.#kept.delete(resource.name);
+    this.#host.claims?.delete(resource.name);
   }
 }

@@ -5,6 +5,7 @@
  */
 
 import {backoff} from '../../../../base/common/backoff.ts';
+import type {ClaimState} from '../../../../base/common/claim-state.ts';
 import {apart, settled} from '../../../../base/host/faults.ts';
 import type {Reply} from './commands.ts';
 
@@ -66,6 +67,14 @@ export class Pointer {
    */
   get isElsewhere(): boolean {
     return this.#stranger !== null;
+  }
+
+  /** A failure of `holder` counts only while nothing else has confirmed the route. */
+  get state(): ClaimState {
+    const isDoubted = this.#doubtedMs !== null;
+    const failure = this.#faults.claim ?? (isDoubted ? this.#faults.holder : null);
+    if (failure !== null || this.isElsewhere) return {state: 'failed', detail: this.fault ?? ''};
+    return {state: isDoubted ? 'pending' : 'confirmed'};
   }
 
   /** For a start, whose permit is the right to claim. Resolves when the first claim has ended. */
