@@ -1,6 +1,7 @@
 /**
  * The shipped commands with each provider's real client, against a mock. The nodes have no route
- * out and an empty home. Each client has its endpoint set, and looks for no metadata service.
+ * out and an empty home. Every endpoint of a client, including that of its metadata service, is the
+ * mock. Each test asserts that the client has tried to reach nothing else.
  */
 
 import {expect} from 'vitest';
@@ -36,6 +37,33 @@ const wrapped = (name: string, line: string) => (node: ClusterNode) =>
     input: `#!/bin/sh\n${line} "$@"\n`,
   });
 
+/** Starts a name server that records the queries and answers none. Returns what it has recorded. */
+async function recordLookups(node: ClusterNode): Promise<() => Promise<string>> {
+  const settings = String.raw`nameserver 127.0.0.1\noptions timeout:1 attempts:1\n`;
+  await node.must(['sh', '-c', `printf '${settings}' >/etc/resolv.conf`]);
+  const file = '/tmp/lookups';
+  await node.start(
+    ['socat', '-u', 'UDP-RECV:53,bind=127.0.0.1', `OPEN:${file},creat,append`],
+    'dns',
+  );
+  const recorded = () => node.must(['cat', '-v', file]);
+  await waitFor('the name server records a query', async () => {
+    await node.exec(['getent', 'ahostsv4', 'canary.invalid']);
+    return (await recorded()).includes('canary');
+  });
+  await node.must(['truncate', '-s', '0', file]);
+  return recorded;
+}
+
+/** Counts the attempts to reach an IPv4 address outside of the node's own networks. */
+async function unroutedCount(node: ClusterNode): Promise<number> {
+  const lines = (await node.must(['grep', '^Ip:', '/proc/net/snmp'])).split('\n');
+  const [names = [], values = []] = lines.map((line) => line.split(' '));
+  return Number(values[names.indexOf('OutNoRoutes')]);
+}
+
+const mockHost = new URL(origin).host;
+
 const ofAws = {
   dialect: aws,
   machine: (number: number) => `eni-${number}`,
@@ -44,6 +72,7 @@ const ofAws = {
     AWS_SECRET_ACCESS_KEY: 'none',
     AWS_DEFAULT_REGION: 'eu-west-1',
     AWS_EC2_METADATA_DISABLED: 'true',
+    AWS_EC2_METADATA_SERVICE_ENDPOINT: origin,
     AWS_MAX_ATTEMPTS: '1',
   },
   // Debian's version has no variable for the endpoint.
@@ -58,8 +87,14 @@ async function logInToAzure(node: ClusterNode, env: Variables): Promise<void> {
   );
   const tls = `cert=${home}/cert,key=${home}/key,verify=0`;
   const listen = `OPENSSL-LISTEN:${azurePort},bind=127.0.0.1,fork,${tls}`;
-  await node.start(['socat', listen, `TCP:${new URL(origin).host}`], 'tls');
+  await node.start(['socat', listen, `TCP:${mockHost}`], 'tls');
   await waitFor('TLS listens', async () => (await run('ss -Hltn')).includes(`:${azurePort} `));
+  // Without this file, az asks GitHub for its newest version.
+  const query = 'import importlib.metadata as m; print(m.version("azure-cli-core"))';
+  const local = (await node.must(['/usr/bin/python3', '-c', query])).trim();
+  await node.must(['sh', '-c', `mkdir ${home}/azure && cat >${home}/azure/versionCheck.json`], {
+    input: JSON.stringify({versions: {core: {local}}}),
+  });
   await run(`az cloud register --name mock --endpoint-resource-manager ${azureOrigin}`);
   await run('az cloud set --name mock');
   const tenant = '00000000-0000-0000-0000-000000000001';
@@ -99,6 +134,10 @@ const clients: readonly Client[] = [
       CLOUDSDK_CORE_DISABLE_USAGE_REPORTING: 'true',
       CLOUDSDK_CORE_PROJECT: 'p',
       CLOUDSDK_PYTHON: `${gcloud}/python`,
+      // Some of gcloud's libraries ignore CHECK_GCE_METADATA.
+      GCE_METADATA_HOST: mockHost,
+      GCE_METADATA_IP: mockHost,
+      GCE_METADATA_ROOT: mockHost,
     },
     prepare: wrapped('gcloud', `exec ${gcloud}/gcloud`),
   },
@@ -124,6 +163,9 @@ for (const {provider, dialect, machine, variables, prepare} of clients) {
       const [name, ...words] = provider.split(' ');
       const own = {...variables, HOME: home, PATH: `${home}:/usr/sbin:/usr/bin:/sbin:/bin`};
       await node.must(['sh', '-c', `mkdir ${home} && [ -z "$(ip route show default)" ]`]);
+      const lookups = await recordLookups(node);
+      const unrouted = await unroutedCount(node);
+      expect(unrouted).not.toBeNaN();
       await prepare?.(node, own);
       const call = (action: string, number: number) =>
         node.exec([`${projectRoot}/conf/providers/${name}`, action, ...words], {
@@ -151,6 +193,10 @@ for (const {provider, dialect, machine, variables, prepare} of clients) {
       expect(code).not.toBe(0);
       expect(adviceFor({kind: 'exited', code, stdout, stderr}), stderr).toMatch(/credentials/);
       expect(stdout + stderr).not.toContain(cloudToken);
+
+      expect(await lookups()).toBe('');
+      expect(await unroutedCount(node)).toBe(unrouted);
+      expect(await node.must(['find', home, '-path', '*gcloud*', '-name', '*.log'])).toBe('');
     }),
   );
 }
