@@ -11,6 +11,7 @@ import {withTriedLimits} from './check/limit-advice.ts';
 import {checkMedia} from './check/media.ts';
 import {checkNames} from './check/names.ts';
 import {checkPostStarts} from './check/post-start.ts';
+import {checkProviderLimits} from './check/provider-limits.ts';
 import {checkSafety} from './check/safety.ts';
 import {decidingFiles, serviceTriggers} from './check/deciding-files.ts';
 import {deepFreeze} from './deep-freeze.ts';
@@ -51,6 +52,7 @@ export function parseConfig(files: ConfigFiles): ConfigOutcome {
   checkMedia(draft, report);
   checkNames(draft, report);
   checkPostStarts(draft.config.services, report);
+  checkProviderLimits(draft.config.services, report);
   arraySection.checkNames(draft.config, report);
   const services = new Set<string>(draft.config.services.map(({name}) => name));
   checkAlerts(draft.config.alerts ?? [], services, report);

@@ -108,6 +108,13 @@ export const agentRows = [
     at,
   },
   {
+    code: 'HA_CONF_PROVIDER_LIMIT',
+    texts: service(
+      '[ip#1]\nipname = 192.0.2.1\nipdev = eth0\nprovider = hetzner a\nholder_interval = 1s\n',
+    ),
+    at,
+  },
+  {
     code: 'HA_CONF_NOT_REPEATED',
     texts: service(
       'class = address\npost_start = /bin/true\n[ip#1]\nipname = 192.0.2.1\nipdev = eth0\n',

@@ -75,3 +75,16 @@ subprocess.run(["crm_attribute", "-G"])
 crm_master=1; echo $crm_master $OCF_RESKEY_crm_ticket my_crm_mon crm_mon.xml`;
   expect(pacemakerCallsIn(agent)).toEqual(['attrd_updater', 'crm_attribute']);
 });
+
+test.each([
+  [15, '', false],
+  [16, '', true],
+  [4, 'ready_interval = 6s', true],
+])("%i floating IPs with %j endanger Hetzner's rate limit: %s", (count, defaults, isWarned) => {
+  const more = Array.from(
+    {length: count - 1},
+    (_, at) => `[ip#${at + 2}]\nipname = 192.0.2.${at + 2}\nipdev = eth0\nprovider = hetzner b\n`,
+  );
+  const all = found(`provider = hetzner a\n${more.join('')}`, defaults);
+  expect(all.some((one) => one.endsWith('HA_CONF_PROVIDER_LIMIT'))).toBe(isWarned);
+});

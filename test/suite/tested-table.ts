@@ -69,9 +69,7 @@ const rows: readonly Row[] = [
   },
   {
     platform: 'AWS, Azure, Google, Hetzner, OpenStack',
-    tests:
-      "No real cloud was used. The providers' own clients run against our mocks, and for Azure " +
-      'only the login is tested.',
+    tests: "No real cloud was used. The providers' own clients run against our mocks.",
     slices: /^providers\//,
   },
   {

@@ -49,7 +49,9 @@ async function search(name: string): Promise<ProgramCheck> {
     const path = `${folder}/${name}`;
     if (await isExecutable(path)) return inspect(path);
   }
-  return {...refuse(`${name}: no such program in ${fixedPath}`), missing: true};
+  const snap = `/snap/bin/${name}`;
+  const link = (await isExecutable(snap)) ? `. To use the snap: ln -s ${snap} /usr/local/bin/` : '';
+  return {...refuse(`${name}: no such program in ${fixedPath}${link}`), missing: true};
 }
 
 async function isExecutable(path: string): Promise<boolean> {

@@ -35,6 +35,7 @@ import {findingLines} from '../config/config-lines.ts';
 import type {Invocation} from '../command-line/invocation.ts';
 import {daemonView, guardFacts, measuredStops} from '../config/guard-facts.ts';
 import {loadConfiguration} from '../config/load-config.ts';
+import {foreignAddressFindings} from '../config/foreign-addresses.ts';
 import {nativeFindings} from '../config/native-findings.ts';
 import {parentsNotes} from '../config/parents-notes.ts';
 import {poolFaultLines, poolFaults} from '../config/pool-faults.ts';
@@ -61,7 +62,8 @@ export async function check(invocation: Invocation): Promise<number> {
   const ofParents = config === null ? [] : await parentsNotes(config, paths.state);
   const advisers = [hungFindings, noMediumNotes, strictModeNotes];
   const advice = config === null ? [] : advisers.flatMap((findingsOf) => findingsOf(config));
-  const ofHost = [...ofGuard, ...ofParents, ...(await ofPoolers(config, node))];
+  const ofCloud = config === null ? [] : await foreignAddressFindings(config, {node, view});
+  const ofHost = [...ofGuard, ...ofParents, ...ofCloud, ...(await ofPoolers(config, node))];
   const ofLibrary = nativeFindings((await world.missingCalls?.()) ?? []);
   const findings = [...loaded.findings.map(withImport), ...ofHost, ...ofLibrary, ...advice];
   const all = flags['all'] === true;

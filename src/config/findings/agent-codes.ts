@@ -87,6 +87,18 @@ export const agentCodes = {
       'With systemd-networkd, set KeepConfiguration=static. NetworkManager has no such ' +
       'setting.',
   },
+  HA_CONF_ADDRESS_FOREIGN: {
+    severity: 'warning',
+    sentence: 'Another program, such as cloud-init, adds a service address to this host.',
+    remedy:
+      'Unless the daemon was stopped with --keep, remove the address, and keep cloud-init or ' +
+      "the provider's network agent from adding it again.",
+  },
+  HA_CONF_PROVIDER_LIMIT: {
+    severity: 'warning',
+    sentence: "The regular checks of the addresses use up most of the provider's rate limit.",
+    remedy: 'Increase holder_interval in each [ip#N], and ready_interval in [DEFAULT].',
+  },
   HA_CONF_NOT_REPEATED: {
     severity: 'note',
     sentence:

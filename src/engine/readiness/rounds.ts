@@ -26,14 +26,9 @@ import {isFlapping, withCheckResult, type Question} from '../../state/readiness.
 import type {ServiceRuntime} from '../../state/service.ts';
 import type {Engine} from '../../state/state.ts';
 import {isVacant} from '../../base/common/roles.ts';
+import {readyIntervalMs} from '../../config/times/ready-interval.ts';
 import {setFailureMark} from '../service/failed-start.ts';
 
-/**
- * Unless `ready_interval` is set, rounds run at this multiple of the monitor interval, which is as
- * often as a stopped service is probed.
- */
-const monitorIntervalsPerRound = 6;
-const unmonitoredIntervalMs = 60_000;
 /** The pause between rounds during a switchover, and the first pause after a failed round. */
 const shortPauseMs = 2_000;
 /** The pause after a round that has passed although one of its checks still counts as flapping. */
@@ -41,7 +36,7 @@ const settlingPauseMs = 5_000;
 
 /** Returns the regular interval between the service's rounds. */
 function intervalMs({config}: ServiceRuntime): number {
-  return config.readyMs ?? (monitorIntervalsPerRound * config.monitorMs || unmonitoredIntervalMs);
+  return readyIntervalMs(config);
 }
 
 /**

@@ -67,6 +67,7 @@ export const network: Network = {
     neighbours: () => readFile('/proc/net/arp', 'utf8').catch(() => ''),
     boundUdpPorts,
     addressRemover,
+    guestAddresses: async () => (await import('./guest-addresses.ts')).guestAddresses(),
   },
   connections,
   packets: {openArp, openIcmpv6, openIpv4Tap, openSender},

@@ -31,6 +31,7 @@ export interface Network {
     boundUdpPorts(): Promise<readonly number[]>;
     /** Null if no known manager of the network would remove an address from the interface. */
     addressRemover(device: string): Promise<AddressRemover | null>;
+    guestAddresses(): Promise<readonly GuestAddress[]>;
   } | null;
   /** Null if ha can not send and watch the packets of one interface here. */
   readonly packets: Packets | null;
@@ -44,6 +45,14 @@ export interface Network {
   openAddresses(): Promise<KernelAddresses | null>;
   /** The same for each caller. Null if only programs can list addresses. */
   addressTable(): Promise<AddressTable | null>;
+}
+
+/** An address that the agent of a cloud image, such as cloud-init, configures on this host. */
+export interface GuestAddress {
+  readonly address: string;
+  readonly file: string;
+  /** How to keep the agent from doing that. */
+  readonly hint: string;
 }
 
 export interface AddressRemover {
