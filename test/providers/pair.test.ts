@@ -203,10 +203,7 @@ cloudTest(
   'a command fails if the provider refuses the claim, and waits for a slow one',
   {
     intervalMs: seldom,
-    by: [
-      unasked[0]!.replace('hcloud', '[ ! -e /tmp/slow ] || sleep 4; hcloud'),
-      unasked[1]!,
-    ],
+    by: [unasked[0]!.replace('hcloud', '[ ! -e /tmp/slow ] || sleep 4; hcloud'), unasked[1]!],
   },
   async (pair, cloud) => {
     cloud.setMode('refuse', 'node2');

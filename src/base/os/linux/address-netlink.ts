@@ -81,7 +81,10 @@ export class AddressNetlink implements KernelAddresses {
     return this.#change(types.address, flags.onlyNew, newAddressBody(index, place));
   }
 
-  delete(index: number, {address, prefix}: Pick<InterfaceAddress, 'address' | 'prefix'>): string | null {
+  delete(
+    index: number,
+    {address, prefix}: Pick<InterfaceAddress, 'address' | 'prefix'>,
+  ): string | null {
     return this.#change(types.deleteAddress, 0, addressBody(index, address, prefix));
   }
 

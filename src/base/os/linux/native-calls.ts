@@ -16,8 +16,7 @@ export const timerCalls = ['dlsym', 'timer_create', 'timer_settime'];
 /** All other functions, grouped by what is lost without them. A test keeps this list complete. */
 export const nativeUses: readonly Use[] = [
   {
-    names:
-      'socket bind setsockopt sendto recv close if_nametoindex if_indextoname',
+    names: 'socket bind setsockopt sendto recv close if_nametoindex if_indextoname',
     effect: 'service addresses are not announced, and programs are run to change them',
     isHarmless: false,
   },
