@@ -13,6 +13,7 @@ import type {Action} from './actions.ts';
 import {parseCluster, parseService} from './shape-text.ts';
 import type {ClusterShape} from './shape.ts';
 import {Transcript, type Wording} from './transcript.ts';
+import {unknownNames} from './unknown-names.ts';
 import {World} from './world.ts';
 
 type Step =
@@ -22,6 +23,7 @@ type Step =
   | {readonly kind: 'do'; readonly action: Action};
 
 interface Line {
+  readonly lineNumber: number;
   readonly text: string;
   readonly step: Step;
 }
@@ -58,7 +60,7 @@ export function parseScenario(text: string): Result<Scenario, string> {
     else {
       const step = parseStep(line);
       if (step === null) faults.push(`line ${index + 1}: expected an action, found "${line}"`);
-      else lines.push({text: line, step});
+      else lines.push({lineNumber: index + 1, text: line, step});
     }
   });
   if (shape.services.length === 0)
@@ -66,6 +68,14 @@ export function parseScenario(text: string): Result<Scenario, string> {
   return faults.length > 0
     ? err(faults.join('\n'))
     : ok({shape, noise, lines, remarks: [...remarks]});
+}
+
+/** Returns a message for each node, link, disk or service that an action names but is absent. */
+export function unknownNamesIn({shape, lines}: Scenario): readonly string[] {
+  const actions = lines.flatMap(({lineNumber, step}) =>
+    step.kind === 'do' ? {lineNumber, action: step.action} : [],
+  );
+  return unknownNames(shape, actions);
 }
 
 /** In the scenarios of release 0.3, these words give a node an older release. */

@@ -14,7 +14,7 @@ import {Coverage} from '../sim/checks/coverage.ts';
 import type {Violation} from '../sim/checks/index.ts';
 import {reportOf} from '../sim/coverage-report.ts';
 import {optionsOf, runSchedule, shrink} from '../sim/explore.ts';
-import {parseScenario, playScenario} from '../sim/scenario.ts';
+import {parseScenario, playScenario, unknownNamesIn} from '../sim/scenario.ts';
 import {formatSchedule, type Schedule} from '../sim/schedule.ts';
 import {runsOf} from '../sim/runs.ts';
 import {denseDensity} from '../sim/swarm.ts';
@@ -186,6 +186,8 @@ async function playFile({world, command}: Invocation, path: string): Promise<num
   // part of the scenario.
   const scenario = parseScenario(text.split('\n----\n')[0]!);
   if (!scenario.ok) return misuse(world, command, `${path}: ${scenario.error}`);
+  const unknown = unknownNamesIn(scenario.value);
+  if (unknown.length > 0) return misuse(world, command, `${path}: ${unknown.join('\n')}`);
   const played = playScenario(scenario.value);
   world.stdout.write(played);
   return played.includes(' BROKEN ') ? exitCodes.failed : exitCodes.done;
