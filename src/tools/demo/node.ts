@@ -1,5 +1,7 @@
 /** One node of the demo. Runs the node's daemon, and sends requests to it. */
 
+import {readFile} from 'node:fs/promises';
+import {join} from 'node:path';
 import type {DaemonView} from '../../operator/control/daemon-view.ts';
 import {call} from '../../operator/control/io/client.ts';
 import {controlSocketPath} from '../../operator/control/paths.ts';
@@ -33,6 +35,8 @@ export class DemoNode {
   readonly paths: NodePaths;
   /** The guard's process, as the daemon last named it. */
   guardPid: number | null = null;
+  /** The process of the daemon that answered last. The user may have started it by hand. */
+  answeredPid: number | null = null;
   readonly #program: readonly string[];
   #pid: number | null = null;
   #ended: {readonly how: string; readonly atMs: number} | null = null;
@@ -102,6 +106,7 @@ export class DemoNode {
     if (end === null) return null;
     const view = end.data as DaemonView;
     this.guardPid = view.guard?.pid ?? null;
+    this.answeredPid = await readPid(join(this.paths.run, 'daemon.pid'));
     return view;
   }
 
@@ -135,6 +140,13 @@ export class DemoNode {
     const flags = ['--conf', conf, '--state', state, '--run', runDirectory];
     return [...flags, '--nodename', this.name];
   }
+}
+
+/** Returns the process id in the first line of the file, or null if there is none. */
+export async function readPid(path: string): Promise<number | null> {
+  const text = await readFile(path, 'utf8').catch(() => '');
+  const pid = Number(text.split('\n')[0]);
+  return Number.isInteger(pid) && pid > 1 ? pid : null;
 }
 
 /** A negative number is a process group. */

@@ -53,9 +53,10 @@ function perNode(sight: Sight, text: (node: NodeSight) => string): readonly stri
   return demoNodes.map((name) => text(sight.nodes[name]));
 }
 
-function daemonText({daemonPids, view}: NodeSight): string {
+function daemonText({daemonPids, view, hasAnswered}: NodeSight): string {
   if (daemonPids.length === 0) return '- (no process)';
-  return view === null ? `pid ${daemonPids[0]}, starting` : `pid ${daemonPids[0]}`;
+  if (view !== null) return `pid ${daemonPids[0]}`;
+  return `pid ${daemonPids[0]}, ${hasAnswered ? 'not responding' : 'starting'}`;
 }
 
 function peerText(node: NodeSight): string {

@@ -13,6 +13,8 @@ export interface NodeSight {
   readonly name: DemoNodeName;
   /** The process ids of the node's daemon. Empty if it does not run. */
   readonly daemonPids: readonly number[];
+  /** True if the running daemon has answered before. If it is silent now, it is paused or hung. */
+  readonly hasAnswered: boolean;
   readonly webPids: readonly number[];
   /** The status from the node's own daemon, or null if it does not answer. */
   readonly view: DaemonView | null;

@@ -10,7 +10,7 @@ import {system} from '../../base/os/system.ts';
 import type {RecordEntry} from '../../state/effects.ts';
 import {HttpWatch} from './http-watch.ts';
 import {demoNodes, freezeOnStart, type DemoNodeName, type DemoPaths} from './layout.ts';
-import {kill, type DemoNode} from './node.ts';
+import {kill, readPid, type DemoNode} from './node.ts';
 import {instanceOf, type NodeSight, type Sight} from './sight.ts';
 import type {ProcessLine} from '../../base/os/parts/processes.ts';
 
@@ -109,8 +109,11 @@ export class World {
   /** Restarts daemons that ended more than `afterMs` ago, as a service manager does. */
   async revive(afterMs: number): Promise<void> {
     for (const name of demoNodes) {
-      const {ended} = this.#nodes[name];
-      if (ended !== null && performance.now() - ended.atMs > afterMs) await this.startDaemon(name);
+      const node = this.#nodes[name];
+      if (node.ended === null || performance.now() - node.ended.atMs <= afterMs) continue;
+      // The user may have started the daemon by hand in the meantime.
+      await node.view();
+      if ((await answeredDaemon(node)) === null) await this.startDaemon(name);
     }
   }
 
@@ -160,6 +163,8 @@ export class World {
   async #killDaemon(name: DemoNodeName): Promise<void> {
     const node = this.#nodes[name];
     node.kill();
+    const byHand = node.pid === null ? await answeredDaemon(node) : null;
+    if (byHand !== null) kill(byHand);
     for (const {pid} of await processesNaming('ha-guard')) if (pid === node.guardPid) kill(pid);
   }
 
@@ -167,13 +172,16 @@ export class World {
     const node = this.#nodes[name];
     const [view, news] = await Promise.all([node.view(), node.news()]);
     this.#note(name, news);
+    const byHand = node.pid === null ? await answeredDaemon(node) : null;
     return (table) => {
       const {conf, webPid} = node.paths;
       const pidsNaming = (text: string): readonly number[] =>
         table.filter(({commandLine}) => commandLine.includes(text)).map(({pid}) => pid);
+      const daemonPids = byHand === null ? pidsNaming(`daemon --conf ${conf} `) : [byHand];
       const sight: NodeSight = {
         name,
-        daemonPids: pidsNaming(`daemon --conf ${conf} `),
+        daemonPids,
+        hasAnswered: daemonPids.some((pid) => pid === node.answeredPid),
         webPids: pidsNaming(` ${webPid}`),
         view,
         passed: [...this.#passed[name]],
@@ -197,10 +205,17 @@ export class World {
   }
 }
 
-async function readPid(path: string): Promise<number | null> {
-  const text = await readFile(path, 'utf8').catch(() => '');
-  const pid = Number(text.trim());
-  return Number.isInteger(pid) && pid > 1 ? pid : null;
+/**
+ * Returns the node's daemon if it has answered and still runs. A daemon that the user has started
+ * by hand is found only in this way, because its command line need not name the demo's directory.
+ */
+async function answeredDaemon(node: DemoNode): Promise<number | null> {
+  const pid = node.answeredPid;
+  if (pid === null) return null;
+  if ((await processesNaming('daemon')).some((line) => line.pid === pid)) return pid;
+  // Forget a process that has ended, because the system may reuse its id.
+  if (node.answeredPid === pid) node.answeredPid = null;
+  return null;
 }
 
 /**
