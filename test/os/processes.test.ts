@@ -28,6 +28,12 @@ test('without start times, an orphan stays known as long as it is in its session
   expect(selectMarked(parsePs('8 1 8 8 Is db', ''), set, known)).toEqual([]);
 });
 
+test('an environment is parsed once, however many lines of ps have its pid', () => {
+  const [first, second] = parsePs('7 1 7 7 S sh\n7 1 7 7 S sh', '7 A=b');
+  expect(first!.variables).toEqual(['A=b']);
+  expect(second!.variables).toBe(first!.variables);
+});
+
 const before = (platform: string, runAs: Partial<RunAs>) =>
   systemOf(platform).runningAs.wordsBefore({...asDaemon, ...runAs}, async () => ok(['80', '5']));
 

@@ -66,7 +66,10 @@ function variablesIn(words: readonly string[]): readonly string[] {
 }
 
 export function parsePs(facts: string, environments: string): readonly ListedProcess[] {
-  const wordsOf = new Map(rowsOf(environments).map(([pid, ...words]) => [pid, words]));
+  // Split each environment only once, because ps may print several lines with the same pid.
+  const variablesOf = new Map(
+    rowsOf(environments).map(([pid, ...words]) => [pid, variablesIn(words)]),
+  );
   return rowsOf(facts).map(([pid, parent, group, session, state = '', ...name]) => ({
     pid: Number(pid),
     parent: Number(parent),
@@ -78,7 +81,7 @@ export function parsePs(facts: string, environments: string): readonly ListedPro
     flags: 0,
     threads: 1,
     cpuMs: 0,
-    variables: variablesIn(wordsOf.get(pid) ?? []),
+    variables: variablesOf.get(pid) ?? [],
   }));
 }
 
