@@ -226,6 +226,8 @@ export class PeerNews {
     const others = this.#ports.config().nodes.filter((name) => name !== this.#ports.node);
     for (const name of this.#known.keys()) if (!others.includes(name)) this.#known.delete(name);
     await Promise.all(others.map((name) => this.#ask(name, sum)));
+    // The alarms of a node that has stopped answering are missing from the status until it answers.
+    this.#poller.noteResult(others.some((name) => !this.#answering.has(name)));
     this.#ports.changed();
   }
 

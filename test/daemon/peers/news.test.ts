@@ -98,6 +98,14 @@ test('an alarm is told when it comes and goes, unless the states tell it', async
   await eventually(() => expect(two.reported().alarms).toEqual([]));
 });
 
+test('a request that fails is repeated without waiting for the next round', async () => {
+  const other = newsOf(node2, () => exitCodes.unreachable, {alarms: () => [broken]});
+  let requests = 0;
+  const news = newsOf(node1, () => (++requests === 1 ? exitCodes.unreachable : other.own()));
+  news.poll();
+  await eventually(() => expect(news.reported().alarms).toEqual([{...broken, node: node2}]));
+});
+
 test('an order is reported while it is at work', async () => {
   const order = {service: serviceName('web'), verb: 'restart', by: 'root', node: node1, ageMs: 500};
   let work = [order];
