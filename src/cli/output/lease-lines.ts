@@ -11,6 +11,7 @@ import {blank, type Line} from '../../operator/status/lines.ts';
 import {formatWait} from '../../operator/status/model.ts';
 import type {BucketReport} from '../config/bucket-check.ts';
 import {labelled} from './check-lines.ts';
+import {fateOf} from './failure-lines.ts';
 
 export function shortLeaseLines(
   config: ClusterConfig,
@@ -31,7 +32,9 @@ function limitText(config: ClusterConfig, weak: ReadonlySet<NodeName>): string |
 }
 
 function offerText(config: ClusterConfig, weak: ReadonlySet<NodeName>): string | null {
-  const usualMs = ({usualMs: ms}: ServiceGrade): number => ms ?? 0;
+  // A shorter lease saves no time for a service that does not fail over.
+  const usualMs = (one: ServiceGrade): number =>
+    fateOf(config, one).isDown ? 0 : (one.usualMs ?? 0);
   const now = timeline(config, weak).services;
   const then = timeline({...config, lease: 'short'}, weak).services;
   const gainsMs = now.map((one, at) => usualMs(one) - usualMs(then[at]!));

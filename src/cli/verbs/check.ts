@@ -55,10 +55,13 @@ export async function check(invocation: Invocation): Promise<number> {
   const node = files.facts.nodeName as NodeName;
   const weak = config === null ? [] : weakWatchdogs(config, files.facts);
   const weakNodes = new Set(weak.map((one) => one.node));
-  const {line, findings: ofGuard} =
-    config === null
-      ? {line: null, findings: []}
-      : await assess(invocation, {config, node, weak: weakNodes}, view);
+  const {
+    line,
+    findings: ofGuard,
+    leaseLines,
+  } = config === null
+    ? {line: null, findings: [], leaseLines: []}
+    : await assess(invocation, {config, node, weak: weakNodes}, view);
   const ofParents = config === null ? [] : await parentsNotes(config, paths.state);
   const advisers = [hungFindings, noMediumNotes, strictModeNotes];
   const advice = config === null ? [] : advisers.flatMap((findingsOf) => findingsOf(config));
@@ -102,7 +105,7 @@ export async function check(invocation: Invocation): Promise<number> {
       blank,
       ...failureLines(config, line),
       ...riskLines(line, weak),
-      ...shortLeaseLines(config, new Set(weak.map((one) => one.node))),
+      ...leaseLines,
       ...(all ? detailLines(line) : resetLines(line.guarded)),
       ...nextLines(line.services, {all, valid: true}),
     ]);
@@ -132,6 +135,7 @@ interface Assessment {
     readonly guarded: readonly Guarded[];
   };
   readonly findings: readonly Finding[];
+  readonly leaseLines: readonly Line[];
 }
 
 /** Works out what a valid configuration achieves on this machine. */
@@ -146,7 +150,7 @@ async function assess(
   const {guarded, findings} = checkGuard({...question, ...facts, stops});
   const config = asKnown(question.config, facts);
   const line = {...liveTimeline(config, weak, view), scenarios: scenariosOf(config, weak), guarded};
-  return {line, findings};
+  return {line, findings, leaseLines: shortLeaseLines(config, weak)};
 }
 
 function detailLines(line: Assessment['line']): readonly Line[] {

@@ -4,6 +4,7 @@ import {holdOf, withoutReset} from '../../config/times/guard-hold.ts';
 import {
   leasedResources,
   needsCgroup,
+  reachOf,
   resetBarrier,
   sharesMachine,
 } from '../../config/times/guard.ts';
@@ -49,7 +50,21 @@ export function asKnown(written: ClusterConfig, facts: GuardFacts): ClusterConfi
   const outliving = config.services.flatMap((service) =>
     mainNodes(service).flatMap((on) => outlivingOn(config, facts, {service, on})),
   );
-  return {...config, ...(outliving.length > 0 && {outliving})};
+  const lease = cannotSuspend(config, machine) ? 'long' : config.lease;
+  return {...config, lease, ...(outliving.length > 0 && {outliving})};
+}
+
+/**
+ * True if all nodes run on this machine, and it lacks the cgroups that are needed to suspend one of
+ * the services. The nodes then use the long lease, whatever the configuration says.
+ */
+function cannotSuspend(config: ClusterConfig, {noCgroups}: Machine): boolean {
+  if (noCgroups === null || !sharesMachine(config)) return false;
+  return config.services.some(
+    (service) =>
+      leasedResources(service).some((one) => reachOf(one) === 'measured' || needsCgroup(one)) &&
+      mainNodes(service).some((node) => holdOf(config, service, node, new Set()).suspends),
+  );
 }
 
 interface Instance {

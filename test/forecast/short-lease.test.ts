@@ -1,0 +1,32 @@
+/** The short lease is predicted and offered only where it would have an effect. */
+
+import {expect, test} from 'vitest';
+import {nodeName} from '../../src/base/common/ids.ts';
+import {shortLeaseLines} from '../../src/cli/output/lease-lines.ts';
+import {timeline} from '../../src/config/times/timeline.ts';
+import {asKnown} from '../../src/operator/forecast/guard-known.ts';
+import {accept, withDisk} from '../config/support.ts';
+
+const web = (line = ''): string =>
+  `[DEFAULT]\nnodes = node1 node2\n${line}\n[app#1]\ntype = simple\nstart = /opt/web\n`;
+
+test.each([
+  ['orchestrate = ha', true],
+  ['orchestrate = no', false],
+])('with %s, the short lease is offered: %s', (line, isOffered) => {
+  const config = accept({'cluster.conf': withDisk, 'web.conf': web(line)});
+  expect(shortLeaseLines(config, new Set()).length > 0).toBe(isOffered);
+});
+
+test('nodes on one machine without cgroups get the times of the long lease', () => {
+  const usualMs = (lease: string, noCgroups: string | null): number => {
+    const cluster = withDisk
+      .replaceAll('10.0.0.', '127.0.0.')
+      .replace('[hb#1]', `lease = ${lease}\n[hb#1]`);
+    const config = accept({'cluster.conf': cluster, 'web.conf': web()});
+    const known = asKnown(config, {node: nodeName('node1'), machine: {noReset: null, noCgroups}});
+    return timeline(known).services[0]!.usualMs!;
+  };
+  expect(usualMs('short', null)).toBeLessThan(usualMs('long', null));
+  expect(usualMs('short', 'they are read-only')).toBe(usualMs('long', null));
+});
