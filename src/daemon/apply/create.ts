@@ -16,7 +16,7 @@ export interface ApplierSetup extends Pick<
   'node' | 'place' | 'wallMs' | 'config' | 'peer' | 'reload' | 'changed' | 'registry'
 > {
   readonly log: Pick<Log, 'warn'>;
-  readonly files: () => Pick<ConfFiles, 'inForce' | 'proposed' | 'watch'>;
+  readonly files: () => Pick<ConfFiles, 'inForce' | 'proposed' | 'watch' | 'hasError'>;
   readonly engine: () => Engine;
   readonly note: ConfFilesPorts['note'];
 }
@@ -27,6 +27,7 @@ export function createApplier({log, engine, files, note, ...ports}: ApplierSetup
     watch: () => files().watch,
     inForce: () => files().inForce,
     isProposing: () => files().proposed !== null,
+    hasFileError: () => files().hasError,
     isSkewed: () => [...engine().peers.values()].some((peer) => isAlive(peer) && peer.isSkewed),
     peers: () => new Map([...engine().peers.values()].map(({name, state}) => [name, state])),
     running: () =>

@@ -57,9 +57,9 @@ function linesOf(
   const [before = null, after = null] = marks.map((mark) => textOf(path, mark, contents));
   if (before === null || after === null) return null;
   const split = (text: string): readonly string[] =>
-    text === '' ? [] : text.trimEnd().split('\n');
+    text === '' ? [] : text.trimEnd().split(/\r?\n/);
   const shown = {'-': split(withoutSecrets(before)), '+': split(withoutSecrets(after))};
-  const lines: string[] = [];
+  const lines = endingLines(before, after);
   let heading = '';
   for (const [sign, index] of editsOf(split(before), split(after))) {
     const side = shown[sign];
@@ -71,6 +71,19 @@ function linesOf(
     lines.push(`${sign} ${side[index] ?? ''}`.trimEnd());
   }
   return lines;
+}
+
+/** Reports a change of the line endings once, because the lines are compared without them. */
+function endingLines(before: string, after: string): string[] {
+  const [from, to] = [before, after].map(endingOf);
+  if (from === null || to === null) return [];
+  return from === to ? [] : [`  (the line endings change from ${from} to ${to})`];
+}
+
+function endingOf(text: string): string | null {
+  const [hasCrLf, hasLf] = [text.includes('\r\n'), /(?<!\r)\n/.test(text)];
+  if (hasCrLf) return hasLf ? 'mixed' : 'CRLF';
+  return hasLf ? 'LF' : null;
 }
 
 /** Only configuration files, links, and scripts that every user may read are shown. */

@@ -39,7 +39,8 @@ export function serviceChanges(
       hasFile: roots.has(service.place.file),
       hasScripts: roots.has(`${name}.d`),
     };
-    return changeOf({...ports, was, now: service, before, after}, running.get(name), files);
+    const runs = (other: ServiceName): boolean => running.has(other);
+    return changeOf({...ports, was, now: service, before, after, runs}, running.get(name), files);
   };
   const alike = alikeBetween(before, after).filter(({next}) => !renamed.has(next.name));
   const endOf = (name: ServiceName): Effect => {
@@ -109,6 +110,8 @@ interface Edit {
   readonly now: ServiceConfig;
   readonly before: ClusterConfig;
   readonly after: ClusterConfig;
+  /** Whether another service runs on any node. */
+  readonly runs: (service: ServiceName) => boolean;
   /** Whether a changed resource, `SERVICE/RID`, is up on the node. Absent if it was not asked. */
   readonly isUp?: (node: NodeName, resource: string) => boolean;
 }
@@ -174,10 +177,37 @@ function restartsOf(edit: Edit, owner: NodeName | undefined): readonly string[] 
     const differing = olderOn(edit, node, runs).filter(stays);
     return restartPlan({cluster: after, wanted, node, runs, differing});
   };
+  const swapped = owner === undefined ? [] : swapPartnersOf(edit);
+  if (swapped.length > 0) {
+    // Neither service can restart while the other one holds what it needs.
+    const names = [now.name, ...swapped].sort();
+    const steps = ['stop', 'start'].flatMap((verb) => names.map((name) => `ha ${verb} ${name}`));
+    return [`To use the change: ${steps.join(', then ')}`];
+  }
   const own = owner === undefined ? [] : on(owner);
   const others = was.nodes.filter((node) => node !== owner && now.nodes.includes(node)).flatMap(on);
   const commands = hasRoles(now) && own[0] === `ha restart ${now.name}` ? own : [...others, ...own];
   return commands.length === 0 ? [] : [`To use the change: ${commands.join(', then ')}`];
+}
+
+/** Returns the running services that both take a resource from this one and give one to it. */
+function swapPartnersOf(edit: Edit): readonly ServiceName[] {
+  const {before, after, runs} = edit;
+  // The daemon itself releases a removed resource that can be stopped alone, so nothing waits.
+  const waitingFor = (name: ServiceName): readonly ServiceName[] => {
+    const [was, now] = [before, after].map((one) => one.services.find((s) => s.name === name));
+    if (was === undefined || now === undefined) return [];
+    const isReleased = (rid: string): boolean =>
+      !now.resources.some((one) => one.rid === rid && !one.disabled) &&
+      was.resources.some((one) => one.rid === rid && stopsAlone(one));
+    return successorsAfter(was, now, edit).flatMap((one) =>
+      isReleased(one.rid) ? [] : one.successor,
+    );
+  };
+  const {name} = edit.now;
+  return [...new Set(waitingFor(name))].filter(
+    (other) => runs(other) && waitingFor(other).includes(name),
+  );
 }
 
 /** What will be stopped, left running or started on the node that runs the service. */

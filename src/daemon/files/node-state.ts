@@ -17,6 +17,8 @@ export interface NodeFiles {
   readonly loaded: {readonly digest: string; readonly by: string; readonly atMs: number} | null;
   /** The checksum of the files on disk. Null if they can not be read. */
   readonly disk: string | null;
+  /** Set if the files on disk have an error. Release 0.5 does not report this. */
+  readonly hasError?: true;
   /** The checksum of the list of scripts that are not carried. */
   readonly outside: string;
   /** The change for which the node is locked. */
@@ -50,13 +52,15 @@ export function ownState(ports: ApplyPorts, files: OwnFiles, change: string | nu
         ? null
         : {digest: loaded.files.digest, by: loaded.by, atMs: loaded.atMs},
     disk: disk?.digest ?? null,
+    ...(ports.hasFileError() && {hasError: true}),
     outside: digestOf(scripts),
     change,
   };
 }
 
-export const printOf = ({head, loaded, disk, outside, change}: NodeFiles): string =>
-  sumOf(JSON.stringify([head?.id, loaded?.digest, disk, outside, change]));
+// peer 0.5: for files without an error, that release must compute the same fingerprint.
+export const printOf = ({head, loaded, disk, outside, change, hasError}: NodeFiles): string =>
+  sumOf(JSON.stringify([head?.id, loaded?.digest, disk, outside, change]) + (hasError ?? ''));
 
 export function answerState(
   own: NodeFiles,
@@ -123,6 +127,10 @@ export function whoseFiles(all: readonly Answer[]): {why: string; command: reado
   const source = edited.find(
     (one) => latest.includes(one) && edited.every((other) => hasAllOf(one, other)),
   );
+  if (source?.hasError === true) {
+    const why = `; those on ${source.node} are newer, but have an error: run "ha check" there`;
+    return {why, command: []};
+  }
   if (source !== undefined)
     return {why: `; those on ${source.node} are the new ones`, command: [apply(source)]};
   if (edited.length === 0) return {why: '', command: []};
@@ -132,7 +140,7 @@ export function whoseFiles(all: readonly Answer[]): {why: string; command: reado
     return {why, command: []};
   }
   const why = `; ${names(edited)} has missed a change, which ${latest[0]!.node} has`;
-  return {why, command: [`${apply(latest[0]!)} --force`]};
+  return {why, command: latest[0]!.hasError ? [] : [`${apply(latest[0]!)} --force`]};
 }
 
 function filesFinding({ports, files, heard}: Known, answers: readonly Answer[]): string | null {

@@ -26,6 +26,8 @@ export interface ApplyPorts {
   readonly inForce: () => Conf;
   /** True while this node has proposed another configuration than the one in force. */
   readonly isProposing: () => boolean;
+  /** True if the last check of this node's files on disk found an error. */
+  readonly hasFileError: () => boolean;
   /** True while a living node has not been heard with the configuration in force. */
   readonly isSkewed: () => boolean;
   /** The other nodes of the configuration in force. */

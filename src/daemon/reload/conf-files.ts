@@ -69,6 +69,11 @@ export class ConfFiles {
     return this.#reload.proposed;
   }
 
+  /** True if the last check of the files on disk found an error. */
+  get hasError(): boolean {
+    return this.#state.refusal !== null;
+  }
+
   /** Puts the configuration in force that the engine has chosen. */
   use(digest: string): void {
     this.#reload.use(digest);

@@ -42,6 +42,18 @@ test.each(['check_failures = 3', 'on_fail = move', 'check_url = tcp://127.0.0.1:
   },
 );
 
+test('after a swap of storage, both services must stop before either starts', () => {
+  const other = fs.replace('sdq', 'sdr').replace('/srv/q', '/srv/r');
+  const ports = {
+    ...portsOf(''),
+    config: () => configOf(fs + app, other),
+    running: () => new Map(['web', 'batch'].map((one) => [serviceName(one), nodeName('node1')])),
+  };
+  const changes = serviceChanges(ports, configOf(other + app, fs), ['web.conf', 'batch.conf']);
+  const steps = ['ha stop batch', 'ha stop web', 'ha start batch', 'ha start web'];
+  expect(changes.map(({text}) => text.match(/ha \w+ \w+/g))).toEqual([steps, steps]);
+});
+
 test('it says what keeps running, and what ends it', () => {
   const [restart, stop] = ['ha restart web --rid ip#1', 'ha stop web --rid app#1'];
   expect(said(app + ip(1), app + ip(2))).toEqual(naming('ip#1', 'started', 'node1', restart));

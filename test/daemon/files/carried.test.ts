@@ -86,6 +86,18 @@ test('a difference shows that a secret has changed, and never the secret', async
   expect(JSON.stringify(changes)).not.toContain('hunter');
 });
 
+test('new line endings are reported once, beside the lines that really differ', async () => {
+  const before = await snapshot({'cluster.conf': '[cluster]\nname = a\ndead = 4s\n'});
+  const after = await snapshot({'cluster.conf': '[cluster]\r\nname = a\r\ndead = 5s\r\n'});
+  const contents = new Map([...before.contents, ...after.contents]);
+  expect(fileChanges(before.marks, after.marks, contents)[0]!.lines).toEqual([
+    expect.stringMatching(/ LF .* CRLF/),
+    '  [cluster]',
+    '- dead = 4s',
+    '+ dead = 5s',
+  ]);
+});
+
 test('the examples of the package are neither carried nor listed', async () => {
   const found = await snapshot({'cluster.conf': '', 'SERVICE.conf.example': 'a', 'notes': 'b'});
   expect([[...found.marks.keys()], found.unnamed]).toEqual([['cluster.conf'], ['notes']]);

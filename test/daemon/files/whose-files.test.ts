@@ -3,6 +3,7 @@
 import {expect, test} from 'vitest';
 import {nodeName} from '../../../src/base/common/ids.ts';
 import {whoseFiles} from '../../../src/daemon/files/node-state.ts';
+import {naming} from '../../naming.ts';
 
 /** `applied` is the number of its last change, and `files` has one letter for each file. */
 function stateOf(at: number, [applied, files]: readonly [number, string]) {
@@ -36,4 +37,11 @@ test.each<[string, readonly [number, string], readonly [number, string], readonl
   ['nodes that have never agreed', [0, 'a'], [0, 'A'], []],
 ])('%s', (_name, one, two, command) => {
   expect(whoseFiles([stateOf(0, one), stateOf(1, two)]).command).toEqual(command);
+});
+
+test('files with an error are not offered for ha apply', () => {
+  const faulty = {...stateOf(1, [2, 'aB']), hasError: true} as const;
+  const {why, command} = whoseFiles([stateOf(0, [2, 'ab']), faulty]);
+  expect(command).toEqual([]);
+  expect(why).toEqual(naming('node2', 'ha check'));
 });
