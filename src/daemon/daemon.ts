@@ -127,7 +127,7 @@ export class Daemon {
     const beside = {...this.#sharedPorts(), options, tokens: this.#tokens};
     this.#sideProcesses = new SideProcesses(beside, prepared.bootId);
     this.#arbiter = new Arbiter({node: this.#node, keys: () => this.#keys, give});
-    this.#executor = createExecutor(prepared, this.#effectPorts());
+    this.#executor = createExecutor(prepared, this.#effectPorts(), options.state);
     this.#peers = new Peers({
       config: this.#config,
       identity: {cluster: this.#config.name, node: this.#node, keys: () => this.#keys},

@@ -138,6 +138,12 @@ export class WriteAheadExecutor {
     this.#pump();
   }
 
+  /** Marks the state directory as failed, because a test has shown that a write would fail. */
+  noteUnwritable(error: HaError): void {
+    // A write that is in progress has its own result, which decides.
+    if (!this.#committing) this.#fail(error);
+  }
+
   /** Stops retrying failed writes. */
   close(): void {
     this.#closed = true;

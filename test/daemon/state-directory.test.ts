@@ -152,6 +152,27 @@ describe.runIf(canMount)('a state directory whose disk', {timeout: 60_000}, () =
     }
   });
 
+  test('fills up while the daemon has nothing to save raises the alarm', async () => {
+    const disk = smallDisk(512);
+    const node1 = site.daemon('node1', {state: disk.path});
+    const hasAlarm = async () =>
+      (await node1.view()).alarms.some(({code}) => code === 'PERSIST_FAILED');
+    try {
+      await node1.up();
+      await node1.reaches('web', 'FROZEN_STOP');
+      // Leave room for some records, so that only the regular test can raise the alarm.
+      writeFileSync(join(disk.path, 'room'), Buffer.alloc(12_288));
+      fill(join(disk.path, 'ballast'));
+      rmSync(join(disk.path, 'room'));
+      await eventually(async () => expect(await hasAlarm()).toBe(true), 30_000);
+      rmSync(join(disk.path, 'ballast'));
+      await eventually(async () => expect(await hasAlarm()).toBe(false), 20_000);
+    } finally {
+      await node1.kill();
+      disk.remove();
+    }
+  });
+
   test('fills up later starts nothing, still stops, and goes on by itself', async () => {
     const disk = smallDisk(512);
     const node1 = site.daemon('node1', {state: disk.path});

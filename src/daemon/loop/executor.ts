@@ -19,12 +19,35 @@ const timers: Timers = {
   soon: (run) => hostRuntime.soon(() => inCore(run)),
 };
 
+/** How often the state directory is tested, ms. */
+const testEveryMs = 5_000;
+
 export class Executor extends WriteAheadExecutor {
+  #testTimer: NodeJS.Timeout | undefined;
+  #isClosed = false;
+
   constructor(
     ports: Omit<ExecutorPorts, 'timers' | 'storage'> & {readonly storage: Storage},
     limits: Partial<ExecutorLimits> = {},
   ) {
     super({...ports, timers, storage: withCallbacks(ports.storage)}, limits);
+  }
+
+  /** Tests the state directory regularly. `test` never rejects, and only one runs at a time. */
+  watch(test: () => Promise<HaError | null>): void {
+    const run = async (): Promise<void> => {
+      const error = await test();
+      if (this.#isClosed) return;
+      if (error !== null) inCore(() => this.noteUnwritable(error));
+      this.watch(test);
+    };
+    this.#testTimer = setTimeout(() => void run(), testEveryMs).unref();
+  }
+
+  override close(): void {
+    this.#isClosed = true;
+    clearTimeout(this.#testTimer);
+    super.close();
   }
 
   override submit(effects: readonly Effect[], done?: () => void): void {

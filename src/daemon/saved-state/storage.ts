@@ -39,6 +39,7 @@ export class DiskStorage implements Storage {
   readonly #spare: Pick<SpareInventory, 'follow'> | undefined;
   readonly #node: NodeName;
   readonly #nowMs: () => number;
+  readonly #test: () => Promise<HaError | null>;
 
   constructor(options: {
     readonly journal: JournalFile;
@@ -47,7 +48,10 @@ export class DiskStorage implements Storage {
     readonly node: NodeName;
     /** The monotonic clock of the engine. */
     readonly nowMs: () => number;
+    /** Returns the error that a larger write would get, or null. */
+    readonly test: () => Promise<HaError | null>;
   }) {
+    this.#test = options.test;
     this.#journal = options.journal;
     this.#facts = options.facts;
     this.#spare = options.spare;
@@ -81,6 +85,9 @@ export class DiskStorage implements Storage {
   }
 
   async recover(lostCount: number): Promise<HaError | null> {
+    // One record may still fit into the last block of the journal on a full file system.
+    const fault = await this.#test();
+    if (fault !== null) return fault;
     const detail = `the journal is writable again; ${lostCount} records were lost`;
     const entry: JournalEntry = {
       kind: 'alarm',
