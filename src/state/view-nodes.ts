@@ -91,6 +91,8 @@ export interface FenceView {
   readonly dampedMs?: number;
   /** Set if the node was powered on again, and still has time to boot. */
   readonly isBooting?: true;
+  /** Why this node does not power the node on again. Set only while the node is known to be off. */
+  readonly leftOff?: string;
   /**
    * How long a `status` call to a fence device takes. `isTimed` is true if the fencing delay can be
    * derived from such measurements.

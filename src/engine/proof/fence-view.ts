@@ -15,7 +15,7 @@ import {sectionOf} from './fence-test.ts';
 import type {Engine} from '../../state/state.ts';
 import type {FenceView} from '../../state/view-nodes.ts';
 import {fencesOf, fenceCooldownMs} from '../../state/fences.ts';
-import {isBooting} from './switch-on.ts';
+import {isBooting, whyLeftOff} from './switch-on.ts';
 
 /**
  * Returns the peer's fencing state for `ha status`, or null if there is nothing to show. `levels`
@@ -32,7 +32,9 @@ export function fenceView(engine: Engine, peer: PeerRuntime): FenceView | null {
     error === null ? [] : `[${sectionOf(device)}] ${error}`,
   );
   const dampedMs = fenceCooldownMs(engine, peer);
+  const leftOff = whyLeftOff(engine, peer);
   const optionalFields = {
+    ...(leftOff !== null && {leftOff}),
     ...(errors.length > 0 && {errors}),
     ...(dueMs !== Infinity && {leftMs: Math.max(0, dueMs - engine.nowMs)}),
     ...(dampedMs > 0 && {dampedMs}),

@@ -7,6 +7,7 @@ import {formatDuration} from '../../base/common/duration.ts';
 import {clusterKeys} from '../../config/options/cluster-keys.ts';
 import type {FenceConfig} from '../../config/types.ts';
 import {cause, notice, record} from '../../state/emit.ts';
+import {fencesOf} from '../../state/fences.ts';
 import type {PeerRuntime} from '../../state/peer.ts';
 import type {Engine} from '../../state/state.ts';
 import {takeDrillExemption} from '../../state/drill.ts';
@@ -59,6 +60,19 @@ function bootMs({config}: Engine): number {
  */
 export function isBooting(engine: Engine, peer: PeerRuntime): boolean {
   return peer.fence.boot !== null && whyStaysOff(engine, peer) === null;
+}
+
+/** Returns why a peer that is known to be off is deliberately not powered on, or null. */
+export function whyLeftOff(engine: Engine, {name, fence, drained}: PeerRuntime): string | null {
+  if (fence.state !== 'confirmed' || fence.boot !== null || fence.reportedBy !== null) return null;
+  const devices = fencesOf(engine, name);
+  if (devices.length === 0) return null;
+  if (devices.every(({method}) => method.kind !== 'agent'))
+    return 'only a fence agent can power a node on';
+  if (devices.every(({action}) => action !== 'reboot')) return 'its fence device has action = off';
+  if (engine.config.takeover === 'manual') return 'the cluster has takeover = manual';
+  if (drained || fence.expected === 'off') return 'an operator had taken it out of service';
+  return null;
 }
 
 /** Returns why a node that should have been rebooted needs an operator's attention, or null. */

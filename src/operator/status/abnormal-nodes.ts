@@ -211,6 +211,9 @@ function stateItem(view: DaemonView, node: NodeView): readonly Item[] {
         ...(said === stateTexts.silent ? [possibleCauses] : []),
         ...nodeSentences(view, 'confirm-dead', node.name),
         ...(node.state === 'silent' ? deviceSentences(node, {isAlarmed}) : []),
+        ...(node.fence?.leftOff === undefined
+          ? []
+          : [`${view.node} does not power it on, because ${node.fence.leftOff}.`]),
         ...(isBooting ? ['It rejoins automatically.'] : isFenced ? [returnSentence] : []),
       ],
       commands: said.commands,

@@ -1,6 +1,7 @@
 /** How long a node waits before it fences, and what becomes of a node that is rebooted. */
 
 import {describe, expect, test} from 'vitest';
+import {naming} from '../../naming.ts';
 import type {ClusterConfig, FenceConfig} from '../../../src/config/types.ts';
 import {view} from '../../../src/engine/index.ts';
 import {agent, bothFences, lost, talk} from '../fenced-pair.ts';
@@ -129,6 +130,16 @@ describe('a node with action = reboot', () => {
     expect([hang(one), isBooting(one), alarms(one)]).toEqual([true, true, []]);
     comeBack(one, 2);
     expect(isBooting(one)).toBe(false);
+  });
+
+  test.each([
+    ['off', naming('action = off')],
+    ['reboot', undefined],
+  ] as const)('has a reason for being left off only without it (%s)', (action, leftOff) => {
+    const {one} = tested({...rebooting, action});
+    hang(one);
+    const {fence} = view(one.engine, one.nowMs).nodes.find(({name}) => name === node2)!;
+    expect([fence?.state, fence?.leftOff]).toEqual(['confirmed', leftOff]);
   });
 
   test('stays off at its third failure in a row, with an alarm until it is back', () => {

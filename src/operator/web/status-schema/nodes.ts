@@ -83,6 +83,10 @@ const fence = of<FenceView>()(
       z.literal(true).exactOptional(),
       'True if the node was powered on again, and its time to boot has not run out.',
     ],
+    leftOff: [
+      z.string().exactOptional(),
+      'Why this node does not power the node on again, if the node is known to be off.',
+    ],
     callMs: [ms.exactOptional(), 'How long the last `status` call to a device took.'],
     isTimed: [
       flag.exactOptional(),
