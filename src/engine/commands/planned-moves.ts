@@ -163,25 +163,33 @@ function shutDownNow(engine: Engine, command: Shutdown, asked: CommandSender): v
 export function tendPlannedMoves(engine: Engine): void {
   if (engine.preparing === null || engine.preparing.length === 0) return;
   for (const {id, actor, command, pausing} of endedPreparations(engine)) {
-    if (pausing === undefined && beginPause(engine, {id, actor, command})) continue;
+    // A restart pauses the poolers itself, once it is certain that it will not be refused.
+    const mayPause = pausing === undefined && command.verb !== 'restart';
+    if (mayPause && beginPause(engine, {id, actor, command})) continue;
     const before = engine.out.length;
     if (command.verb === 'drain') drainServices(engine, {id, actor}, command);
     else if (command.verb === 'shutdown') shutDownNow(engine, command, {id: id!, actor});
     // A switchover without a request id is an automatic failback.
     else if (id === null && command.verb === 'switch') failBack(engine, command);
-    else resumeCommand(engine, command, {id: id!, actor});
+    else resumeCommand(engine, command, {id: id!, actor}, pausing !== undefined);
     logRefusal(engine, before);
   }
   updateReadinessRequests(engine);
 }
 
 /** Carries out a switchover or restart after its wait, unless the service has been removed. */
-function resumeCommand(engine: Engine, command: Switch | Restart, asked: CommandSender): void {
+function resumeCommand(
+  engine: Engine,
+  command: Switch | Restart,
+  asked: CommandSender,
+  isPaused: boolean,
+): void {
   const service = engine.byName.get(command.service);
   const missing = answer(exitCodes.noSuch, `no service is called ${command.service} now`);
   if (service === undefined) reply(engine, asked.id, missing);
   else if (command.verb === 'switch') switchNow(engine, service, command, asked);
-  else onRestart(engine, service, {...command, isPaused: true}, asked);
+  else
+    onRestart(engine, service, {...command, hasWaited: true, ...(isPaused && {isPaused})}, asked);
 }
 
 /**

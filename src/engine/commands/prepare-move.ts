@@ -28,6 +28,7 @@ import type {Input} from '../../state/inputs.ts';
 import {stayingOthers} from '../clones/instance-count.ts';
 import {isDataCopy} from '../../drivers/traits.ts';
 import {isPausing, pauseObstacles} from './pause-poolers.ts';
+import {keepsWaitingForWitness} from './witness-wait.ts';
 
 /** The wait ends after this long without progress, and after `waitMsMax` in any case. */
 const stalledMsMax = 60_000;
@@ -156,6 +157,7 @@ export function isReconnecting({nowMs, viewSinceMs, config}: Engine, peer: PeerR
 /** Returns true while the move should keep waiting, and reports its progress to the operator. */
 function keepsWaiting(engine: Engine, move: Preparation): boolean {
   if (move.pausing !== undefined) return isPausing(engine, move);
+  if (move.command.verb === 'restart') return keepsWaitingForWitness(engine, move);
   const {nowMs} = engine;
   let found: Wait | null = null;
   for (const service of servicesToMove(engine, move))

@@ -14,6 +14,7 @@ import {whyAffinityForbids, upNode} from '../placement/relations.ts';
 import {isDead} from '../resources/dead-resources.ts';
 import {standbyOf} from '../resources/resource-plans.ts';
 import {isOffSiteAsyncReplica} from '../service/replication-status.ts';
+import {peerRunningService} from '../service/whereabouts.ts';
 import {changesOf, isFlapping, type Answered} from '../../state/readiness.ts';
 import type {ServiceRuntime} from '../../state/service.ts';
 import type {Engine} from '../../state/state.ts';
@@ -36,16 +37,41 @@ export function readinessChecksOf(engine: Engine, service: ServiceRuntime): read
 }
 
 /** Reports a local state that prevents a start: UNKNOWN, START_FAILED or STOP_FAILED. */
-function stateChecks({node, nowMs}: Engine, service: ServiceRuntime): readonly AgedCheck[] {
+function stateChecks(engine: Engine, service: ServiceRuntime): readonly AgedCheck[] {
+  const {node, nowMs} = engine;
   const {state, cause, waiting, retry, config} = service;
   const found = {about: 'state', ageMs: nowMs - service.sinceMs};
-  if (state === 'UNKNOWN') return [{...found, word: 'unknown', detail: (waiting ?? cause).detail}];
+  if (state === 'UNKNOWN') {
+    const {detail} = waiting ?? cause;
+    return [{...found, word: 'unknown', detail, ...partlyUp(engine, service)}];
+  }
   if (state !== 'START_FAILED' && state !== 'STOP_FAILED') return [];
   const what = state === 'STOP_FAILED' ? 'its stop has failed there' : 'it has failed there';
   const detail = retry.obstacle?.detail ?? `${what}: ${cause.detail}`;
   return [
     {...found, word: 'not-ready', detail, remedy: `ha explain ${config.name} --node ${node}`},
   ];
+}
+
+/**
+ * Returns the command to suggest if only some of the service's resources are up here, for example
+ * after half of a manual move. The other nodes show it in their status. Returns null otherwise.
+ */
+function partlyUp(engine: Engine, service: ServiceRuntime): Pick<AgedCheck, 'remedy'> | null {
+  const {probe, leftover, interrupted, config} = service;
+  if (probe?.partial !== true || (leftover ?? interrupted) !== null) return null;
+  const standby = standbyOf(service);
+  const ridsThatAre = (wanted: string): readonly string[] =>
+    probe.resources.flatMap(({rid, state}) =>
+      state === wanted && !standby.includes(rid) ? rid : [],
+    );
+  const [up, down] = [ridsThatAre('up'), ridsThatAre('down')];
+  if (up.length === 0 || down.length === 0) return null;
+  const command =
+    config.flex !== undefined || peerRunningService(engine, service) === null
+      ? `ha restart ${config.name}`
+      : `ha stop ${config.name} --rid ${up.join(',')}`;
+  return {remedy: `${command} --node ${engine.node}`};
 }
 
 /**

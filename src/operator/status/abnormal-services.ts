@@ -17,6 +17,7 @@ import {formatWait, isFrozenInstance, isMoving, isSuspended, runningNodes} from 
 import {hasOrder, isMissing, isPresent, isRunning, movesByItself, runsTwice} from './model.ts';
 import {isStoppedEverywhere} from './model.ts';
 import {copySentences, lacksCompleteCopy} from './copy-states.ts';
+import {partlyUpElsewhere} from './partly-up.ts';
 import {progressText} from './progress.ts';
 import {unreadyNodes} from './readiness.ts';
 import {remediesFor} from './remedies.ts';
@@ -36,6 +37,7 @@ export function serviceItems(view: DaemonView): readonly Item[] {
     ...frozenItem(service),
     ...heldItem(service),
     ...unprobedItem(view, service),
+    ...partlyUpElsewhere(service),
     ...unclearItem(service),
     ...unwellItems(view, service),
     ...impairedItem(service),

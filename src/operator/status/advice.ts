@@ -42,6 +42,7 @@ export function advised(view: DaemonView, commands: readonly string[]): readonly
     if (verb === 'clear' && view.alarms.some(({code}) => code === 'PERSIST_FAILED')) return [];
     const there = service.instances.filter(({node}) => nodes.includes(node));
     if (verb === 'restart' && there.some(isFrozenInstance)) return [];
+    if (unfencedSentence(view, act) !== null) return [];
     if (verb === 'restart' && trialElsewhere(view, act, command) !== null) return [];
     const isAll = command === `ha restart ${service.name}` && nodes.length === 1;
     return isAll && sparesStandbys(view, service) ? `${command} --node ${nodes[0]}` : command;
@@ -90,6 +91,15 @@ function heldSentence({verb, service, nodes}: Act, command: string): string | nu
   return `${name} cannot ${verb} while ${heldBy.node} may run one of its resources for ${holder}.`;
 }
 
+/** Null unless a restart of a partly running service would be refused for lack of fencing. */
+function unfencedSentence({nodes}: DaemonView, {verb, service}: Act): string | null {
+  if (verb !== 'restart' || service.serviceClass !== 'data' || runningNodes(service).length > 0)
+    return null;
+  const silent = nodes.find(({name, state}) => state === 'silent' && service.nodes.includes(name));
+  if (silent === undefined) return null;
+  return `${service.name} cannot be restarted until ${silent.name} is back or known to be off.`;
+}
+
 /** The item with the commands that may be typed now. It says why a start or restart has to wait. */
 export function withAdvice<One extends Item<string>>(view: DaemonView, item: One): One {
   const waits = item.commands.flatMap((command) => {
@@ -97,7 +107,8 @@ export function withAdvice<One extends Item<string>>(view: DaemonView, item: One
     if (act === null) return [];
     const node = act.verb === 'restart' ? trialElsewhere(view, act, command) : null;
     const trial = node === null ? [] : `First make sure that the change works on ${node}.`;
-    return heldSentence(act, command) ?? whyNotForced(view, command) ?? trial;
+    const refusal = heldSentence(act, command) ?? unfencedSentence(view, act);
+    return refusal ?? whyNotForced(view, command) ?? trial;
   });
   const commands = advised(view, item.commands);
   const sentences = [...item.sentences, ...waits.slice(0, 1)].map((text) =>
