@@ -36,7 +36,7 @@ test.skipIf(findChromium() === null)('the page shows an outage', pageTest, async
   );
   stage.records = pair.events.filter(({node}) => node === 'node2');
   const page = await stage.visit({viewport: {width, height: 900}, timezoneId: 'UTC'});
-  const timeLine = page.getByRole('region', {name: 'Time line'});
+  const timeLine = page.getByRole('region', {name: 'Timeline'});
   await timeLine.getByTitle(/^db went down on node1/).waitFor();
   expect(await timeLine.locator('.track .down').count()).toBe(2);
   expect(stage.errors).toEqual([]);

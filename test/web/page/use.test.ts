@@ -36,7 +36,7 @@ describe.skipIf(findChromium() === null)('in Chromium', () => {
     const incidents = page.getByRole('region', {name: 'Incidents'});
     await incidents.getByText(/node2 .* node1 .*web.* 24 s/).click();
     await incidents.getByText('node1 takes web over from node2').waitFor();
-    await incidents.getByText(/^Proof: /).waitFor();
+    await incidents.getByText(/^Based on: /).waitFor();
     await incidents.getByText('hb#3: slot unchanged').waitFor();
     const availability = page.getByRole('region', {name: 'Availability'});
     await availability.getByText('24 s unplanned').click();
@@ -117,7 +117,7 @@ describe.skipIf(findChromium() === null)('in Chromium', () => {
     await pressOn(page, 'web');
     await pressOn(page, 'Switch to node2');
     await page.getByText('the copy on node2 is 3 h old').waitFor();
-    await pressOn(page, 'I have checked this: continue');
+    await pressOn(page, 'Confirm and show the preview');
     await page.getByText('start web on node2').waitFor();
     await pressOn(page, 'Switch to node2 now');
     await page.getByText('web is STARTED on node2').waitFor();
@@ -141,7 +141,7 @@ describe.skipIf(findChromium() === null)('in Chromium', () => {
     await pressOn(page, 'web');
     await pressOn(page, 'Switch to node2');
     await pressOn(page, 'Switch to node2 now');
-    await page.getByText('Still running:').waitFor();
+    await page.getByText('Still in progress').waitFor();
     await page.close();
   });
 
@@ -199,7 +199,7 @@ describe.skipIf(findChromium() === null)('in Chromium', () => {
   test('one of a thousand services is found by its name', pageTest, async () => {
     const stage = await PageStage.open(browser, scenes['1000 services on 8 nodes']!());
     const page = await stage.visit();
-    await page.getByText('1000 without problems').waitFor();
+    await page.getByText('1000 services without problems').waitFor();
     await page.getByRole('searchbox').fill('0815');
     await page.getByRole('button', {name: 'app-0815'}).waitFor();
     expect(await page.getByRole('rowheader').filter({hasText: 'app-'}).count()).toBe(1);

@@ -2,6 +2,7 @@
 
 import type {JSX} from 'preact';
 import {formatAge} from '../../../base/common/duration.ts';
+import {noResponse} from './ask.ts';
 import type {Sight} from './feed.ts';
 import {levelTone, Mark} from './marks.tsx';
 import type {Status} from './status.ts';
@@ -20,7 +21,7 @@ export function isOld({status, seenMs, fault}: Sight, nowMs: number): boolean {
 
 export function Answer({sight, nowMs}: AnswerProps): JSX.Element {
   const {status} = sight;
-  if (status === null) return <h1 class="answer unknown">Waiting for the first answer</h1>;
+  if (status === null) return <h1 class="answer unknown">Loading the cluster's status</h1>;
   const old = isOld(sight, nowMs);
   const tone = old ? 'unknown' : levelTone(status.level);
   const shape = old ? 'question' : tone === 'good' ? 'full' : tone === 'warn' ? 'half' : 'cross';
@@ -41,14 +42,15 @@ export function Answer({sight, nowMs}: AnswerProps): JSX.Element {
 /** Warns that the displayed status is stale, and links to the same page on the other nodes. */
 function OldNote({sight, status, nowMs}: AnswerProps & {readonly status: Status}): JSX.Element {
   const others = Object.entries(status.nodes).filter(([, node]) => !node.local);
+  const cause = sight.fault === null || sight.fault === noResponse ? '' : ` (${sight.fault})`;
   return (
     <div class="old">
       <p>
-        <strong>This status is {formatAge(nowMs - sight.seenMs)} old.</strong> {status.node} does
-        not answer{sight.fault === null || sight.fault === 'no answer' ? '' : `: ${sight.fault}`}.
+        <strong>This status is {formatAge(nowMs - sight.seenMs)} old.</strong> {status.node} has
+        stopped sending updates{cause}, so the cluster's state may have changed.
       </p>
-      <p>
-        Ask another node:{' '}
+      <p hidden={others.length === 0}>
+        Open this page on another node:{' '}
         {others.map(([name, {addresses = {}}]) => (
           <OtherNode key={name} name={name} address={Object.values(addresses)[0] ?? null} />
         ))}

@@ -43,9 +43,11 @@ async function reply(send: () => Promise<Response>): Promise<Reply> {
   }
 }
 
+export const noResponse = 'The node did not respond.';
+
 /** The error message of the server. */
 export function errorOf({status, body}: Reply): string {
   const {error} = (body ?? {}) as {readonly error?: unknown};
   if (typeof error === 'string') return error;
-  return status === 0 ? 'no answer' : `the server answered with HTTP status ${status}`;
+  return status === 0 ? noResponse : `HTTP status ${status}`;
 }

@@ -21,7 +21,7 @@ export function Copies({copies, lags, nowMs}: CopiesProps): JSX.Element | null {
   if (rows.length === 0) return null;
   return (
     <section aria-labelledby="copies-title">
-      <h2 id="copies-title">Copies</h2>
+      <h2 id="copies-title">Replicas</h2>
       <ul class="copies">
         {rows.map(({service, rid, node, ageMs, maxMs, fault}) => {
           const trace = lags.find(
@@ -35,10 +35,10 @@ export function Copies({copies, lags, nowMs}: CopiesProps): JSX.Element | null {
               </span>
               <span>on {node}</span>
               <strong>
-                {ageMs === null ? 'no data yet' : `${formatAge(ageMs)} old`}
-                {isLate ? ', late' : ''}
+                {ageMs === null ? 'not replicated yet' : `data is ${formatAge(ageMs)} old`}
+                {ageMs !== null && ageMs > maxMs && ', overdue'}
               </strong>
-              <small>limit {formatDuration(maxMs)}</small>
+              <small>maximum age {formatDuration(maxMs)}</small>
               {trace !== undefined && <LagBars trace={trace} nowMs={nowMs} />}
               {fault !== null && <p>{fault}</p>}
             </li>

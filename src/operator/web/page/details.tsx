@@ -40,6 +40,15 @@ export function Dialog({title, close, children}: DialogProps): JSX.Element {
 /** Maximum number of services shown for a node. */
 const namesMax = 20;
 
+const nodeStates: Readonly<Record<string, string>> = {
+  alive: 'All heartbeat links to this node work.',
+  degraded: 'A heartbeat link to this node has failed, or its heartbeats are overdue.',
+  silent: 'This node is unreachable, but it may still be running.',
+  dead: 'This node is known to be powered off.',
+  left: "This node's daemon was shut down cleanly.",
+  joining: "This node's daemon has just started.",
+};
+
 export function NodeText({
   name,
   status,
@@ -55,12 +64,17 @@ export function NodeText({
   return (
     <section>
       <State word={state} />
-      {since !== null && <p>Since {new Date(since).toLocaleString()}</p>}
-      <p>{named.length === 0 ? 'Runs no service.' : `Runs ${someOf(named, namesMax)}.`}</p>
+      {name !== status.node && <p>{nodeStates[state]}</p>}
+      {since !== null && <p>In this state since {new Date(since).toLocaleString()}</p>}
+      <p>
+        {named.length === 0
+          ? `No service is known to run on ${name}.`
+          : `${name} runs ${someOf(named, namesMax)}.`}
+      </p>
       {guard && <p>Guard: {stateText(guard, held.length)}.</p>}
       {Object.entries(addresses).map(([link, address]) => (
         <p key={link}>
-          {link}: {address}
+          Heartbeat address on {link}: {address}
         </p>
       ))}
     </section>
@@ -87,7 +101,7 @@ export function ServiceText({
     // Reload the explanation with every new status, to keep the dialog in step with the page.
   }, [name, status.at]);
   const service = status.services[name];
-  if (service === undefined) return <p>{name} is not configured any more.</p>;
+  if (service === undefined) return <p>{name} is no longer configured.</p>;
   const nodes = told !== null && typeof told === 'object' ? told.nodes : {};
   return (
     <section class="explain">
@@ -125,7 +139,7 @@ function Instance({
       {reason !== undefined && shown !== 'STANDBY' && <p>{sentence(reason, detail)}</p>}
       {waiting && <p>Waiting: {sentence(waiting.reason, waiting.detail)}</p>}
       {held !== null && <p>{held}</p>}
-      {copy && <p>Copy: {copyText(copy)}</p>}
+      {copy && <p>Replica: {copyText(copy)}</p>}
       {readiness && readinessTexts(readiness).map((text) => <p key={text}>Readiness: {text}</p>)}
       {freeze && (
         <p>

@@ -1,4 +1,4 @@
-/** Each incident in one sentence that opens into its steps, and the availability that they leave. */
+/** Lists the incidents, each of which expands into its steps, and each service's availability. */
 
 import type {ComponentChildren, JSX} from 'preact';
 import {useState} from 'preact/hooks';
@@ -22,7 +22,7 @@ export function Incidents({past}: {readonly past: Past}): JSX.Element {
       <div class="card">
         <IncidentList incidents={past.incidents} />
         {past.incidents.length === 0 && (
-          <p class="hint">None on record in the last {periodDays} days.</p>
+          <p class="hint">No incident was recorded in the last {periodDays} days.</p>
         )}
         {past.mute.length > 0 && <p class="hint">{muteText(past.mute)}</p>}
       </div>
@@ -39,7 +39,7 @@ function IncidentList({incidents}: {readonly incidents: readonly Incident[]}): J
             <time dateTime={new Date(atMs).toISOString()}>{dayAndTime(atMs)}</time>
             <span class="sentence">{sentence}</span>
             <small class={isPlanned ? '' : isOver ? 'warn' : 'bad'}>
-              {isPlanned ? 'planned' : isOver ? 'unplanned' : 'not over'}
+              {isPlanned ? 'planned' : isOver ? 'unplanned' : 'ongoing'}
             </small>
           </Fold>
         </li>
@@ -66,8 +66,8 @@ export function Steps({moments}: {readonly moments: readonly Moment[]}): JSX.Ele
           <b class={tone}>{title}</b>
           <div class="hint">
             <p>{because}</p>
-            {proof !== null && <p>Proof: {proof}.</p>}
-            {evidence.length > 0 && <p>Seen: {evidence.join(', ')}</p>}
+            {proof !== null && <p>Based on: {proof}.</p>}
+            {evidence.length > 0 && <p>Evidence: {evidence.join(', ')}</p>}
           </div>
         </li>
       )}
@@ -140,7 +140,7 @@ function Some<T>({all, first, children}: SomeProps<T>): JSX.Element {
       {all.length > shown && (
         <li class="more">
           <button type="button" onClick={() => setShown(shown * 4)}>
-            Show more ({all.length - shown})
+            Show more ({all.length - shown} remaining)
           </button>
         </li>
       )}

@@ -17,13 +17,13 @@ export function Links({status, beats}: LinksProps): JSX.Element | null {
   if (status.links.length === 0) return null;
   return (
     <section aria-labelledby="links-title">
-      <h2 id="links-title">Heartbeats</h2>
+      <h2 id="links-title">Heartbeat links</h2>
       <div class={`matrix links ${others.length > 2 ? 'many' : ''}`}>
         <table>
           <thead>
             <tr>
               <th scope="col" class="name">
-                link of {status.node}
+                from {status.node}
               </th>
               {others.map((name) => (
                 <th key={name} scope="col">
@@ -69,7 +69,7 @@ function LinkRow({
               <State word={wayOf(peer)} />
               <BeatStrip ages={beats.of(id, name)} deadMs={peer.deadMs} />
               <small>
-                {peer.ageMs === null ? 'never heard' : `heard ${formatAge(peer.ageMs)} ago`}
+                {peer.ageMs === null ? 'no heartbeat yet' : `last heartbeat ${ago(peer.ageMs)}`}
               </small>
             </span>
           </td>
@@ -78,6 +78,9 @@ function LinkRow({
     </tr>
   );
 }
+
+/** The spaces do not break, so that a narrow column keeps the age on one line. */
+const ago = (ms: number): string => `${formatAge(ms)} ago`.replaceAll(' ', '\u00a0');
 
 function wayOf({rx, tx}: PeerLink): string {
   if (rx === 'up') return tx === 'down' ? 'only receives' : tx;

@@ -91,7 +91,7 @@ export function Mark({shape}: {readonly shape: Shape}): JSX.Element {
 
 interface StateProps {
   readonly word: string;
-  /** Text after the word, such as `2/4`. */
+  /** Text after the word, such as `(step 2 of 4)`. */
   readonly more?: string;
 }
 

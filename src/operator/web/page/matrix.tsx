@@ -2,6 +2,7 @@
 
 import {useMemo, useState} from 'preact/hooks';
 import type {ComponentChildren, JSX} from 'preact';
+import {plural} from '../../../base/common/plural.ts';
 import {lookOf, State} from './marks.tsx';
 import {
   shownState,
@@ -36,7 +37,7 @@ export function Matrix({status, open}: MatrixProps): JSX.Element {
           <thead>
             <tr>
               <th scope="col" class="name">
-                <span class="unseen">name</span>
+                <span class="unseen">Service</span>
               </th>
               {nodes.map(([name, node]) => (
                 <NodeHead key={name} name={name} node={node} open={open} />
@@ -62,7 +63,7 @@ function NodeHead({name, node, open}: NodeHeadProps): JSX.Element {
     <th scope="col">
       <button type="button" class="plain" onClick={() => open({kind: 'node', name})}>
         {name}
-        {node.local && <small> here</small>}
+        {node.local && <small> (here)</small>}
       </button>
       <State word={node.state} more={notes} />
     </th>
@@ -97,7 +98,7 @@ function Services({status, open}: MatrixProps): JSX.Element {
       ))}
       {rest > 0 && (
         <Row columns={columns.length}>
-          {rest} {shown.length > 0 && 'more '}without problems{' '}
+          {plural(rest, shown.length > 0 ? 'other service' : 'service')} without problems{' '}
           <button type="button" onClick={() => setWhole(true)}>
             Show all
           </button>
@@ -183,7 +184,7 @@ function countTone({flex, avail}: ServiceStatus): string {
 const readyNotes = {
   'ready': {tone: 'good', text: 'ready'},
   'unknown': {tone: 'warn', text: 'readiness unknown'},
-  'behind': {tone: 'warn', text: 'copy is behind'},
+  'behind': {tone: 'warn', text: 'replica is behind'},
   'not-ready': {tone: 'bad', text: 'not ready'},
 } as const;
 
@@ -195,7 +196,7 @@ interface Cell {
 }
 
 function cellOf({state: name, progress, readiness, role}: InstanceStatus, state: string): Cell {
-  const step = progress ? `${progress.step}/${progress.steps}` : '';
+  const step = progress ? `(step ${progress.step} of ${progress.steps})` : '';
   const ready = name === 'STOPPED' && readiness ? readyNotes[readiness.word] : null;
   const word = roleWord(role, state);
   const isStandby = state.startsWith('STANDBY');

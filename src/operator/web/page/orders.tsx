@@ -41,7 +41,7 @@ function choicesFor({kind, name, status}: OrdersProps): readonly Choice[] {
   if (kind === 'node') {
     const node = status.nodes[name];
     return [
-      node?.drained ? plain('End the drain', 'undrain') : reasoned('Drain', 'drain'),
+      node?.drained ? plain('Undrain', 'undrain') : reasoned('Drain', 'drain'),
       node?.frozen ? plain('Unfreeze', 'unfreeze') : reasoned('Freeze', 'freeze'),
     ];
   }
@@ -54,7 +54,7 @@ function choicesFor({kind, name, status}: OrdersProps): readonly Choice[] {
   const isCloneUp = (service.flex?.up ?? 0) > 0;
   return [
     ...(service.owner === null
-      ? [isCloneUp ? plain('Restart one by one', 'restart') : plain('Start', 'start')]
+      ? [isCloneUp ? plain('Restart each instance', 'restart') : plain('Start', 'start')]
       : others.map((node) => plain(`Switch to ${node}`, 'switch', node))),
     isFrozen ? plain('Unfreeze', 'unfreeze') : reasoned('Freeze', 'freeze'),
   ];
@@ -127,19 +127,23 @@ export function Orders(props: OrdersProps): JSX.Element {
         />
       )}
       {preview !== null && (
-        <Outcome title="This will happen:" reply={preview.reply} retry={() => show(preview.choice)}>
+        <Outcome
+          title="Preview (nothing has been changed yet)"
+          reply={preview.reply}
+          retry={() => show(preview.choice)}
+        >
           <button type="button" class="go" disabled={busy} onClick={() => void run(preview)}>
             {preview.choice.label} now
           </button>
         </Outcome>
       )}
-      {result !== null && <Outcome title="Done:" reply={result.reply} />}
+      {result !== null && <Outcome title="Completed" reply={result.reply} />}
       {refused !== null && (
         <button type="button" disabled={busy} onClick={() => void show(confirmed(refused.choice))}>
-          I have checked this: continue
+          Confirm and show the preview
         </button>
       )}
-      {busy && <p role="status">Waiting for the answer ...</p>}
+      {busy && <p role="status">Waiting for {props.status.node} to respond ...</p>}
     </section>
   );
 }
@@ -164,13 +168,13 @@ function ReasonForm({preview, disabled}: ReasonFormProps): JSX.Element {
         <input value={why} onInput={(event) => setWhy(event.currentTarget.value)} />
       </label>
       <label>
-        Ends after
+        Duration
         <select value={end} onChange={(event) => setEnd(event.currentTarget.value)}>
           <option value="30m">30 minutes</option>
           <option value="2h">2 hours</option>
           <option value="8h">8 hours</option>
           <option value="2d">2 days</option>
-          <option value="">a command of an operator</option>
+          <option value="">until an operator ends it</option>
         </select>
       </label>
       <button type="submit" disabled={disabled}>
@@ -193,13 +197,13 @@ interface Step {
 }
 
 /**
- * Returns the heading for a command's result. A missing response is shown as "No answer" rather
+ * Returns the heading for a command's result. A missing response is shown as "No response" rather
  * than "Failed", because the command may have been executed anyway.
  */
 function titleOf(status: number, title: string): string {
   if (status === 200) return title;
-  if (status === 202) return 'Still running:';
-  if (status === 0 || status === 504) return 'No answer';
+  if (status === 202) return 'Still in progress';
+  if (status === 0 || status === 504) return 'No response. Check the status before you try again.';
   return status >= 500 ? 'Failed' : 'Refused';
 }
 
@@ -246,9 +250,10 @@ export function TokenForm({done}: {readonly done: () => void}): JSX.Element {
           onInput={(event) => setText(event.currentTarget.value)}
         />
       </label>
-      <button type="submit">Use it</button>
+      <button type="submit">Use this token</button>
       <p class="hint">
-        Create one on a node: <code>ha web token add YOUR-NAME --role operate</code>
+        To create a token, run this command on a node:{' '}
+        <code>ha web token add YOUR-NAME --role operate</code>
       </p>
     </form>
   );

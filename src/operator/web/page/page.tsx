@@ -41,7 +41,7 @@ function Page(): JSX.Element {
   if (sight.needsToken) {
     return (
       <main>
-        <h1>This page needs a token</h1>
+        <h1>Enter a token to see this cluster's status</h1>
         <TokenForm done={() => feed.refresh()} />
       </main>
     );
@@ -69,7 +69,7 @@ function Page(): JSX.Element {
       {past && <TimeLine past={past} nodes={Object.keys(status.nodes)} nowMs={thereMs} />}
       <Links status={status} beats={beats} />
       <footer>
-        Status from {status.node} at{' '}
+        Reported by {status.node} at{' '}
         {new Date(status.at).toLocaleTimeString([], {hourCycle: 'h23'})}
       </footer>
       {subject !== null && (

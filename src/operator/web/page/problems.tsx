@@ -5,6 +5,7 @@
 import type {JSX} from 'preact';
 import {useState} from 'preact/hooks';
 import {formatAge} from '../../../base/common/duration.ts';
+import {plural} from '../../../base/common/plural.ts';
 import type {Problem} from './status.ts';
 
 /** At most this many problems are shown, so that the service table below them stays visible. */
@@ -22,7 +23,7 @@ export function Problems({problems}: {readonly problems: readonly Problem[]}): J
       ))}
       {rest > 0 && (
         <button type="button" onClick={() => setWhole(true)}>
-          Show {rest} more
+          Show {plural(rest, 'more problem')}
         </button>
       )}
     </section>
@@ -34,7 +35,7 @@ function Article({problem}: {readonly problem: Problem}): JSX.Element {
   return (
     <article class={severity}>
       <h3>
-        {title} <small>{ageMs ? `${severity}, ${formatAge(ageMs)}` : severity}</small>
+        {title} <small>{ageMs ? `${severity}, for ${formatAge(ageMs)}` : severity}</small>
       </h3>
       {sentences.map((sentence) => (
         <p key={sentence}>{sentence}</p>

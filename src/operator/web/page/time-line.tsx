@@ -3,6 +3,7 @@
 import type {JSX} from 'preact';
 import {useMemo, useState} from 'preact/hooks';
 import {formatAge} from '../../../base/common/duration.ts';
+import {plural} from '../../../base/common/plural.ts';
 import {momentsOf, type Moment} from '../../status/history/moments.ts';
 import {
   inDrawingOrder,
@@ -42,7 +43,7 @@ export function TimeLine({past: {records, stretches}, nodes, nowMs}: TimeLinePro
   const recent = moments.filter(({atMs}) => atMs >= fromMs);
   return (
     <section aria-labelledby="time-title">
-      <h2 id="time-title">Time line</h2>
+      <h2 id="time-title">Timeline</h2>
       <div class="spans" role="group" aria-label="Period to show">
         {spans.map(([span, name]) => (
           <button
@@ -58,7 +59,7 @@ export function TimeLine({past: {records, stretches}, nodes, nowMs}: TimeLinePro
       <div class="card">
         <Lanes {...{stretches, recent, fromMs, toMs: nowMs, nodes}} />
         <Fold inside={() => <Steps moments={recent.toReversed()} />}>
-          All events of this time ({recent.length})
+          All events in this period ({recent.length})
         </Fold>
       </div>
     </section>
@@ -101,10 +102,10 @@ function Lanes({stretches, recent, fromMs, toMs, nodes}: LanesProps): JSX.Elemen
       <Axis fromMs={fromMs} toMs={toMs} />
       <Legend nodes={nodes} />
       {moved.length > lanesMax && (
-        <p class="hint">and {moved.length - lanesMax} more services that moved</p>
+        <p class="hint">Not shown: {plural(moved.length - lanesMax, 'more service')} that moved.</p>
       )}
       {lanes.size > calmMax && calm.length > 0 && (
-        <p class="hint">{calm.length} services did not move in this time.</p>
+        <p class="hint">{plural(calm.length, 'service')} did not move in this period.</p>
       )}
     </div>
   );
@@ -113,10 +114,10 @@ function Lanes({stretches, recent, fromMs, toMs, nodes}: LanesProps): JSX.Elemen
 /** A bar that is too short for the name of its node has only the colour. */
 function Legend({nodes}: Pick<LanesProps, 'nodes'>): JSX.Element {
   const entries = [
-    ...nodes.map((node, index) => [`node${index % colourCount}`, `on ${node}`]),
-    ['changes', 'starts or stops'],
+    ...nodes.map((node, index) => [`node${index % colourCount}`, `running on ${node}`]),
+    ['changes', 'starting or stopping'],
     ['down', 'down or failed'],
-    ['unknown', 'not known'],
+    ['unknown', 'state unknown'],
   ];
   return (
     <p class="legend hint">
@@ -130,10 +131,10 @@ function Legend({nodes}: Pick<LanesProps, 'nodes'>): JSX.Element {
 }
 
 const verbs = {
-  runs: 'runs on',
-  changes: 'starts or stops on',
+  runs: 'was running on',
+  changes: 'was starting or stopping on',
   failed: 'failed on',
-  unknown: 'may run on',
+  unknown: 'may have been running on',
   down: 'went down on',
 } as const;
 
