@@ -16,40 +16,45 @@ const sweepMs = 60_000;
 
 function list() {
   const rows = setUps.map(({name, title}) => `  npm run play -- ${name.padEnd(11)}${title}`);
-  print('Each command plays a set-up on this machine, as root on Debian:', ...rows);
+  print('Each command demonstrates one set-up on this machine. It needs root on Debian:', ...rows);
   return 0;
 }
 
-/** Installs its packages. Returns why it can not be played, or ''. */
+/** Installs the set-up's packages. Returns the reason why it cannot run, or ''. */
 function equip({name, packages}) {
-  if (process.platform !== 'linux') return 'the nodes are made of namespaces: play it on Linux';
-  if (process.getuid() !== 0) return `making nodes needs root. Type: sudo npm run play -- ${name}`;
+  if (process.platform !== 'linux') return 'this needs Linux, because its nodes are namespaces';
+  if (process.getuid() !== 0)
+    return `only root can create nodes. Run: sudo npm run play -- ${name}`;
   const wanted = Object.fromEntries(packages.map((one) => [one, '']));
-  if (hindrance() !== '') return `it needs the packages of Debian: ${packages.join(' ')}`;
+  if (hindrance() !== '') return `this set-up needs these Debian packages: ${packages.join(' ')}`;
   installPackages(wanted, {isQuiet: true});
   const lacked = missing(wanted);
-  return lacked.length === 0 ? '' : `packages are missing. Type: apt install ${lacked.join(' ')}`;
+  return lacked.length === 0 ? '' : `packages are missing. Run: apt install ${lacked.join(' ')}`;
 }
 
 /** A helper of each cluster removes it, also after Ctrl-C. */
 async function untilSwept(directories) {
   const endMs = performance.now() + sweepMs;
   while (directories.some(existsSync) && performance.now() < endMs) await delay(50);
-  for (const one of directories.filter(existsSync)) say(`${one} is left: the next run removes it`);
+  for (const one of directories.filter(existsSync)) say(`${one} remains until the next run`);
 }
 
 async function session({title, page, real, emulated, files, only = ''}, notes) {
   print(
     `${title} (${page})`,
     emulated === undefined
-      ? 'The nodes are virtual machines. They need no KVM, and so are slow.'
-      : 'The nodes are namespaces on this machine, with networks of their own.',
+      ? 'The nodes are virtual machines. They are slow, because they run without KVM.'
+      : 'The nodes are namespaces on this machine, and have their own networks.',
     `Real: the daemons, ${real}.`,
     `Emulated: ${emulated ?? 'the hardware'}.`,
+    '',
+    'A test acts as the operator. Its commands follow a prompt such as "node1#". Its comments',
+    'begin with ==== (a new act), **** (an event), ---- (an intended failure) or .... (a wait).',
   );
   writeFileSync(notes, '');
   const config = ['--config', 'test/documents/play.config.ts', '--testNamePattern', only];
-  const code = await run(['vitest', 'run', ...config, ...files], {HA_TEST_SESSION: notes});
+  const env = {HA_TEST_SESSION: notes, HA_TEST_SESSION_BEGAN: String(Date.now())};
+  const code = await run(['vitest', 'run', ...config, ...files], env);
   const lines = [...new Set(readFileSync(notes, 'utf8').split('\n'))];
   const noted = (kind) =>
     lines.flatMap((line) => (line.startsWith(kind) ? line.slice(kind.length) : []));
@@ -57,7 +62,9 @@ async function session({title, page, real, emulated, files, only = ''}, notes) {
   if (interrupted() !== 0) return interrupted();
   const checks = noted('checked ').map((text) => `- ${text}`);
   if (checks.length === 0) return code || 1;
-  print('', code === 0 ? 'All went well. Checked:' : 'It FAILED. Checked until then:', ...checks);
+  const result =
+    code === 0 ? 'The test passed. It verified' : 'The test FAILED. Before that, it verified';
+  print('', `${result} the following:`, ...checks);
   return code;
 }
 

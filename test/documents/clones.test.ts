@@ -20,7 +20,16 @@ import type {Box} from '../emulators/symcli.ts';
 import {naming} from '../naming.ts';
 import {quickNode} from '../quick-node.ts';
 import {cloneTemplate} from './arrays/printed.ts';
-import {done, read, readAll, screenOf, type, untilStates, write} from '../cluster/kit/screen.ts';
+import {
+  done,
+  failing,
+  read,
+  readAll,
+  screenOf,
+  type,
+  untilStates,
+  write,
+} from '../cluster/kit/screen.ts';
 
 const service = 'aastmphpux';
 const svcmgr = `svcmgr -s ${service}`;
@@ -116,7 +125,7 @@ class Symmetrix {
     await must(['mkdir', '-p', folder]);
     writeFileSync(join(folder, 'orders'), text);
     await must(['mkfs.ext4', '-qF', '-d', folder, this.#production]);
-    happens(`production writes "${text}" to its disk`);
+    happens(`The production system writes "${text}" to its disk.`);
   }
 
   produced(): Promise<string> {
@@ -134,7 +143,7 @@ class Symmetrix {
     box.sessions[0]!.state = '';
     writeState(this.#box, box);
     release();
-    happens('somebody ends the session of the clones at the array');
+    happens('A storage administrator terminates the clone session on the array.');
   }
 }
 
@@ -142,15 +151,20 @@ class Symmetrix {
 async function moveIn(node: ClusterNode): Promise<void> {
   const file = `/etc/ha/${service}.env`;
   await write(node, `/etc/opensvc/${service}.env`, serviceFile);
-  const first = screenOf(await type(node, `${svcmgr} print status`));
-  await type(node, `${read(first, /ha import opensvc/)}; ha init`);
+  const first = screenOf(
+    await failing('The configuration has not been imported yet.', node, `${svcmgr} print status`),
+  );
+  const unfinished = 'The service file was written for HP-UX, and contains an unfinished template.';
+  await failing(unfinished, node, `${read(first, /ha import opensvc/)}; ha init`);
 
-  const printed = screenOf(await type(node, 'ha check'));
+  const printed = screenOf(await failing(unfinished, node, 'ha check'));
   const errors = readAll(printed, /error: .*/);
   expect(errors).toEqual([naming('vxfs', 'HP-UX'), naming('[sync#0]', '";"', '"type"')]);
   const ext4 = read(errors[0]!, /type = \w+/);
   await done(node, `sed -i 's/^type = vxfs/${ext4}/; s/^;type/type/' ${file}`);
-  const typed = screenOf(await type(node, 'ha check'));
+  const typed = screenOf(
+    await failing('The template still lacks two required keys.', node, 'ha check'),
+  );
   const keys = readAll(typed, /(?<=Write )(?:symid|pairs) = [^.]+/);
   expect(keys).toEqual([`symid = ${symid}`, 'pairs = 00B60:00B61 00B62:00B63']);
   await done(node, `cat >>${file}`, `${keys.join('\n')}\n`);
@@ -163,7 +177,7 @@ async function moveIn(node: ClusterNode): Promise<void> {
   expect(readAll(whole.stdout, /\w+(?= is not used)/)).toEqual(
     Array.from({length: 8}, () => expect.stringMatching(/provision$/)),
   );
-  checked('each key of the template has an effect, except those for provisioning');
+  checked("Every key in OpenSVC's template has an effect, except those for provisioning.");
   await node.start(['ha', 'daemon'], 'daemon');
   // As in OpenSVC, a file without `orchestrate` starts only on command.
   await untilStates(node, service, {node1: 'STOPPED'});
@@ -179,14 +193,18 @@ async function untilShows(node: ClusterNode, rid: string, word: string): Promise
 }
 
 async function copyFiles(node: ClusterNode): Promise<void> {
-  chapter('A trigger and a condition of sync_nodes');
+  chapter('Add a trigger and a condition to `sync nodes`');
   const trigger = "'sync#0.pre_sync_nodes=/bin/mkdir /run/triggered'";
   await done(node, `${svcmgr} set --kw ${trigger} --kw 'sync#0.sync_nodes_depends=fs#1(down)'`);
-  const refused = await type(node, `${svcmgr} sync nodes`);
+  const refused = await failing(
+    'The condition requires fs#1 to be down, but it is up.',
+    node,
+    `${svcmgr} sync nodes`,
+  );
   expect([refused.code, refused.stderr]).toEqual([1, naming('sync#0', 'fs#1')]);
   await done(node, `${svcmgr} set --kw 'sync#0.sync_nodes_depends=fs#1(up)'`);
   await done(node, `test ! -e /run/triggered && ${svcmgr} sync nodes && ls -d /run/triggered`);
-  checked('`sync nodes` obeys the condition of a clone, and runs its trigger');
+  checked('`sync nodes` obeys its condition, and runs its trigger.');
 }
 
 async function session(cluster: Cluster): Promise<void> {
@@ -195,10 +213,16 @@ async function session(cluster: Cluster): Promise<void> {
   const orders = (): Promise<string> => done(node, `cat ${mountPoint}/orders`);
   const stop = async (): Promise<void> => {
     await done(node, `${svcmgr} stop`);
-    await waitFor('all is copied', () => array.states().every((state) => state === 'Copied'));
+    await waitFor('the array has finished copying', () =>
+      array.states().every((state) => state === 'Copied'),
+    );
   };
   await unseen(() => array.plug(cluster, node));
-  chapter('The clones are made, and the service file is imported');
+  chapter(
+    'Create the clones, and import the service file',
+    'A test system runs on clones of the production disks. There is only one node, so this ' +
+      'set-up has no failover.',
+  );
   await array.produce('monday');
   await done(node, 'symdg create -type REGULAR DGCVI');
   await done(node, 'symld -g DGCVI add dev 1234 DEV001');
@@ -209,16 +233,20 @@ async function session(cluster: Cluster): Promise<void> {
   await untilShows(node, 'sync#2', 'up');
   await untilShows(node, 'sync#0', 'warn');
 
-  chapter('A resync is refused while a file system would lose its disk');
+  chapter('Try to refresh the clones while the service runs');
   await array.produce('tuesday');
   for (const verb of ['resync', 'update']) {
-    const refused = await type(node, `${svcmgr} sync ${verb}`);
+    const refused = await failing(
+      'This would overwrite a mounted file system.',
+      node,
+      `${svcmgr} sync ${verb}`,
+    );
     expect([refused.code, refused.stderr]).toEqual([107, naming(`ha stop ${service}`)]);
   }
   expect(await orders()).toBe('monday');
-  checked('the clones of a running service are not overwritten');
+  checked('The clones of a running service are not overwritten.');
 
-  chapter('Stop, resync, start');
+  chapter('Stop the service, refresh the clones, and start it again');
   await stop();
   const symclone = '/usr/symcli/bin/symclone -g DGCVI -noprompt';
   const pair = '-i 20 -c 30 DEV001 sym ld CLONE001';
@@ -235,34 +263,39 @@ async function session(cluster: Cluster): Promise<void> {
   ]);
   expect(await orders()).toBe('wednesday');
   await untilShows(node, 'sync#0', 'up');
-  checked('a start activates the clones before it mounts them, with the data of that moment');
+  checked('A start activates the clones before it mounts them, so they have the current data.');
 
   await copyFiles(node);
 
-  chapter('The clones have the moment of a break, not that of the start');
+  chapter('Fix the clones at a point in time with `sync break`');
   await stop();
   await array.produce('thursday');
   for (const verb of ['update', 'break']) await done(node, `${svcmgr} sync ${verb}`);
   await array.produce('ruined');
   await done(node, `${svcmgr} start`);
   expect(await orders()).toBe('thursday');
-  checked('what production writes after a break does not reach the clones');
+  checked('Production writes after `sync break` do not reach the clones.');
 
-  chapter('The owner of production wants what the clones have');
+  chapter('Restore the production disks from the clones');
   await stop();
   const restore = `${svcmgr} sync restore --rid 'sync#2'`;
-  const careless = await type(node, restore);
+  const careless = await failing(
+    'A restore overwrites production data, so it requires --force.',
+    node,
+    restore,
+  );
   expect([careless.code, await array.produced()]).toEqual([107, 'ruined']);
   await done(node, `${restore} ${read(careless.stderr, /--force/)}`);
   expect(await array.produced()).toBe('thursday');
-  checked('a restore overwrites production only with --force');
+  checked('A restore overwrites the production disks only with --force.');
 
   array.endSession();
   await untilShows(node, 'sync#2', 'down');
-  const lost = await type(node, `${svcmgr} start`);
+  const lost = await failing('The clones no longer exist.', node, `${svcmgr} start`);
   expect([lost.code, lost.stderr]).toEqual([1, naming('sync#2', 'CLONE001')]);
-  expect((await type(node, `mountpoint -q ${mountPoint}`)).code).not.toBe(0);
-  checked('without its clones the service does not start, and mounts nothing');
+  const mounted = await failing('Nothing is mounted.', node, `mountpoint -q ${mountPoint}`);
+  expect(mounted.code).not.toBe(0);
+  checked('Without its clones, the service does not start and mounts nothing.');
 }
 
 describe('a service on clones', () => {

@@ -12,7 +12,7 @@ import {naming} from '../naming.ts';
 import type {CommandResult} from '../cluster/harness/command.ts';
 import {must} from '../cluster/harness/command.ts';
 import {projectRoot} from '../cluster/harness/node.ts';
-import {chapter, checked, happens} from '../cluster/harness/session.ts';
+import {chapter, checked, happens, intended} from '../cluster/harness/session.ts';
 import {waitFor} from '../cluster/harness/wait-for.ts';
 import {bmcFences} from '../cluster/kit/bmc-fences.ts';
 import {logLines} from '../cluster/kit/log-lines.ts';
@@ -125,7 +125,7 @@ class Guide {
    * has, and all links are up.
    */
   tree(name: string): Promise<string> {
-    return waitFor(`${name} knows the files of the other node`, async () => {
+    return waitFor(`${name} has compared its files with the other node's`, async () => {
       const nodes = Object.values((await this.pair.status(name)).nodes);
       if (nodes.some(({state}) => state !== 'alive')) throw new Error('a link is not up yet');
       const {stdout} = await this.run(name, 'print', 'status');
@@ -147,10 +147,10 @@ class Guide {
   async page(name: string): Promise<string> {
     const code = `fetch('http://${service}:8080').then((r) => r.text()).then(console.log)`;
     const ask = [process.execPath, '-e', code];
-    const page = await waitFor(`the webserver answers ${name}`, () =>
+    const page = await waitFor(`the web server answers a client on ${name}`, () =>
       this.pair.node(name).must(ask),
     );
-    happens(`a client on ${name} gets the page "${page.trim()}"`);
+    happens(`A client on ${name} requests the web page, and receives "${page.trim()}".`);
     return page;
   }
 }
@@ -159,7 +159,12 @@ describe("OpenSVC's getting started guide", () => {
   pairTest('works as it is written', options, async (pair) => {
     const guide = await Guide.prepare(pair);
     await pair.start();
-    chapter("OpenSVC's service file is on node1, and both daemons run");
+    chapter(
+      "Run OpenSVC's Getting Started guide with understudy",
+      "The guide's service is a web server with an IP address and two file systems on LVM. " +
+        'Its file is only on node1 so far. Both daemons are running, fencing is configured, ' +
+        "and OpenSVC's commands are links to `ha`.",
+    );
     await guide.untilState('node1', 'STOPPED');
     expect((await guide.tree('node1')).split('\n')).toEqual([
       'p26.opensvc.com',
@@ -177,7 +182,7 @@ describe("OpenSVC's getting started guide", () => {
       "   '- hb#1           .... up       eth0:239.192.71.1:10000",
     ]);
 
-    chapter('The files come to the other node, and the service starts');
+    chapter('Copy the service file to node2, and start the service');
     const svcmgr = ['/run/bin/svcmgr', '-s', service, 'syncnodes', '--force'];
     expect(await pair.node('node1').must(svcmgr, typed)).toContain(`${service}.env: new`);
     await guide.untilState('node1', 'STARTED');
@@ -185,7 +190,10 @@ describe("OpenSVC's getting started guide", () => {
     // The launcher is linked while the service runs, and the next start calls it.
     const links = 'for n in S10 K90 C10; do ln -s weblauncher ${n}weblauncher; done';
     await pair.node('node1').must(['sh', '-c', `cd ${init}; ${links}`], typed);
-    await waitFor('a start is taken', async () => (await guide.run('node1', 'start')).code === 0);
+    await waitFor(
+      'the daemon accepts the start',
+      async () => (await guide.run('node1', 'start')).code === 0,
+    );
     expect(await guide.page('node2')).toBe('It Works !\n');
     const stopped = await guide.run('node1', 'stop');
     expect([stopped.code, logLines(stopped)]).toMatchInlineSnapshot(`
@@ -219,7 +227,7 @@ describe("OpenSVC's getting started guide", () => {
       naming('app: # /etc/ha/p26.opensvc.com.d/S* start', '/srv/svc1/app'),
     ]);
 
-    chapter('Relocation by hand');
+    chapter('Move the service to node2 manually');
     await pair.untilSeen('node2', 'node1', 'FROZEN_STOP', service);
     const started = await guide.run('node2', 'start');
     expect([started.code, logLines(started)]).toMatchInlineSnapshot(`
@@ -260,9 +268,12 @@ describe("OpenSVC's getting started guide", () => {
       "   '- hb#1           .... up       eth0:239.192.71.1:10000",
     ]);
     expect(await guide.page('node1')).toBe('It Works !\n');
-    checked('a stop and a start run the commands of the guide, in its order');
+    checked("A stop and a start run the same commands as in OpenSVC's guide, in the same order.");
 
-    chapter('Launchers that are added to the running service are called once, and alone');
+    chapter(
+      'Add start scripts to the running service',
+      'Another start runs only the scripts that are new, and does not restart the web server.',
+    );
     const add = (name: string, line: string): Promise<string> =>
       pair
         .node('node2')
@@ -277,36 +288,42 @@ describe("OpenSVC's getting started guide", () => {
       expect(await pair.node('node2').must(['cat', '/run/added'])).toBe('called\n');
     }
     await add('S06broken', 'exit 1');
-    expect(await guide.run('node2', 'start')).toMatchObject({code: 1, stderr: naming('S06broken')});
+    const broken = await intended('The new script exits with an error.', () =>
+      guide.run('node2', 'start'),
+    );
+    expect(broken).toMatchObject({code: 1, stderr: naming('S06broken')});
     await pair.node('node2').must(['rm', `${init}/S06broken`], typed);
     expect(await pair.node('node2').must(['cat', '/run/web'])).toBe(pid);
     await pair.untilSeen('node1', 'node2', 'STARTED', service);
-    const twice = await guide.run('node1', 'start');
+    const twice = await intended('The service is already running on node2.', () =>
+      guide.run('node1', 'start'),
+    );
     expect([twice.code, twice.stderr]).toEqual([
       106,
       naming('STARTED on node2', `ha switch ${service} --to node1`, `ha explain ${service}`),
     ]);
-    checked('a second start is refused while the service runs on the other node');
+    checked('A second start is refused while the service runs on the other node.');
 
-    chapter('A second heartbeat');
+    chapter('Add a second heartbeat link');
     const set = ['/run/bin/nodemgr', 'set', '--param', 'hb#2.type', '--value', 'unicast'];
     for (const words of [set, ['ha', 'apply']]) await pair.node('node1').must(words, typed);
-    await waitFor('it is up', async () => / hb#2 +\.+ up /.test(await guide.tree('node2')));
-    checked('`nodemgr set` adds a heartbeat to the running cluster');
+    await waitFor('hb#2 is up', async () => / hb#2 +\.+ up /.test(await guide.tree('node2')));
+    checked('`nodemgr set` adds a heartbeat link to the running cluster.');
 
-    chapter('A failover that nobody orders');
+    chapter('A power cut with fencing: unattended failover');
     await pair.untilKnown('node1');
     await pair.powerOff('node2');
     await guide.untilState('node1', 'STARTED');
+    happens('node1 has fenced node2 and taken over, without any command from the operator.');
     expect(await guide.page('node1')).toBe('It Works !\n');
-    checked('after a power cut the other node fences, and serves the same page');
+    checked('After a power cut, the other node fences the failed one and serves the same page.');
 
-    chapter('A conflict');
+    chapter('An IP address conflict');
     await guide.run('node1', 'stop', '--node', 'node1');
     const other = pair.cluster.network.namespaceOf('sw');
     await must(['ip', '-n', other, 'addr', 'add', `${address}/24`, 'dev', 'br0']);
-    happens('another machine takes the address');
-    const refused = await guide.run('node1', 'start');
+    happens("Another machine takes the service's IP address.");
+    const refused = await intended('The address is in use.', () => guide.run('node1', 'start'));
     expect(refused.code).toBe(1);
     expect(logLines(refused).split('\n').slice(0, 4)).toEqual([
       `INFO    P26.OPENSVC.COM.IP#0    checking ${address} availability`,
@@ -315,6 +332,6 @@ describe("OpenSVC's getting started guide", () => {
       naming(/^INFO +P26.OPENSVC.COM /, 'skip rollback'),
     ]);
     expect(refused.stderr).toEqual(naming(`ip#0 conflict: ${address}`));
-    checked('an address that is in use stops the start before any disk is touched');
+    checked('If the address is in use, the start is aborted before it touches any disk.');
   });
 });

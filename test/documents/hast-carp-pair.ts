@@ -99,7 +99,7 @@ export const boot = [file('/etc/hosts', hosts), ...startServer];
 export function untilComplete(machine: Machine): Promise<boolean> {
   const isComplete = async (): Promise<boolean> =>
     (await machine.type('hastctl status')).match(/complete/g)?.length === disks.length;
-  return waitFor(`all disks of ${machine.name} are complete`, isComplete, patienceMs);
+  return waitFor(`all of ${machine.name}'s HAST disks are in sync`, isComplete, patienceMs);
 }
 
 export async function followGuide(hast1: Machine, hast2: Machine): Promise<void> {
@@ -112,7 +112,7 @@ export async function followGuide(hast1: Machine, hast2: Machine): Promise<void>
     );
     const isElected = async (): Promise<boolean> =>
       (await hast1.type('ifconfig carp0')).includes('MASTER');
-    await waitFor('hast1 is the master', isElected, patienceMs);
+    await waitFor('hast1 is the CARP master', isElected, patienceMs);
   }
   await hast1.type(hastctl('role init', 'create', 'role primary'));
   await hast2.type(hastctl('role init', 'create', 'role secondary'));

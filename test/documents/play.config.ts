@@ -8,7 +8,7 @@ const faultsOnly: Reporter = {
   onTestCaseResult(test) {
     const result = test.result();
     if (result.state === 'skipped' && result.note !== undefined) {
-      process.stderr.write(`understudy: it can not be played here: ${result.note}\n`);
+      process.stderr.write(`understudy: this set-up cannot run here: ${result.note}\n`);
     }
     for (const {message, diff = ''} of result.errors ?? []) {
       process.stderr.write(`\nunderstudy: ${message}\n${diff}\n`);

@@ -63,4 +63,7 @@ asRoot.each(quick)('$name plays to its end', async ({name, packages, real, emula
   expect(head).toEqual(naming(real, emulated!));
   expect(chapters.join('')).toMatch(/^\w+# .*\n[^]*^\*{4} \d+:\d\d /m);
   expect(screen).toMatch(/:\n(?:- .+\n){3,}$/);
+  const unexplained = screen.match(/^\S+# .*\n(?:(?!\S+# ).*\n)*?\(exit code \w+\)$/gm);
+  expect(unexplained, 'failures that are not marked as intended').toBeNull();
+  expect(screen, 'redrawn progress lines').not.toMatch(/Ctrl-C|\[[#.]{20}\]|\r/);
 });

@@ -17,7 +17,7 @@ import type {Group} from '../emulators/threepar/state.ts';
 import {naming} from '../naming.ts';
 import {arrays, Geocluster, mountPoint, service} from './arrays/geocluster.ts';
 import {arraySections} from './arrays/printed.ts';
-import {done, read, readAll, screenOf, type, untilStates} from '../cluster/kit/screen.ts';
+import {done, failing, read, readAll, screenOf, type, untilStates} from '../cluster/kit/screen.ts';
 
 const options = {disk: 'none', links: 1} as const;
 const clusterFile = `[cluster]
@@ -44,13 +44,23 @@ async function agreed(node: ClusterNode, line: string): Promise<string> {
 /** From the files of OpenSVC to a service that runs on node1. */
 async function moveIn(cluster: Cluster): Promise<void> {
   const [node1, node2] = [cluster.node('node1'), cluster.node('node2')];
-  chapter('From the files of OpenSVC to a running service');
-  const first = await type(node1, `${service} print status`);
-  const imported = screenOf(await type(node1, read(screenOf(first), /ha import opensvc/)));
-  await type(node1, 'ha init');
+  chapter(
+    "Import OpenSVC's configuration, and start the service",
+    'node1 and node2 are at different sites, each with its own 3PAR array. The service is a ' +
+      'container whose disk the arrays replicate asynchronously.',
+  );
+  const first = await failing(
+    'The configuration has not been imported yet.',
+    node1,
+    `${service} print status`,
+  );
+  const unsafe = "The arrays' ssh keys belong to the user opensvc, who could replace them.";
+  const imported = screenOf(
+    await failing(unsafe, node1, read(screenOf(first), /ha import opensvc/)),
+  );
+  await failing(unsafe, node1, 'ha init');
 
-  // The user opensvc could exchange the key.
-  const found = await type(node1, 'ha check');
+  const found = await failing(unsafe, node1, 'ha check');
   expect([found.code, screenOf(found)]).toEqual([78, naming('HA_CONF_FILE_WRITABLE')]);
   for (const line of readAll(screenOf(found), /install [^"]+/)) {
     for (const node of cluster.nodes) await done(node, line);
@@ -66,7 +76,7 @@ async function moveIn(cluster: Cluster): Promise<void> {
   for (const name of ['cluster.conf', `${service}.env`, 'secret.key']) {
     node2.configure({[name]: await node1.must(['cat', `/etc/ha/${name}`])});
   }
-  happens('/etc/ha is copied to node2, and both daemons start');
+  happens('The operator copies /etc/ha to node2, and starts both daemons.');
   for (const node of cluster.nodes) await node.start(['ha', 'daemon'], 'daemon');
   for (const node of cluster.nodes) {
     await untilStates(node, service, {node1: 'STOPPED', node2: 'STOPPED'});
@@ -118,7 +128,7 @@ async function relocation(cluster: Cluster): Promise<void> {
   await note(node1, 'one');
   await sites.mapPartition(node1);
 
-  chapter('Relocation to the second site');
+  chapter('Switch the service over to the second site');
   const stopped = await done(node1, `${service} stop`);
   expect(commandsOf(stopped)).toEqual([
     'lxc-stop',
@@ -150,7 +160,7 @@ async function relocation(cluster: Cluster): Promise<void> {
   await done(node1, `busybox ping -q -c 1 -w 30 ${service}`);
   await note(node2, 'two');
   // Replication is not restarted: what is tested here does no harm there.
-  await waitFor('the status says so', async () =>
+  await waitFor('the status shows that the replication is stopped', async () =>
     / sync#1 .* warn [^]*Stopped/.test((await type(node2, `${service} print status`)).stdout),
   );
   expect(sites.sent()).toHaveLength(3);
@@ -162,27 +172,32 @@ async function relocation(cluster: Cluster): Promise<void> {
   );
   await untilTree(node2, 'up', 'MYRCG.r12345');
 
-  checked('a relocation sends the last changes, and only then reverses the group');
-  checked('replication stays stopped until `sync resume`');
+  checked('A switchover replicates the last changes before it reverses the Remote Copy group.');
+  checked('The replication stays stopped until the operator runs `sync resume`.');
 
-  chapter('Back, by the same commands');
+  chapter('Switch back with the same commands');
   await unseen(() => sites.protect(node1));
   for (const verb of ['stop', 'sync update']) await done(node2, `${service} ${verb}`);
   await untilStates(node1, service, {node2: 'FROZEN_STOP'});
   for (const verb of ['start', 'sync resume']) await done(node1, `${service} ${verb}`);
   expect(await notes(node1)).toBe('one two\n');
-  checked('what was written at either site is there after the way back');
+  checked('After the switch back, the data written at both sites is present.');
 
-  chapter('A swap is for the secondary, and only while the service is stopped');
+  chapter("Swap the arrays' roles");
   await untilStates(node2, service, {node1: 'STARTED'});
-  const early = await type(node2, `${service} sync swap`);
+  const early = await failing('The service is still running.', node2, `${service} sync swap`);
   await done(node1, read(screenOf(early), /ha stop \S+/));
   await untilStates(node2, service, {node1: 'FROZEN_STOP', node2: 'FROZEN_STOP'});
-  expect((await type(node1, `${service} sync swap`)).stderr).toContain('(wrong-role)');
+  const atPrimary = await failing(
+    'A swap must be run at the secondary site.',
+    node1,
+    `${service} sync swap`,
+  );
+  expect(atPrimary.stderr).toContain('(wrong-role)');
   await done(node2, `${service} sync swap`);
   const group = sites.bench.read().arrays[arrays[1]]!.groups['MYRCG.r12345'];
   expect(group).toMatchObject({current: 'primary', status: 'Started'});
-  checked('a swap is refused while the service runs, and at the primary');
+  checked('A swap is refused while the service runs, and at the primary site.');
 }
 
 async function disaster(cluster: Cluster): Promise<void> {
@@ -190,45 +205,68 @@ async function disaster(cluster: Cluster): Promise<void> {
   // Where OpenSVC 1.x has the arrays.
   const auth = arraySections.replaceAll('array#', '');
   const sites = await build(cluster, {'cluster.conf': clusterFile, 'auth.conf': auth});
-  chapter('A new pair, moved in as before. Then its first site is lost');
+  chapter(
+    'Disaster recovery needs an operator',
+    'A new pair of nodes is set up as before, and then loses its first site. A failover to an ' +
+      'asynchronous replica loses the latest writes, so understudy never performs it ' +
+      'unattended.',
+  );
   await unseen(() => moveIn(cluster));
   await note(node1, 'one');
   await done(node1, `${service} sync update`);
   // Written after the last update: it is lost, and nothing else.
   await note(node1, 'late');
   await sites.loseFirst();
-  happens('the first array is gone too');
+  happens('The array at the first site fails too.');
   sites.sent();
-  await waitFor('node1 is silent', async () => {
+  await waitFor('node2 reports node1 as unreachable', async () => {
     return (await askStatus(node2)).nodes['node1']?.state === 'silent';
   });
 
   // The guide types `start` alone. But nothing proves that node1 is off, and data will be lost.
-  const unproved = await type(node2, `${service} start`);
+  const unproved = await failing(
+    'Nobody has confirmed that node1 is powered off.',
+    node2,
+    `${service} start`,
+  );
   expect(unproved.code).toBe(106);
-  const explained = screenOf(await type(node2, read(screenOf(unproved), /ha explain \S+/)));
+  const explained = screenOf(
+    await failing(
+      'The service is down, and `ha explain` says what to do.',
+      node2,
+      read(screenOf(unproved), /ha explain \S+/),
+    ),
+  );
   await done(node2, read(explained, /ha confirm-dead node1 --i-have-checked/));
-  const unordered = await type(node2, `${service} start`);
+  const unordered = await failing(
+    'A start that loses data requires --force.',
+    node2,
+    `${service} start`,
+  );
   expect([unordered.code, unordered.stderr]).toEqual([1, naming('(no-order)')]);
   expect(sites.sent()).toEqual([]);
-  checked('after a disaster no array is touched without a proof and an order');
+  checked('After a disaster, no array is changed without `ha confirm-dead` and --force.');
   const forced = await agreed(node2, read(screenOf(unordered), /ha start \S+ --force/));
   const failover = 'setrcopygroup failover -f -waittask MYRCG.r12345';
   expect(forced.split('continue: ')[0]).toEqual(naming(failover, / after \d{4}-/));
   expect(sites.sent()).toEqual([`${arrays[1]}: ${failover}`]);
   expect(await notes(node2)).toBe('one\n');
-  checked('the disaster costs only what was written since the last update');
+  checked('Only the writes since the last replication are lost.');
   await note(node2, 'two');
 
   // The dead node does not hold back a revert. Only the loss of data does.
   await done(node2, `${service} stop`);
-  const revert = await type(node2, `${service} sync revert`);
+  const revert = await failing(
+    'A revert would discard the writes made at the second site.',
+    node2,
+    `${service} sync revert`,
+  );
   expect([revert.code, revert.stderr]).toEqual([107, naming('--force')]);
   await done(node2, `${service} start`);
 
-  chapter('The way back');
+  chapter('Fail back to the first site');
   await unseen(() => sites.bringFirstBack());
-  happens('the first site is back, with its old data');
+  happens('The first site is back online, but its data is outdated.');
   await node1.start(['ha', 'daemon'], 'daemon');
   for (const node of cluster.nodes) {
     await untilStates(node, service, {node1: 'STOPPED', node2: 'STARTED'});
@@ -241,7 +279,8 @@ async function wayBack(cluster: Cluster, sites: Geocluster): Promise<void> {
   const [node1, node2] = [cluster.node('node1'), cluster.node('node2')];
   const returnsAs = async (change: Partial<Group>, reason: string): Promise<string> => {
     sites.bench.change((state) => Object.assign(state.arrays[arrays[0]]!.groups['MYRCG']!, change));
-    const asked = await type(node1, `${service} sync verify`);
+    const why = `The first array's outdated data must not be used (${reason}).`;
+    const asked = await failing(why, node1, `${service} sync verify`);
     expect([asked.code, asked.stderr]).toEqual([1, naming(`(${reason})`)]);
     return asked.stderr;
   };
@@ -258,7 +297,7 @@ async function wayBack(cluster: Cluster, sites: Geocluster): Promise<void> {
   expect(await done(node1, `${service} start`)).toContain('blockdev --setrw /dev/sdgq');
   expect(await notes(node1)).toBe('one two\n');
   await untilTree(node1, 'up', 'MYRCG');
-  checked('the old data of the first array is never used, in whatever state it returns');
+  checked("The first array's outdated data is never used, in whatever state the array returns.");
 }
 
 describe('a service of two sites', () => {

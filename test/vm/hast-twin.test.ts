@@ -6,7 +6,7 @@
 import {spawn} from 'node:child_process';
 import {expect, test} from 'vitest';
 import {freezer} from '../cluster/harness/freezer.ts';
-import {chapter, checked, file, happens, unseen} from '../cluster/harness/session.ts';
+import {chapter, checked, file, happens, intended, unseen} from '../cluster/harness/session.ts';
 import {waitFor} from '../cluster/harness/wait-for.ts';
 import {makeSecret} from '../cluster/kit/pair.ts';
 import {plugClient, startServer} from '../documents/hast-carp-pair.ts';
@@ -55,7 +55,7 @@ async function untilRuns(machine: OperatedMachine): Promise<void> {
   const isThere = async (): Promise<boolean> =>
     (await machine.status()).stateOf('storage', machine.name) === 'STARTED';
   await waitFor(`${machine.name} runs the service`, isThere, patienceMs);
-  happens(`${machine.name} runs the service`);
+  happens(`${machine.name} runs the service.`);
 }
 
 async function untilMovable(pair: Pair): Promise<void> {
@@ -64,12 +64,12 @@ async function untilMovable(pair: Pair): Promise<void> {
 }
 
 async function makePool([node1, node2]: Pair): Promise<void> {
-  chapter('Three disks of DRBD, and a pool on them');
+  chapter('Create three DRBD devices, and a ZFS pool on them');
   const files = numbers.map((one) =>
     file(`/etc/drbd.d/r${one}.res`, drbdConf(one, `/dev/vd${'abc'[one - 1]}`, '10.50.1')),
   );
   await node1.type(files[0]!);
-  happens('r2 and r3 are alike, and node2 gets the same files');
+  happens('The resources r2 and r3 are defined in the same way, and node2 gets the same files.');
   for (const one of [node1, node2]) {
     await unseen(() => one.type([...files, 'rm -f /etc/hostid'].join('\n')));
     // Its own choice comes from the time and its pid, which twins can have in common.
@@ -86,7 +86,7 @@ drbdadm secondary all`);
 }
 
 async function install(pair: Pair): Promise<void> {
-  chapter('The service');
+  chapter('Configure the service');
   const secret = makeSecret();
   for (const one of pair) {
     await unseen(() => one.type(`umask 077; printf '${secret}' >/etc/ha/secret.key`));
@@ -108,7 +108,7 @@ function startRouter({run, network}: Room): (state: string) => Promise<boolean> 
   const child = spawn('sh', ['-c', enter, 'sh', ...inside, ...words]);
   let said = '';
   child.stdout.setEncoding('utf8').on('data', (text: string) => (said += text));
-  happens('a router joins the group with its own ucarp, and with advskew 200');
+  happens('A router joins the CARP group with its own ucarp, and with advskew 200.');
   return (states) => {
     const isSo = (): boolean => {
       expect(said.match(/(?<=Switching to state: )\w+/g)?.join(' ')).toMatch(new RegExp(states));
@@ -119,7 +119,7 @@ function startRouter({run, network}: Room): (state: string) => Promise<boolean> 
 }
 
 async function takeLinkDown([from, to]: Pair, client: Client): Promise<void> {
-  chapter('The test of the guide: an interface goes down');
+  chapter('A network interface fails');
   await from.type('ip link set eth0 down');
   await untilRuns(to);
   await client.served();
@@ -128,34 +128,42 @@ async function takeLinkDown([from, to]: Pair, client: Client): Promise<void> {
   expect(await to.type('zpool status -x zhast')).toContain('healthy');
   expect(await client.missing()).toEqual([]);
   checked(
-    'an interface that goes down moves the address, three roles and the pool, with all writes',
+    'When an interface goes down, the address, the DRBD roles and the pool move without data loss.',
   );
   await from.type('ip link set eth0 up');
 }
 
 async function cutPower([active, other]: Pair, client: Client): Promise<void> {
-  chapter('A power cut');
+  chapter(
+    'A power cut without fencing needs an operator',
+    'These virtual machines have no fence devices, so the surviving node waits until the ' +
+      'operator confirms the power failure.',
+  );
   await active.powerOff();
-  await other.untilShows('ha status', new RegExp(`ha confirm-dead ${active.name}`));
+  await intended('The service is down, and `ha status` says what to do.', () =>
+    other.untilShows('ha status', new RegExp(`ha confirm-dead ${active.name}`)),
+  );
   expect(await other.type('drbdadm role all')).toMatch(/^(?:Secondary\/\w+\n){3}$/);
-  checked('after a power cut no disk becomes primary without a proof');
+  checked('No disk becomes primary until the operator confirms the power failure.');
   await other.type(`ha confirm-dead ${active.name} --i-have-checked`);
   await untilRuns(other);
   await client.served();
   expect(await client.missing()).toEqual([]);
-  checked('the pool has each write that was confirmed to the client');
+  checked('After the takeover, all acknowledged writes are in the pool.');
   await active.powerOn();
 }
 
 async function loseDisk(active: OperatedMachine, client: Client): Promise<void> {
-  chapter('A disk is pulled');
+  chapter('A disk fails');
   expect(await unseen(() => active.type('ha events'))).not.toContain('hook udev');
   await unseen(() => active.type('echo 1 >"$(readlink -f /sys/block/vdc/device/..)/remove"'));
-  happens(`/dev/vdc of ${active.name} is gone`);
+  happens(`The test removes /dev/vdc from ${active.name}.`);
   await active.untilShows('ha events | tail -n 4', /probe ordered by hook udev/);
-  await active.untilShows('ha status', /IMPAIRED.* r3 Primary, Diskless/);
+  await intended('`ha status` reports the failed disk.', () =>
+    active.untilShows('ha status', /IMPAIRED.* r3 Primary, Diskless/),
+  );
   await client.served();
-  checked('udev tells the daemon of a lost disk, the screen names it, and the service goes on');
+  checked('udev reports a failed disk, the status names it, and the service keeps running.');
 }
 
 test('a pool on DRBD follows an address of CARP', {timeout: buildMs + 30 * 60_000}, async () => {
@@ -168,12 +176,12 @@ test('a pool on DRBD follows an address of CARP', {timeout: buildMs + 30 * 60_00
     await makePool(pair);
     await install(pair);
     const client = await plugClient(room);
-    happens('a client begins to write to the pool, five times a second');
+    happens('A client begins to write to the pool, five times a second.');
     const untilRouterWas = startRouter(room);
     await untilRouterWas('BACKUP$');
     await takeLinkDown(pair, client);
     await untilRouterWas('MASTER BACKUP$');
-    checked('another ucarp takes the place of a master that is gone, and yields to the new one');
+    checked('Another ucarp replaces a failed CARP master, and yields to the new one.');
     await untilMovable(pair);
     await cutPower([node2, node1], client);
     await untilMovable(pair);

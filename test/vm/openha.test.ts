@@ -6,7 +6,7 @@
 
 import {expect, test} from 'vitest';
 import {must} from '../cluster/harness/command.ts';
-import {chapter, checked, file, happens, unseen} from '../cluster/harness/session.ts';
+import {chapter, checked, file, happens, intended, unseen} from '../cluster/harness/session.ts';
 import {waitFor} from '../cluster/harness/wait-for.ts';
 import {makeSecret} from '../cluster/kit/pair.ts';
 import {gettingStarted} from '../config/support.ts';
@@ -44,7 +44,7 @@ status) pgrep -f 'busybox httpd' ;;
 esac`;
 
 async function makeGroup(pair: Pair): Promise<void> {
-  chapter('A volume group on a shared disk, with a web server and its page');
+  chapter('Create a volume group on a shared disk, and install a web server in it');
   await pair[0].type(`vgcreate -q vgsvc1 /dev/vdb
 for name in app data; do
   lvcreate -q -Wn -Zn -L 16M -n lv\${name}svc1 vgsvc1
@@ -67,7 +67,7 @@ vgchange -a n vgsvc1`);
 }
 
 async function install(pair: Pair): Promise<void> {
-  chapter('The files of OpenHA and OpenSVC are taken over');
+  chapter('Import the configuration of OpenHA and OpenSVC');
   const old = [
     `umask 077; printf '${makeSecret()}' >/etc/ha/secret.key; umask 022`,
     `mkdir -p ${bin} /usr/local/cluster/conf /etc/opensvc`,
@@ -79,12 +79,15 @@ async function install(pair: Pair): Promise<void> {
     await unseen(() => one.type(old));
     await one.type(`cp /etc/opensvc/${service}.env /etc/ha
 ln -s /svc1/app/init.d /etc/ha/${service}.d`);
-    const {stdout, stderr} = await one.attempt('ha import openha');
+    const {stdout, stderr} = await intended(
+      'The import warns that the cluster has no fencing.',
+      () => one.attempt('ha import openha'),
+    );
     expect(stdout + stderr).toEqual(naming('HA_CONF_PROOF_MISSING', '0 errors'));
   }
   for (const one of pair) await one.startDaemon();
   await pair[0].untilShows(`${bin}/hb -s`, /^(?:interface .*? status UP, .*?){4}$/);
-  checked('all four heartbeats are UP');
+  checked('All four heartbeats are UP.');
 }
 
 const untilTable = (asked: OperatedMachine, first: string, second: string): Promise<string> =>
@@ -94,48 +97,57 @@ async function page({network}: Room): Promise<string> {
   const curl = ['curl', '-sSf', '--max-time', '20', `http://${address}:8080/`];
   const ask = () => must(['ip', 'netns', 'exec', network.namespaceOf('client'), ...curl]);
   const text = await waitFor('the web server answers', ask, patienceMs);
-  happens(`a client gets the page "${text.trim()}"`);
+  happens(`A client requests the web page, and receives "${text.trim()}".`);
   return text;
 }
 
 /** The group has the tag of its owner alone, so LVM refuses it to the other node. */
 async function expectOwner(owner: OperatedMachine, other: OperatedMachine): Promise<void> {
   expect((await other.type('vgs --noheadings -o vg_tags vgsvc1')).trim()).toBe(owner.name);
-  expect((await other.attempt('vgchange -a y vgsvc1')).stdout).toMatch(/\b0 logical volume/);
+  const refused = await intended('Only the owner may activate the volumes.', () =>
+    other.attempt('vgchange -a y vgsvc1'),
+  );
+  expect(refused.stdout).toMatch(/\b0 logical volume/);
   expect((await owner.type('dmsetup ls')).match(/vgsvc1-/g)).toHaveLength(2);
 }
 
 async function operate([node1, node2]: Pair, room: Room): Promise<void> {
-  chapter('Unfreeze');
+  chapter('Unfreeze the service');
   await untilTable(node1, 'FROZEN_STOP', 'FROZEN_STOP');
   for (const one of [node1, node2]) await one.type(`${bin}/service -A ${service} unfreeze`);
   await untilTable(node1, 'STARTED', 'STOPPED');
   expect(await page(room)).toBe('It Works !\n');
   await expectOwner(node1, node2);
-  checked('the service starts on its primary, and LVM refuses the volumes to the other node');
+  checked('The service starts on its primary, and the other node cannot activate the volumes.');
 
-  chapter('Relocation by a freeze');
+  chapter('Move the service with freeze-stop');
   await node1.type(`${bin}/service -A ${service} freeze-stop`);
   await untilTable(node1, 'FROZEN_STOP', 'STARTED');
   await node1.type(`${bin}/service -A ${service} unfreeze`);
   await untilTable(node1, 'STOPPED', 'STARTED');
   expect(await page(room)).toBe('It Works !\n');
   await expectOwner(node2, node1);
-  checked('freeze-stop moves the address, the tag and the volumes to the secondary');
+  checked('freeze-stop moves the address, the LVM tag and the volumes to the secondary.');
 
-  chapter('A power cut');
+  chapter(
+    'A power cut without fencing needs an operator',
+    'These virtual machines have no fence devices, so the surviving node waits until the ' +
+      'operator confirms the power failure.',
+  );
   await node2.type('echo Written on node2 >/svc1/data/index.html\nsync -f /svc1/data');
   await node2.powerOff();
-  await node1.untilShows('ha status', /ha confirm-dead node2/);
+  await intended('The service is down, and `ha status` says what to do.', () =>
+    node1.untilShows('ha status', /ha confirm-dead node2/),
+  );
   expect(await node1.type('dmsetup ls')).not.toContain('vgsvc1');
-  checked('no volume is activated without a proof that the other node is off');
+  checked('No volume is activated until the operator confirms the power failure.');
   await node1.type('ha confirm-dead node2 --i-have-checked');
   expect(await page(room)).toBe('Written on node2\n');
   await node2.powerOn();
   await untilTable(node2, 'STARTED', 'STOPPED');
   await expectOwner(node1, node2);
   checked(
-    "the primary takes the dead node's tag off and serves its last write, also after its boot",
+    "The primary removes the failed node's tag, serves its last write, and keeps the service.",
   );
 }
 

@@ -9,5 +9,5 @@ const keyed = `-o encryption=on -o keyformat=raw -o keylocation=file://${keyFile
 
 test('an encrypted volume goes to the second site and back', {timeout: playMs}, async () => {
   expect(await playOnMachines('2.3', keyed)).toEqual(['aes-256-gcm', 'aes-256-gcm']);
-  checked('the volume is encrypted at both sites');
+  checked('The volume is encrypted at both sites.');
 });

@@ -16,7 +16,7 @@ import {configureStation} from './network.ts';
 import {removeGroupsBelow, unifiedProcs, type NodeCgroups} from './node-cgroups.ts';
 import {setupScript} from './node-setup.ts';
 import {initScope, type NodeSystem} from './node-system.ts';
-import {happens, lineOf, showTyped} from './session.ts';
+import {happens, lineOf, showTyped, whileRunning} from './session.ts';
 import {waitFor} from './wait-for.ts';
 
 export const projectRoot = resolve(dirname(fileURLToPath(import.meta.url)), '../../..');
@@ -135,7 +135,7 @@ export class ClusterNode {
   /** Boots: a new boot id, empty memory file systems, network up. Nothing of ours runs yet. */
   async powerOn(): Promise<void> {
     const {name, namespace, directory, disk, number, links, cgroups = 'v2', system} = this.#options;
-    if (this.#pid !== 0) happens(`${name} has power again`);
+    if (this.#pid !== 0) happens(`${name} is powered on again.`);
     for (const file of this.#procsFiles) removeGroupsBelow(dirname(file));
     writeFileSync(join(directory, 'boot_id'), `${randomUUID()}\n`);
     await this.#options.setCarrier(true);
@@ -178,7 +178,7 @@ export class ClusterNode {
   async powerOff(): Promise<void> {
     const {setCarrier, name} = this.#options;
     if (this.#keeper === null) throw new Error(`${name} is off already`);
-    happens(`${name} loses its power`);
+    happens(`The test cuts ${name}'s power.`);
     process.kill(this.#pid, 'SIGKILL');
     await setCarrier(false);
     this.#freezer.thaw();
@@ -199,9 +199,11 @@ export class ClusterNode {
     const env = this.#environment(options.env);
     let screen = '';
     const onText = (text: string): void => void (screen += text);
-    const result = await runCommand(this.#enter(argv), {...options, env, onText});
+    const run = () => runCommand(this.#enter(argv), {...options, env, onText});
+    if (options.isTyped !== true) return run();
+    const result = await whileRunning(this.name, lineOf(argv), run);
     const input = (options.input ?? '') === '' ? '' : ` <<END\n${options.input}END`;
-    if (options.isTyped === true) showTyped(this.name, lineOf(argv) + input, screen, result.code);
+    showTyped(this.name, lineOf(argv) + input, screen, result.code);
     return result;
   }
 

@@ -2,7 +2,7 @@
 
 import type {CommandResult} from '../harness/command.ts';
 import type {ClusterNode} from '../harness/node.ts';
-import {unseen} from '../harness/session.ts';
+import {intended, unseen} from '../harness/session.ts';
 import {waitFor} from '../harness/wait-for.ts';
 import {askStatus} from './status.ts';
 
@@ -12,6 +12,10 @@ export const type = (node: ClusterNode, line: string, input = ''): Promise<Comma
     input,
     isTyped: true,
   });
+
+/** Runs a command that is meant to fail. `why` explains the failure to the reader of a play. */
+export const failing = (why: string, node: ClusterNode, line: string): Promise<CommandResult> =>
+  intended(why, () => type(node, line));
 
 /** Both streams, without the line breaks inside a hint. */
 export const screenOf = ({stdout, stderr}: CommandResult): string =>
@@ -45,7 +49,8 @@ export async function untilStates(
   service: string,
   states: Readonly<Record<string, string>>,
 ): Promise<void> {
-  await waitFor(`${asked.name} shows ${JSON.stringify(states)}`, async () => {
+  const wanted = Object.entries(states).map(([node, state]) => `${state} on ${node}`);
+  await waitFor(`${asked.name} shows ${service} as ${wanted.join(' and ')}`, async () => {
     const status = await askStatus(asked);
     for (const [node, state] of Object.entries(states)) {
       const seen = status.stateOf(service, node);

@@ -1,7 +1,7 @@
 /** A person at a terminal of a node, who waits for a question and types the answer. */
 
 import type {ClusterNode, NodeProcess} from '../harness/node.ts';
-import {showTyped} from '../harness/session.ts';
+import {showTyped, whileRunning} from '../harness/session.ts';
 import {waitFor} from '../harness/wait-for.ts';
 
 let opened = 0;
@@ -33,7 +33,7 @@ export class Terminal {
 
   /** Reads on until these words. Returns what was new. */
   async reads(words: string): Promise<string> {
-    const end = await waitFor(`"${words}" on the screen`, () => {
+    const end = await waitFor(`"${words}" appears on the screen`, () => {
       const at = this.#program.output().indexOf(words, this.#read);
       if (at >= 0) return at + words.length;
       if (this.#program.hasEnded()) throw new Error(this.#program.output());
@@ -52,7 +52,8 @@ export class Terminal {
 
   /** The exit code, and the whole screen. */
   async ends(): Promise<{readonly code: number | null; readonly screen: string}> {
-    const [code, screen] = [await this.#program.ended, this.#program.output()];
+    const code = await whileRunning(this.#node.name, this.#line, () => this.#program.ended);
+    const screen = this.#program.output();
     showTyped(this.#node.name, this.#line, screen, code);
     return {code, screen};
   }

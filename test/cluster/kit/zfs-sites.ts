@@ -6,7 +6,7 @@
 import {expect} from 'vitest';
 import {naming} from '../../naming.ts';
 import type {CommandResult} from '../harness/command.ts';
-import {chapter, checked, file, happens, unseen} from '../harness/session.ts';
+import {chapter, checked, file, happens, intended, unseen} from '../harness/session.ts';
 import {waitFor} from '../harness/wait-for.ts';
 import {makeSecret} from './pair.ts';
 import type {Status} from './status.ts';
@@ -86,9 +86,12 @@ async function expectDisk(hosts: Hosts, server: Server, numbers: readonly number
   expect(await hosts.ask(server, '')).toEqual(numbers.map(String));
 }
 
-/** The output of a command that must fail. */
-async function refusal(server: Server, line: string): Promise<string> {
-  const {code, stdout, stderr} = await server.attempt(line);
+const expectNoDisk = (why: string, ask: () => Promise<unknown>): Promise<void> =>
+  expect(intended(why, ask)).resolves.toBeNull();
+
+/** Returns the output of a command that must fail. `why` explains the failure in a play. */
+async function refusal(why: string, server: Server, line: string): Promise<string> {
+  const {code, stdout, stderr} = await intended(why, () => server.attempt(line));
   expect(code, stdout).not.toBe(0);
   return `${stdout}${stderr}`.replaceAll(/\s+/g, ' ');
 }
@@ -107,7 +110,7 @@ async function untilRuns(owner: Server, other: Server): Promise<void> {
 
 /** It is refused while a copy of the schedule runs. */
 const copyNow = (machine: Server): Promise<string> =>
-  waitFor('a copy was made', () => machine.type('ha sync update vmfs'), patienceMs);
+  waitFor('the replication has completed', () => machine.type('ha sync update vmfs'), patienceMs);
 
 async function snapshotsOf(machine: Server): Promise<readonly string[]> {
   const listed = await machine.type('zfs list -H -o name -t snapshot -r sp1/iscsi');
@@ -115,7 +118,12 @@ async function snapshotsOf(machine: Server): Promise<readonly string[]> {
 }
 
 async function install({ss1, ss2, disk}: Sites): Promise<void> {
-  chapter('A pool at each site, and a disk on the first');
+  chapter(
+    'Create a pool at each site, and an iSCSI disk at the first',
+    'The storage server ss1 exports a disk to the host esx-ss1, and replicates it ' +
+      'asynchronously to ss2 at the disaster recovery site. The program iscsi-numbers writes ' +
+      'numbers to the disk and reads them back.',
+  );
   const secret = makeSecret();
   for (const machine of [ss1, ss2]) {
     await unseen(() => machine.type(`umask 077; printf '${secret}' >/etc/ha/secret.key`));
@@ -127,51 +135,60 @@ async function install({ss1, ss2, disk}: Sites): Promise<void> {
   for (const machine of [ss1, ss2]) await machine.startDaemon();
   await untilRuns(ss1, ss2);
 
-  chapter('An account for the copies');
+  chapter('Create an unprivileged account for the replication');
   for (const machine of [ss1, ss2, ss1]) await machine.type('ha dr setup-user | sh');
-  expect(await refusal(ss1, 'ssh -o BatchMode=yes -o StrictHostKeyChecking=no ss2 id')).toEqual(
-    naming('root@ss2', 'Permission denied'),
-  );
-  expect(await refusal(ss1, 'HA_COPY=zfs ssh ss2 id')).toEqual(naming('refused'));
+  expect(
+    await refusal(
+      'ss1 cannot log in to ss2 as root.',
+      ss1,
+      'ssh -o BatchMode=yes -o StrictHostKeyChecking=no ss2 id',
+    ),
+  ).toEqual(naming('root@ss2', 'Permission denied'));
+  expect(
+    await refusal('The replication key permits no other commands.', ss1, 'HA_COPY=zfs ssh ss2 id'),
+  ).toEqual(naming('refused'));
   expect(await ss2.type('id -u ha-copy')).toMatch(/^[1-9]/);
 }
 
 /** Returns the name of the oldest snapshot of the copy. */
 async function copy({ss1, ss2, hosts}: Sites): Promise<string> {
-  chapter('Copies');
+  chapter('Replicate the disk');
   await write(hosts, ss1, 1);
   await copyNow(ss1);
   const [first] = await snapshotsOf(ss2);
-  checked('copies arrive through an account that is not root, and whose key opens no shell');
+  checked('The replication uses an unprivileged account, whose key does not open a shell.');
   await write(hosts, ss1, 2);
   await copyNow(ss1);
   return first!;
 }
 
 async function tryOnClone({ss1, ss2, hosts, leadMs}: Sites, first: string): Promise<void> {
-  chapter('The night comes early, during a test on a clone');
+  chapter(
+    'Test the recovery on a clone of the replica',
+    'The nightly replication is rescheduled to run during this test.',
+  );
   const due = new Date(Math.ceil((Date.now() + leadMs) / 60_000) * 60_000);
   const times = `${due.getUTCMinutes()} ${due.getUTCHours()} * * *`;
   await ss1.type(`ha config set vmfs 'sync#1.schedule=${times}'; ha apply`);
-  expect(await hosts.ask(ss2, '')).toBeNull();
+  await expectNoDisk('ss2 exports no disk before the test.', () => hosts.ask(ss2, ''));
   await ss2.type('ha dr test vmfs');
   await expectDisk(hosts, ss2, [1, 2]);
-  expect(await hosts.ask(ss2, '', ss1)).toBeNull();
-  checked('the clone has the data and the identity of the disk, and only its own site gets it');
+  await expectNoDisk('The production host must not see the clone.', () => hosts.ask(ss2, '', ss1));
+  checked("The clone has the disk's data and identity, and only the second site can access it.");
   await write(hosts, ss2, 99);
 
   const isNightly = (name: string): boolean => Date.parse(name.replace(/^.*?\.1\./, '')) >= +due;
   const hasArrived = async (): Promise<boolean> => (await snapshotsOf(ss2)).some(isNightly);
-  await waitFor('the copy of the schedule has arrived', hasArrived, patienceMs);
+  await waitFor('the scheduled replication has run', hasArrived, patienceMs);
   await write(hosts, ss1, 3);
   await copyNow(ss1);
-  checked('the schedule makes a copy, and writes to the clone do not disturb it');
+  checked('The scheduled replication runs, and writes to the clone do not disturb it.');
   await ss2.type('ha dr test vmfs --move 0s');
   await expectDisk(hosts, ss2, [1, 2, 3]);
   await ss2.type('ha dr test vmfs --end');
-  expect(await hosts.ask(ss2, '')).toBeNull();
+  await expectNoDisk('The clone has been removed.', () => hosts.ask(ss2, ''));
 
-  chapter('Pruning');
+  chapter('Prune old snapshots');
   const before = await unseen(() => snapshotsOf(ss2));
   await copyNow(ss1);
   const kept = await snapshotsOf(ss2);
@@ -180,40 +197,55 @@ async function tryOnClone({ss1, ss2, hosts, leadMs}: Sites, first: string): Prom
   expect(before).not.toContain(kept.at(-1));
   expect(kept).toEqual([...new Set([first, ...firstOfDay, kept.at(-1)])]);
   expect(await snapshotsOf(ss1)).toEqual(kept.slice(-1));
-  checked('the copy keeps the first snapshot of the day and the last one, the original only one');
+  checked(
+    "The replica keeps each day's first snapshot and the latest, and the source only the latest.",
+  );
 }
 
 async function loseSite({ss1, ss2, hosts}: Sites): Promise<void> {
-  chapter('The disaster');
+  chapter(
+    'Disaster recovery needs an operator',
+    'The first site is lost. A failover to an asynchronous replica loses the latest writes, ' +
+      'so understudy never performs it unattended.',
+  );
   await write(hosts, ss1, 4);
   await ss1.powerOff();
   const isMissed = async (): Promise<boolean> =>
     (await ss2.status()).nodes['ss1']?.state === 'silent';
-  await waitFor('ss2 misses ss1', isMissed, patienceMs);
-  expect(await refusal(ss2, 'ha start vmfs --node ss2 --yes')).toEqual(naming('ha explain vmfs'));
-  expect(await hosts.ask(ss2, '')).toBeNull();
-  checked('the copy is not served without a proof that the first site is off');
+  await waitFor('ss2 reports ss1 as unreachable', isMissed, patienceMs);
+  expect(
+    await refusal(
+      'Nobody has confirmed that ss1 is powered off.',
+      ss2,
+      'ha start vmfs --node ss2 --yes',
+    ),
+  ).toEqual(naming('ha explain vmfs'));
+  await expectNoDisk('ss2 does not export the disk yet.', () => hosts.ask(ss2, ''));
+  checked('The replica is not exported until the operator confirms that the first site is down.');
   await ss2.type('ha confirm-dead ss1 --i-have-checked');
   await ss2.type('ha start vmfs --node ss2 --yes');
   await expectDisk(hosts, ss2, [1, 2, 3]);
-  checked('the disaster costs only the write after the last copy');
+  checked('Only the write after the last replication is lost.');
   await write(hosts, ss2, 5);
 }
 
 async function goBack({ss1, ss2, hosts}: Sites): Promise<void> {
-  chapter('The way back');
+  chapter('Fail back to the first site');
   await ss1.powerOn();
   await untilRuns(ss2, ss1);
-  expect(await hosts.ask(ss1, '')).toBeNull();
-  happens('ss1 is back, and does not serve its old disk');
+  await expectNoDisk('ss1 must not export its outdated disk.', () => hosts.ask(ss1, ''));
   const sinceMs = Date.now();
-  await waitFor('ss1 is a copy', () => ss2.type('ha dr failback vmfs --yes'), patienceMs);
+  await waitFor(
+    'ss1 has become the replica',
+    () => ss2.type('ha dr failback vmfs --yes'),
+    patienceMs,
+  );
   await write(hosts, ss2, 6);
   await ss2.type('ha dr failover vmfs --to ss1');
   await untilRuns(ss1, ss2);
   await expectDisk(hosts, ss1, [1, 2, 3, 5, 6]);
-  expect(await hosts.ask(ss2, '')).toBeNull();
-  checked('the way back loses no write of the second site, and only one site serves the disk');
+  await expectNoDisk('ss2 no longer exports the disk.', () => hosts.ask(ss2, ''));
+  checked('The failback loses no write of the second site, and only one site exports the disk.');
 
   for (const machine of [ss1, ss2]) {
     await machine.type('ha dr status');
@@ -222,7 +254,7 @@ async function goBack({ss1, ss2, hosts}: Sites): Promise<void> {
     // ZFS counts whole seconds.
     expect(Date.now() - ageMs).toBeGreaterThan(sinceMs - 1_000);
   }
-  checked('both sites then give the copy an age that begins at the failback, or later');
+  checked('After the failback, both sites report the replica as up to date.');
 }
 
 export async function playSites(sites: Sites): Promise<void> {

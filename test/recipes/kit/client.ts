@@ -102,7 +102,7 @@ export class Client {
       if ([...this.#acknowledged.keys()].some((number) => number >= next)) return true;
       throw new Error(this.#said);
     };
-    await waitFor('the service stores what a client writes', look, takeoverMs);
+    await waitFor("the service acknowledges a client's write", look, takeoverMs);
   }
 
   /** The longest time without an acknowledged write since that moment, ms. */

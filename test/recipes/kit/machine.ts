@@ -7,7 +7,7 @@
 import {mkdirSync, truncateSync, writeFileSync} from 'node:fs';
 import {dirname, join} from 'node:path';
 import type {Cluster} from '../../cluster/harness/cluster.ts';
-import {must} from '../../cluster/harness/command.ts';
+import {must, type CommandResult} from '../../cluster/harness/command.ts';
 import {openPath, type OwnPath} from '../../cluster/harness/disk.ts';
 import {projectRoot, type ClusterNode} from '../../cluster/harness/node.ts';
 import {hiding, lackedPrograms} from './bare.ts';
@@ -45,6 +45,15 @@ const ownDiskMebibytes = 2_048;
 const kept = ['etc', 'root', 'srv', 'usr/local', 'var/lib', 'var/log'];
 /** A package that has to make a database takes its time. */
 const typedMs = 180_000;
+const typed = {deadlineMs: typedMs, isTyped: true};
+
+/** Without `--norc`, a bash whose input is a socket reads the .bashrc of whoever runs the tests. */
+const inShell = (commands: string): readonly string[] => [
+  'bash',
+  '--norc',
+  '-ec',
+  `PATH=${programs.path}:$PATH\n${commands}`,
+];
 
 export class Machine {
   readonly node: ClusterNode;
@@ -107,13 +116,15 @@ export class Machine {
 
   /** Types commands into a shell of root. The first that fails is a failure of the test. */
   async type(commands: string): Promise<string> {
-    const shell = `PATH=${programs.path}:$PATH\n${commands}`;
-    const how = {deadlineMs: typedMs, isTyped: true};
-    // Without it a bash whose input is a socket reads the .bashrc of whoever runs the tests.
-    const output = await this.node.must(['bash', '--norc', '-ec', shell], how);
+    const output = await this.node.must(inShell(commands), typed);
     // What an operator typed was on the disk long before the power goes.
     await this.node.must(['sync', '-f', '/run/vda']);
     return output;
+  }
+
+  /** Runs a command that may fail. */
+  attempt(command: string): Promise<CommandResult> {
+    return this.node.exec(inShell(command), typed);
   }
 
   /** Leaves no room on its own disk, until the result is called. */

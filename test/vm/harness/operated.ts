@@ -9,7 +9,7 @@ import type {CommandResult} from '../../cluster/harness/command.ts';
 import {Network} from '../../cluster/harness/network.ts';
 import {projectRoot} from '../../cluster/harness/node.ts';
 import {claimRun, type RunNames} from '../../cluster/harness/run-names.ts';
-import {happens, note, showTyped} from '../../cluster/harness/session.ts';
+import {happens, note, showTyped, whileRunning} from '../../cluster/harness/session.ts';
 import {startStallWitness} from '../../cluster/harness/stall-witness.ts';
 import {sweep} from '../../cluster/harness/sweep.ts';
 import {waitFor} from '../../cluster/harness/wait-for.ts';
@@ -58,7 +58,9 @@ export class OperatedMachine {
   /** Types commands into a shell of root, until one fails. */
   async attempt(commands: string): Promise<CommandResult> {
     // What an operator typed was on the disk long before the power goes.
-    const result = await this.#run(`trap 'sync -f /run/own' EXIT\n${commands}`);
+    const result = await whileRunning(this.name, commands, () =>
+      this.#run(`trap 'sync -f /run/own' EXIT\n${commands}`),
+    );
     showTyped(this.name, commands, result.stdout + result.stderr, result.code);
     return result;
   }
@@ -87,14 +89,14 @@ export class OperatedMachine {
 
   async startDaemon(): Promise<void> {
     await this.#run(`${daemon}\nsync -f /run/own`);
-    happens(`the daemon of ${this.name} starts`);
+    happens(`The daemon starts on ${this.name}.`);
   }
 
   async powerOff(): Promise<void> {
     const machine = this.#machine;
     this.#machine = null;
     await machine?.kill();
-    happens(`${this.name} loses its power`);
+    happens(`The test cuts ${this.name}'s power.`);
   }
 
   async powerOn(): Promise<void> {
@@ -120,7 +122,7 @@ export class OperatedMachine {
         `[ ! -e ${log} ] || ${daemon}`,
       ],
     });
-    if (!this.#isNew) happens(`${name} has booted again`);
+    if (!this.#isNew) happens(`${name} has booted again.`);
     this.#isNew = false;
   }
 
