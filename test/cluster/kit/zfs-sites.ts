@@ -6,7 +6,7 @@
 import {expect} from 'vitest';
 import {naming} from '../../naming.ts';
 import type {CommandResult} from '../harness/command.ts';
-import {chapter, checked, file, happens, intended, unseen} from '../harness/session.ts';
+import {chapter, checked, file, intended, unseen} from '../harness/session.ts';
 import {waitFor} from '../harness/wait-for.ts';
 import {makeSecret} from './pair.ts';
 import type {Status} from './status.ts';

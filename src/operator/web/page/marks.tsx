@@ -22,7 +22,7 @@ const looks: Readonly<Record<string, Look>> = {
   'FROZEN_STOP': {tone: 'rest', shape: 'bars'},
   'STARTED, frozen': {tone: 'warn', shape: 'bars'},
   'STOPPED, frozen': {tone: 'rest', shape: 'bars'},
-  'STOPPED by order': {tone: 'rest', shape: 'bars'},
+  'STOPPED by operator': {tone: 'rest', shape: 'bars'},
   'STANDBY': {tone: 'good', shape: 'ring'},
   'STANDBY, frozen': {tone: 'warn', shape: 'bars'},
   'alive': {tone: 'good', shape: 'full'},
