@@ -160,7 +160,7 @@ async function cutPowerWithFencing([active, other]: Pair, client: Client): Promi
     `${other.name} has fenced ${active.name} and taken over, without any command from the ` +
       'operator. The client is writing again, and all acknowledged writes are in the pool.',
   );
-  await other.type('ha events --service storage --limit 5');
+  await other.type('ha events --service storage | grep fenced');
   checked('With fencing, the other node takes over unattended, and no acknowledged write is lost.');
 }
 

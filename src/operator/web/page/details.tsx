@@ -43,7 +43,7 @@ const namesMax = 20;
 const nodeStates: Readonly<Record<string, string>> = {
   alive: 'All heartbeat links to this node work.',
   degraded: 'A heartbeat link to this node has failed, or its heartbeats are overdue.',
-  silent: 'This node is unreachable, but it may still be running.',
+  silent: 'No heartbeat arrives from this node, but it may still be running.',
   dead: 'This node is known to be powered off.',
   left: "This node's daemon was shut down cleanly.",
   joining: "This node's daemon has just started.",

@@ -97,10 +97,12 @@ interface StateProps {
 
 export function State({word, more = ''}: StateProps): JSX.Element {
   const {tone, shape} = lookOf(word);
+  // `ha status` uses the same word for this state of a node.
+  const shown = word === 'silent' ? 'unreachable' : word;
   return (
     <span class={`state ${tone}`}>
       <Mark shape={shape} />
-      {more === '' ? word : `${word} ${more}`}
+      {more === '' ? shown : `${shown} ${more}`}
     </span>
   );
 }
