@@ -75,7 +75,11 @@ export function healthAlarms(engine: Engine, service: ServiceRuntime): readonly 
     // the faults.
     const isRestartUseless = ['thing-held', 'check-fails'].includes(service.waiting?.reason ?? '');
     const waitCause = kind === 'broken' && isRestartUseless ? service.waiting : null;
-    const what = waitCause === null ? faults.map(faultText).join('; ') : waitCause.detail;
+    // A database and its primary role fail together, which is one fact for the reader.
+    const distinct = faults.filter(
+      (one) => !faults.some(({rid, detail}) => rid === promotedBy(one.rid) && detail === one.detail),
+    );
+    const what = waitCause === null ? distinct.map(faultText).join('; ') : waitCause.detail;
     const text = `${name} ${says} on ${engine.node}: ${what}`;
     const rids = faults.map(({rid}) => rid);
     const helps = kind === 'broken' && !frozen && waitCause === null;

@@ -23,12 +23,16 @@ const guidance: Readonly<Partial<Record<AlarmCode, string>>> = {
   FENCE_UNSURE:
     'Clients are not affected now, but a failover that needs this fence device may fail. Check ' +
     'the device and its settings in cluster.conf.',
+  FILES_DIFFER:
+    'Running services are not affected, but the nodes should have the same configuration files. ' +
+    'Review the difference, and then apply the files that are correct to all nodes.',
   GUARD_FAILED:
     'The guard is the process that stops services when the lease expires. Services keep running ' +
     'without it, but may not fail over automatically.',
   JEOPARDY:
     'Services keep running, but if the last link fails too, the nodes cannot tell a network ' +
     'fault from a node failure. Repair the failed links.',
+  NOT_SERVING: 'Clients that are already connected may still be served.',
   NO_QUORUM:
     'A node without quorum takes no service over. Bring the other nodes back, or repair the ' +
     'network between them.',

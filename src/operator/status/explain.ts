@@ -97,6 +97,9 @@ function orderLines({view, service}: Explanation): readonly Line[] {
   return [...new Set(texts)].flatMap((text) => paragraph(text, 0));
 }
 
+/** The alarms about a service that fails its clients although all of its resources are up. */
+const unseenOutages: readonly string[] = ['NOT_SERVING', 'COMMITS_WAITING'];
+
 export function explain(explanation: Explanation): readonly Line[] {
   const {view, service, stale, all} = explanation;
   const epoch = all === true ? `, epoch ${service.epoch}` : '';
@@ -109,6 +112,9 @@ export function explain(explanation: Explanation): readonly Line[] {
   const head: readonly Line[] = [
     [strong(service.name), ` ${whereItRuns(explanation)}; class ${service.serviceClass}${epoch}`],
     ...(instances === null ? [] : paragraph(instances, 0)),
+    ...view.alarms
+      .filter((one) => one.service === service.name && unseenOutages.includes(one.code))
+      .flatMap(({text}) => paragraph(`${text}.`, 0)),
     ...(isNeedShown ? paragraph(needsText(service), 0, 'dim') : []),
     ...(forecast === null ? [] : paragraph(forecast, 0, 'dim')),
     ...(service.placement === undefined ? [] : paragraph(service.placement, 0)),

@@ -28,6 +28,9 @@ export function repairSentences(local: LocalInstanceView | null): readonly strin
     ];
     const isStaying = local?.waiting?.reason === 'check-fails';
     const when = isStaying ? 'At intervals' : isFailed ? 'As a result' : 'At the next failure';
-    return `${rid}: ${past.join('; ') || 'no recent restart'}. ${when}, ${nextTexts[one.next]}.`;
+    const next = local?.freeze
+      ? 'It is not repaired while the service is frozen'
+      : `${when}, ${nextTexts[one.next]}`;
+    return `${rid}: ${past.join('; ') || 'no recent restart'}. ${next}.`;
   });
 }

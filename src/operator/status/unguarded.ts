@@ -101,6 +101,8 @@ export function forecastText(view: DaemonView, service: ServiceView): string | n
   const {name, owner, forecast} = service;
   if (forecast === undefined || owner === null) return null;
   const {by, usualMs, worstMs, dampedMs, startMs} = forecast;
+  // A frozen node takes nothing over, whatever time that would need.
+  if (service.instances.some((one) => one.node === by && isFrozenInstance(one))) return null;
   const damped = dampedMs > 0 ? `, because damping applies for ${formatWait(dampedMs)}` : '';
   const times = timesText(usualMs + startMs, worstMs + startMs);
   const strict = stopsWritingWithout(view, service)
