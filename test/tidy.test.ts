@@ -17,6 +17,7 @@ import {checkLibraries} from './tidy/imports.ts';
 import {checkPort} from './tidy/port.ts';
 import {checkPinned, checkQuotes, findQuotes} from './tidy/prose.ts';
 import {checkHotPath, checkReach} from './tidy/reach.ts';
+import {checkTerms} from './tidy/terms.ts';
 import {
   checkFocus,
   checkLength,
@@ -51,6 +52,7 @@ describe('the project', () => {
     ['has no focused or silently skipped tests', checkFocus],
     ['has no test that forbids a text which nothing prints', checkForbiddenText],
     ['quotes no sentences in assertions', checkQuotes],
+    ['uses the standard terms in its messages', checkTerms],
     ['has no pinned texts without a test', checkPinned],
     ['names no path or host of one machine', checkTraces],
     ['has no source file that nothing reaches', (files) => checkReach(files)],
@@ -59,6 +61,28 @@ describe('the project', () => {
     ['lists its dependencies on their page', checkDependencies],
   ])('%s', (_title, check) => {
     expect(check(project)).toEqual([]);
+  });
+});
+
+describe('a nonstandard term', () => {
+  const found = (line: string): readonly string[] => checkTerms([sample('src/a.ts', line)]);
+
+  test.each([
+    "say('it can not start');",
+    'say(`${path} is not a folder`);',
+    "say('To see why, type: ha status');",
+    'say(`version ${number} is in force`);',
+    "say('a stop is at work');",
+  ])('is found in %s', (line) => {
+    expect(found(line)).toHaveLength(1);
+  });
+
+  test.each([
+    '// It can not start.',
+    "const folder = kind === 'folder';",
+    'say(`it has no ${folder} yet`);',
+  ])('is not looked for in %s', (line) => {
+    expect(found(line)).toEqual([]);
   });
 });
 

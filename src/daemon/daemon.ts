@@ -176,7 +176,7 @@ export class Daemon {
     this.#arbiter.apply(this.#config);
     this.#startEngine();
     const carry = (): void => this.#carryRecords(newNames(this.#live()));
-    apart('carrying the records of renamed services', carry);
+    apart('transferring the records of renamed services', carry);
     this.#loop.start();
     const watchdog = this.#config.watchdogs.get(this.#node);
     apart('checking the watchdog', () => this.#watchdog.lookForLeft(watchdog));
@@ -192,7 +192,7 @@ export class Daemon {
     await inTurn({
       'reading the history of tasks': () => this.#tasks.load(),
       'reading the replication history': () => this.#copies.load(),
-      'carrying the history of renamed services': carry,
+      'transferring the history of renamed services': carry,
     });
     await this.#follow();
     this.#patch.start();
@@ -222,7 +222,7 @@ export class Daemon {
     this.#setup.formatLog(config);
     const failed = atOnce({
       'loading the cluster keys': () => this.#useKeys(keys),
-      'carrying the records of renamed services': () => this.#carryRecords(renames),
+      'transferring the records of renamed services': () => this.#carryRecords(renames),
       'updating the service list': () => this.#services.apply(config),
       'configuring the heartbeat links and disks': () => this.#media.apply(config),
       'configuring the witness': () => this.#arbiter.apply(config),
@@ -264,7 +264,7 @@ export class Daemon {
     if (effects.some(({type}) => type === 'drain')) this.#release = this.#services.runner.hold();
     this.#executor.submit(effects, done);
     apart('announcing addresses', () => this.#services.announcements.follow());
-    apart('following the readiness of the peers', () => this.#requests.checks.heed());
+    apart('tracking the readiness of the peers', () => this.#requests.checks.heed());
     apart('following the clients', () => this.#services.wake.heed(effects));
     apart('informing the HTTP port', () => this.#sideProcesses.heed(effects));
     for (const one of effects) if (one.type === 'run-plan') this.#services.lookAhead(one.plan);
@@ -399,7 +399,7 @@ export class Daemon {
       propose: (config, keys) => {
         if (!this.#loop.give({type: 'propose', config})) return false;
         apart('loading the cluster keys', () => this.#useKeys(keys));
-        apart('noting the loaded files', () => this.#copies.noteLoaded());
+        apart('recording the loaded files', () => this.#copies.noteLoaded());
         return true;
       },
       proposal: () => proposalView(this.#live()).proposal,

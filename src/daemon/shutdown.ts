@@ -61,7 +61,7 @@ export function createShutdown(ports: ShutdownPorts): Shutdown {
     apart('notifying the service manager', () => manager.stopping());
     await inTurn({
       'closing everything': () => Deadline.in(closeMsMax).race(ports.closeAll()),
-      'reporting the end': () => log.info(`this daemon ended with exit code ${code}`),
+      'reporting the end': () => log.info(`this daemon exited with code ${code}`),
     });
     ports.onEnd(code);
   }

@@ -170,7 +170,7 @@ const rows: {readonly [Type in ResourceConfig['type']]: Row<ResourceOf<Type>>} =
   },
   'app': {
     holds({start, stop, launchers, runAs}) {
-      if (launchers !== null) return [named('folder of launchers', launchers, 'service')];
+      if (launchers !== null) return [named('directory of launchers', launchers, 'service')];
       const words = start ?? stop;
       return words === null ? [] : [command(words, runAs)];
     },
@@ -354,7 +354,7 @@ function nfsExport(path: string, client: string): Thing {
 
 function dataFolder(path: string): Thing {
   const name = normal(path);
-  return {...ofNode('data folder', name), isSingle: true, name};
+  return {...ofNode('data directory', name), isSingle: true, name};
 }
 
 /** File systems that many nodes may mount at once, or that each node has for itself. */

@@ -528,7 +528,8 @@ export class DeadlineEnforcer {
       const processesLeft = killsProcesses
         ? ports.kill({...killTarget, addresses: []})
         : () => null;
-      const unkillable = killsProcesses && !isWhole ? 'only its own stop ends it' : null;
+      const unkillable =
+        killsProcesses && !isWhole ? 'it can only be stopped by its own stop action' : null;
       const removal = deferredAddressRemoval(ports, killTarget);
       const check = (): string | null => {
         const address = removal();

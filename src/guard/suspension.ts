@@ -45,7 +45,7 @@ export class Suspension {
       if (killTarget.suspend === 'freeze') this.#checks.push(ports.freeze(killTarget));
       else if (killTarget.suspend === 'end')
         this.#checks.push(ports.kill({...killTarget, addresses: []}));
-      else this.#checks.push(() => 'it can not be suspended');
+      else this.#checks.push(() => 'it cannot be suspended');
       this.#checks.push(deferredAddressRemoval(ports, killTarget));
     }
   }

@@ -82,7 +82,7 @@ function take(
   const record = parseLine(line);
   if (record === null) {
     const wanted = `record ${expectedSeq ?? '(unknown)'}`;
-    const text = `${wanted} is damaged: its line (${line.length} characters) can not be parsed`;
+    const text = `${wanted} is damaged: its line (${line.length} characters) cannot be parsed`;
     state.faults.push({kind: 'corrupt', line: number, expectedSeq, text});
     if (state.point !== null) state.point = {...state.point, seq: state.point.seq + 1};
     state.anchored = false;

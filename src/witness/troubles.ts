@@ -45,7 +45,7 @@ const diskFreeMinMb = 256;
 
 export const dayOf = (ms: number): string => new Date(ms).toISOString().slice(0, 10);
 
-const type = (command: string): string => `Type on the witness: ${command}`;
+const type = (command: string): string => `Run on the witness: ${command}`;
 
 const warnIf = (isSo: boolean, code: Trouble['code'], text: string): readonly Trouble[] =>
   isSo ? [{code, isFault: false, text}] : [];
@@ -103,8 +103,8 @@ function certificateTroubles({certificateUntilMs: untilMs, nowMs}: Facts): reado
 
 export function shareTroubles(name: string, usedRatio: number): readonly Trouble[] {
   const text =
-    `the cluster ${name} uses more than ${warnRatio * 100} % of its share of space. ` +
-    `To empty it, type on the witness "ha witness remove ${name}" and "ha witness add ${name}"`;
+    `the cluster ${name} uses more than ${warnRatio * 100} % of its share of space. To ` +
+    `empty it, run on the witness "ha witness remove ${name}" and "ha witness add ${name}"`;
   return warnIf(usedRatio > warnRatio, 'share', text);
 }
 

@@ -58,7 +58,7 @@ function answerOf(command: Command, at: string): string {
         'level 1: fence_ipmilan status: exit code 2 after 41ms: off'
       );
     case 'confirm-dead':
-      return `${command.node} counts as dead until it is heard again`;
+      return `${command.node} is treated as powered off until it sends a heartbeat again`;
     case 'reset-medium':
       return `${at} treats ${command.medium} as new`;
     case 'shutdown':

@@ -50,8 +50,8 @@ describe('a fault as it was typed', () => {
     ['two', [fault('cut', 'hb#1'), fault('cut', 'hb#2')], 'one fault at a time'],
     ['one without an end', [fault('cut', 'hb#1', {forMs: null})], 'needs a duration of at most'],
     ['one that is too long', [fault('pause', 'node2', {forMs: 601_000})], 'at most 10m'],
-    ['one for later', [fault('cut', 'hb#1', {atMs: 1})], 'can not schedule a fault for later'],
-    ['the own node', [fault('kill', 'node1')], 'node1 can not observe its own failure'],
+    ['one for later', [fault('cut', 'hb#1', {atMs: 1})], 'cannot schedule a fault for later'],
+    ['the own node', [fault('kill', 'node1')], 'node1 cannot observe its own failure'],
     ['one of memory alone', [fault('stop-fail', 'web')], 'ha simulate --stop-fail web'],
     ['the same without an end', [fault('stop-fail', 'web', {forMs: null})], 'ha simulate'],
   ])('is refused: %s', (_name, typed, said) => {

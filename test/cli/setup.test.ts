@@ -50,7 +50,7 @@ describe('ha init', () => {
       const init = () => new Place().ha(['init', '--conf', disk.path]);
       expect(await init()).toMatchObject({exit: 1, stderr: expect.stringContaining('ENOSPC')});
       rmSync(ballast);
-      expect((await init()).stdout).toContain('/secret.key: made\n');
+      expect((await init()).stdout).toContain('/secret.key: created\n');
     } finally {
       disk.remove();
     }

@@ -134,7 +134,7 @@ describe('a fault played on a configuration', () => {
       ['--kill', 'node1', '--during', '25h'],
       '--during must be a duration of at most 1d, such as 5m, but is "25h"',
     ],
-    [['night.txt', '--kill', 'node1'], 'a scenario FILE can not be combined with fault options'],
+    [['night.txt', '--kill', 'node1'], 'a scenario FILE cannot be combined with fault options'],
   ])('%j is refused with what was meant', async (words, text) => {
     const {exit, stdout, stderr} = await configured().ha(['simulate', ...words]);
     expect({exit, stdout, first: stderr.split('\n')[0]}).toEqual({

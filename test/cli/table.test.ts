@@ -157,7 +157,7 @@ describe('the table', () => {
   test('gives each command that changes something the same options', () => {
     const wanted = ['json', 'node', 'wait', 'no-wait', 'dry-run'] as const;
     for (const {name, group, options: own} of commands) {
-      if (group !== 'Act' && group !== 'Maintain') continue;
+      if (group !== 'Operate' && group !== 'Maintain') continue;
       expect({name, lacks: wanted.filter((option) => !own.includes(option))}).toEqual({
         name,
         lacks: [],

@@ -57,7 +57,7 @@ describe('waiting', () => {
       onStderr: (_text, hands) => hands.interrupt(),
     });
     expect(exit).toBe(75);
-    expect(stdout).toContain('still running');
+    expect(stdout).toContain('still in progress');
   });
 
   test('is left out with --no-wait', async () => {
@@ -123,7 +123,7 @@ describe('waiting', () => {
       ['restart', 'web', '--wait=soon'],
       '--wait must be a duration such as 30s or 2m, but is "soon"',
     ],
-    [['restart', 'web', '--wait=2s', '--no-wait'], '--wait and --no-wait can not be combined'],
+    [['restart', 'web', '--wait=2s', '--no-wait'], '--wait and --no-wait cannot be combined'],
     [['freeze', 'web', '--for', '0'], '--for must be a duration such as 30m or 2h, but is "0"'],
   ])('%j is refused with what to write', async (line, expected) => {
     const place = new Place();

@@ -58,7 +58,7 @@ describe('the network of the clients', () => {
   pairTest('lost on the active node: they reach the other one', options, async (pair) => {
     await running(pair);
     await pair.cluster.network.cut('node1', clients);
-    await untilSays(pair, 'node1', `clients can not reach ${serviceName} on node1`);
+    await untilSays(pair, 'node1', `clients cannot reach ${serviceName} on node1`);
     await pair.untilRuns('node2', 'node1');
     await untilReached(pair);
     expect(pair.starts()).toEqual(['node1', 'node2']);
@@ -74,8 +74,8 @@ describe('the network of the clients', () => {
   pairTest('lost on both: nothing moves, and the first line says why', options, async (pair) => {
     await running(pair);
     for (const name of ['node2', 'node1']) await pair.cluster.network.cut(name, clients);
-    await untilSays(pair, 'node1', 'clients can not reach node2 either');
-    await untilSays(pair, 'node2', `clients can not reach ${serviceName} on node1`);
+    await untilSays(pair, 'node1', 'clients cannot reach node2 either');
+    await untilSays(pair, 'node2', `clients cannot reach ${serviceName} on node1`);
     expect(await pair.must('node1', 'explain', serviceName)).toMatch(/no carrier on eth1/i);
     await delay(quietMs); // a move that must not happen can only be waited for
     expect(pair.starts()).toEqual(['node1']);

@@ -67,17 +67,17 @@ describe('the files of another node', () => {
     [
       'a file below a file',
       bundle(file('web.conf'), file('web.conf/x')),
-      'the parent folder of web.conf/x is missing',
+      'the parent directory of web.conf/x is missing',
     ],
     [
       'a file below a link',
       bundle(file('web.conf'), toLink, file('web.d/x')),
-      'the parent folder of web.d/x is missing',
+      'the parent directory of web.d/x is missing',
     ],
     [
       'a folder as web.conf',
       bundle({...folder, path: 'web.conf'}),
-      'web.conf must not be a folder',
+      'web.conf must not be a directory',
     ],
     ['a file as web.d', bundle(file('web.conf'), file('web.d')), 'web.d must not be a file'],
     [

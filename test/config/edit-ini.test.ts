@@ -176,11 +176,11 @@ describe('a path and what becomes of it', () => {
     ['a.k|=b', 'a b', 'a b'],
     ['a.k|=c', 'a b', 'a b c'],
     ['a.k-=a', 'a b a', 'b'],
-    ['a.k-=c', 'a b', 'can not remove "c": it is not in the list "a b"'],
+    ['a.k-=c', 'a b', 'cannot remove "c": it is not in the list "a b"'],
     ['a.k[0]=c', 'a b', 'c b'],
     ['a.k[-1]=c', 'a b', 'a c'],
     ['a.k[2]=c', 'a b', 'index [2] is out of range: the length of the list is 2'],
-    ['a.k[0]+=c', 'a b', '"a.k[0]+=c": an index such as [0] can not be combined with +='],
+    ['a.k[0]+=c', 'a b', '"a.k[0]+=c": an index such as [0] cannot be combined with +='],
     ['a.k', 'a b', 'expected section.key=value, found "a.k"'],
   ])('%s of %j gives %j', (text, old, expected) => {
     const change = parseAssignment(text, []);

@@ -32,8 +32,8 @@ describe('a change', () => {
     ['class = data', 'class = data\norchestrate = no', 'no node takes over'],
     ['class = data', 'class = data\nmonitor = 0', 'nothing checks it'],
     ['check = yes', '', 'app#1 has no check'],
-    ['check = yes', 'check = yes\noptional = yes', 'moves nothing'],
-    ['check = yes', 'check = yes\nleftovers = keep', 'can not end app#1'],
+    ['check = yes', 'check = yes\noptional = yes', 'cause a failover'],
+    ['check = yes', 'check = yes\nleftovers = keep', 'cannot stop app#1'],
   ])('of %j to %j is a loss, and its reverse is none', async (from, to, loss) => {
     const [before, after] = [accept(whole), edited(from, to)];
     expect((await lostProtection(before, after)).join('\n')).toContain(loss);

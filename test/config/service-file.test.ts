@@ -388,7 +388,7 @@ nodes@node1 = node1
     expect(complaints(`${head}[app#1]\n`)).toMatchInlineSnapshot(
       `
       "web.conf:3: error HA_CONF_NO_START
-        [app#1] needs the key "script" or "start", or the folder /etc/ha/web.d
+        [app#1] needs the key "script" or "start", or the directory /etc/ha/web.d
         -> Write script = PATH and start = true, or start = COMMAND."
     `,
     );

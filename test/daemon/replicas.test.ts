@@ -116,7 +116,7 @@ describe('a service on replicated volumes', {timeout: 180_000}, () => {
     expect(refused.text).toContain('(no-order)');
     const told = await sync(node1, 'verify', true);
     expect(told.text).toContain('would send setrcopygroup failover -f -waittask MYRCG: ');
-    expect(told.text).toEqual(naming('local copy', 'lacks', 'written after'));
+    expect(told.text).toEqual(naming('local replica', 'lacks', 'written after'));
     expect(sent(bench)).toHaveLength(before);
     expect(existsSync(join(site.path, 'up.node1'))).toBe(false);
     const forced = await node1.command({verb: 'start', service: app, force: true});

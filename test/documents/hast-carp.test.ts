@@ -170,7 +170,7 @@ async function splitBrain([active, other]: Pair, client: Client): Promise<void> 
   happens(`The replication link is down, so new writes no longer reach ${other.name}.`);
   await intended('`ha status` reports that the replication has stopped.', async () => {
     await untilShows(active, 'ha status', 'not yet replicated');
-    await untilShows(other, 'ha status', 'gets no data');
+    await untilShows(other, 'ha status', 'receives no data');
   });
   await client.served();
   await active.powerOff();

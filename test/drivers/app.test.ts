@@ -193,7 +193,7 @@ describe('launchers', () => {
       kind: 'failed',
       untouched: true,
       code: 'unreadable',
-      detail: naming('none.d', 'no such folder'),
+      detail: naming('none.d', 'no such directory'),
     });
     expect(await probe(resource)).toMatchObject({state: 'unknown', verifiable: true});
     const many = Array.from({length: 257}, (_, index) => folder.file(`web.d/f${index}`, ''));

@@ -68,7 +68,7 @@ describe('a resource', () => {
       '/lost',
     ],
     [fs('~/lost'), '/lost'],
-    [fs('~/disk', '~/run'), 'not a folder'],
+    [fs('~/disk', '~/run'), 'not a directory'],
     [fs('~/disk', '/proc'), 'already mounted'],
     [`${fs('~/disk')}${fs('/dev/lost', '~/other', 2)}`, '/dev/lost'],
     [app('~/lost'), '/lost'],
@@ -86,7 +86,7 @@ describe('a resource', () => {
     [crypt('~/disk'), 'chmod 600'],
     ['[disk#1]\ntype = loop\nfile = ~/lost\n', '/lost'],
     ['[raw#1]\ndevs = /dev/null /dev/lost\n', '/dev/lost'],
-    ['[fs#1]\ntype = directory\npath = ~/disk\n', 'not a folder'],
+    ['[fs#1]\ntype = directory\npath = ~/disk\n', 'not a directory'],
   ])('is not ready: %j', async (text, what) => {
     expect(await checker(text)()).toMatchObject({word: 'not-ready', detail: naming(what)});
   });

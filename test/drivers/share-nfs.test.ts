@@ -137,6 +137,6 @@ describe.skipIf(!canEmulate)('a flag and a folder', {timeout: 60_000}, () => {
     expect([before?.state, start?.kind, seen?.state]).toEqual(['n/a', 'done', 'n/a']);
     await folder.file('spool/file', '');
     const [taken] = await host.drive(own.replace('/in\n', '/file\n'), {}, 'start fs#1');
-    expect(taken?.detail).toEqual(naming(`${folder.path}/spool/file`, 'not a folder'));
+    expect(taken?.detail).toEqual(naming(`${folder.path}/spool/file`, 'not a directory'));
   });
 });

@@ -103,7 +103,7 @@ describe('what systemctl shows', () => {
     [
       {LoadState: 'masked'},
       'down',
-      /the unit is masked. To unmask it, type: systemctl unmask web.service$/,
+      /the unit is masked. To unmask it, run: systemctl unmask web.service$/,
     ],
     [{LoadState: 'bad-setting'}, 'down', /its unit file has an error \(bad-setting\)/],
   ] as const)('%j is %s', (change, state, detail) => {
@@ -234,7 +234,7 @@ describe.skipIf(!hasNspawn)('a real systemd', () => {
       ['none.service', 'none.service: no such unit'],
       [
         'hidden.service',
-        'hidden.service: the unit is masked. To unmask it, type: systemctl unmask hidden.service',
+        'hidden.service: the unit is masked. To unmask it, run: systemctl unmask hidden.service',
       ],
     ] as const) {
       const one = resource(unit);

@@ -131,7 +131,7 @@ describe.each(['by posix_spawn', 'by fork'])('%s:', (way) => {
       [
         'a file that is not executable',
         async () => [await file('plain', '#!/bin/sh\n', 0o644)],
-        /not executable\. To correct this, type: chmod \+x/,
+        /not executable\. To correct this, run: chmod \+x/,
       ],
       ['a directory', async () => [folder.path], /is a directory, not a program$/],
       [
@@ -148,7 +148,7 @@ describe.each(['by posix_spawn', 'by fork'])('%s:', (way) => {
       [
         'Windows line ends',
         async () => [await file('crlf', '#!/bin/sh\r\nexit 0\r\n')],
-        /has Windows line ends/,
+        /has Windows line endings/,
       ],
       [
         'a relative path',

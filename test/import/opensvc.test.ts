@@ -142,7 +142,7 @@ describe('a service', () => {
     expect(imported.services.map(({service, entries}) => [service, entries.length])).toEqual([
       ['two', 1],
     ]);
-    for (const what of ['"a b"', 'two.env is ignored', 'dir: its file is a folder']) {
+    for (const what of ['"a b"', 'two.env is ignored', 'dir: its file is a directory']) {
       expect(textsOf(imported)).toContain(what);
     }
   });

@@ -157,8 +157,8 @@ cloudTest(
   async (pair, cloud) => {
     const causes = [
       ['outage', /status page.*maintenance/],
-      ['refuse', /renew them on node\d.*unauthorized/],
-      ['throttle', /throttles/],
+      ['refuse', /Renew them on node\d.*unauthorized/],
+      ['throttle', /rate-limiting/],
       ['silent', /does not answer/],
     ] as const;
     for (const [mode, cause] of causes) {
@@ -239,7 +239,7 @@ cloudTest(
     await untilAlarm(
       pair,
       'node2',
-      /routes it to server 1, not to node2; if that lasts/,
+      /routes it to server 1, not to node2; if that persists/,
       'NOT_SERVING',
     );
     cloud.setMode('well');

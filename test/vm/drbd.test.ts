@@ -115,7 +115,7 @@ test('a copy follows, takes over, and is never promoted while it may be old', as
     const split = await one(node1, 'start', gone);
     expect(split).toMatchObject({kind: 'failed', untouched: true});
     const [, advice = ''] =
-      /you want to discard\. Only there, type: (.*)\. Then type on the other node: /.exec(
+      /you want to discard\. Only there, run: (.*)\. Then run on the other node: /.exec(
         split.detail,
       ) ?? [];
     expect(advice).toContain('--discard-my-data');

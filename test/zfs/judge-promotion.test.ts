@@ -28,7 +28,7 @@ test.each<[string, Partial<PromotionFacts>, boolean, string]>([
     'it is too old',
     {allowed: true, nowMs: 31 * minuteMs},
     false,
-    '(the copy is too old for auto_takeover: sync_max_delay is 30 min)',
+    '(the replica is too old for auto_takeover: sync_max_delay is 30 min)',
   ],
   [
     'another node went on',

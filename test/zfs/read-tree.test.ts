@@ -76,9 +76,9 @@ describe('what zfs says of a dataset', () => {
   });
 
   test.each([
-    ['tank/a\ttype\n', 'for tank/a has a line that can not be parsed: "tank/a'],
-    ['[... 12 bytes cut ...]\n', 'for tank/a has a line that can not be parsed'],
-    ['tank/a\ttype\tfilesystem', 'for tank/a has a line that can not be parsed'],
+    ['tank/a\ttype\n', 'for tank/a has a line that cannot be parsed: "tank/a'],
+    ['[... 12 bytes cut ...]\n', 'for tank/a has a line that cannot be parsed'],
+    ['tank/a\ttype\tfilesystem', 'for tank/a has a line that cannot be parsed'],
     ['tank/b\ttype\tfilesystem\n', 'zfs printed nothing about tank/a'],
     [
       'tank/a\ttype\tfilesystem\ntank/a@x\tguid\t-\n',

@@ -10,7 +10,7 @@ test.each([
   [
     'cannot receive: destination dr/a has been modified\nsince most recent snapshot\n',
     'changed',
-    'since most recent snapshot: the copy on node2 was changed; ' +
+    'since most recent snapshot: the replica on node2 was changed; ' +
       'to discard the changes, run "zfs rollback dr/a@b" on node2',
   ],
   [
@@ -22,7 +22,7 @@ test.each([
   ['Host key verification failed.\r\n', 'way', 'ssh node2'],
   ['root@node2: Permission denied (publickey,password).', 'way', 'refused the ssh login'],
   ['cannot receive: permission denied', 'rights', 'zfs allow'],
-  ['ssh: connect to host node2 port 22: Connection refused', 'way', 'node2 can not be reached'],
+  ['ssh: connect to host node2 port 22: Connection refused', 'way', 'node2 cannot be reached'],
   ['cannot receive: IV set guid mismatch', 'form', 'a new full copy is needed'],
   ['cannot receive: dataset is busy', 'busy', 'tries again'],
   ['something new\nand odd\n', 'other', 'and odd'],

@@ -192,6 +192,6 @@ function faultOf(error: unknown): HttpOutcome & {readonly ok: false} {
   const text = messageOf(error);
   const fault = tlsPattern.test(code) ? 'tls' : 'unreachable';
   const remedy =
-    code === 'CERT_HAS_EXPIRED' ? '. If it is a witness, type there: ha witness renew' : '';
+    code === 'CERT_HAS_EXPIRED' ? '. If it is a witness, run there: ha witness renew' : '';
   return {ok: false, fault, detail: `${text === '' ? code : text}${remedy}`};
 }

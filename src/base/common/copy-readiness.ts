@@ -55,25 +55,25 @@ function judge(copy: CopyOrigin, supply: CopySupply): Readiness {
     if (supply === 'flowing') {
       return {
         word: 'behind',
-        detail: `its copy is ${lack === null ? 'not whole yet' : `${lack} behind`}`,
+        detail: `its replica is ${lack === null ? 'not complete yet' : `${lack} behind`}`,
       };
     }
-    const never = {word: 'not-ready', detail: 'its copy was never whole'} as const;
+    const never = {word: 'not-ready', detail: 'its replica was never complete'} as const;
     return supply === 'cut' ? never : {...never, isMendedByMove: true};
   }
   if (supply === 'cut') {
     const behind = lack === null ? '' : `is ${lack} behind, and `;
-    return {word: 'not-ready', detail: `its copy ${behind}gets no data${from(writer)}`};
+    return {word: 'not-ready', detail: `its replica ${behind}receives no data${from(writer)}`};
   }
   if (isWhole === null || lacks === null) {
-    return {word: 'unknown', detail: 'it is not known what its copy lacks'};
+    return {word: 'unknown', detail: 'it is not known how far behind its replica is'};
   }
-  if (lack === null) return {word: 'ready', detail: `its copy has all writes${of(writer)}`};
-  if (supply === 'flowing') return {word: 'behind', detail: `its copy is ${lack} behind`};
+  if (lack === null) return {word: 'ready', detail: `its replica has all writes${of(writer)}`};
+  if (supply === 'flowing') return {word: 'behind', detail: `its replica is ${lack} behind`};
   if ((lacks.ms ?? 0) <= supply.allowedMs) {
     return {word: 'ready', detail: `a takeover would lose up to ${lack} of writes${of(writer)}`};
   }
-  const detail = `its copy is ${lack} behind (allowed: ${formatDuration(supply.allowedMs)})`;
+  const detail = `its replica is ${lack} behind (allowed: ${formatDuration(supply.allowedMs)})`;
   return {word: 'not-ready', detail, isMendedByMove: true};
 }
 

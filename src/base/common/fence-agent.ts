@@ -89,9 +89,9 @@ const unfit: Readonly<Record<string, string>> = {
   fence_cisco_mds: fabric,
   fence_compute: elsewhere,
   fence_crosslink: 'it reports a node as off merely because the node does not answer ping',
-  fence_dummy: 'it is only for tests, and switches nothing off',
+  fence_dummy: 'it is only for tests, and does not power anything off',
   fence_evacuate: elsewhere,
-  fence_heuristics_ping: 'it only runs a ping test, and switches nothing off',
+  fence_heuristics_ping: 'it only runs a ping test, and does not power anything off',
   fence_ifmib: fabric,
   fence_kdump: noStatus,
   fence_mpath: fabric,
@@ -108,7 +108,7 @@ const unfit: Readonly<Record<string, string>> = {
  */
 const unfitParameters: Readonly<Record<string, string>> = {
   missing_as_off:
-    'the agent reports "off" for a virtual machine that it can not find, even if that machine ' +
+    'the agent reports "off" for a virtual machine that it cannot find, even if that machine ' +
     'is running on another host',
   network_fencing:
     'the agent only disconnects the node from the network, and then reports the node as off',
@@ -121,11 +121,11 @@ const unfitParameters: Readonly<Record<string, string>> = {
 export function whyUnfit(agent: string, parameters: ReadonlyMap<string, string>): string | null {
   const name = agentName(agent);
   const why = unfit[name];
-  if (why !== undefined) return `${name} can not prove that a node is off: ${why}`;
+  if (why !== undefined) return `${name} cannot confirm that a node is powered off: ${why}`;
   for (const [key, value] of parameters) {
     const meaning = unfitParameters[key.replaceAll('-', '_')];
     if (meaning === undefined || !isTrue(value)) continue;
-    return `with ${key} = ${value}, ${name} can not prove that a node is off: ${meaning}`;
+    return `with ${key} = ${value}, ${name} cannot confirm that a node is powered off: ${meaning}`;
   }
   return null;
 }
@@ -136,7 +136,7 @@ export function whyUnfit(agent: string, parameters: ReadonlyMap<string, string>)
  */
 export function whyNoPower(agent: string, {actions, unfences}: FenceMetadata): string | null {
   const says = (why: string): string =>
-    `${agentName(agent)} can not prove that a node is off: ${why}`;
+    `${agentName(agent)} cannot confirm that a node is powered off: ${why}`;
   if (!actions.includes('off')) return says('it has no action "off"');
   if (!actions.includes('status')) return says(noStatus);
   return unfences || !actions.includes('reboot') ? says(fabric) : null;

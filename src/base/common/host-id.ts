@@ -35,7 +35,7 @@ export function hostIdFault(
   others: readonly (Pick<PoolUser, 'name'> & {readonly hostId: HostId | undefined})[],
 ): string | null {
   if (own.kind === 'none') return 'this host has no host id';
-  if (own.kind === 'unreadable') return `the host id of this machine can not be read (${own.why})`;
+  if (own.kind === 'unreadable') return `the host id of this machine cannot be read (${own.why})`;
   const twin = others.find(({hostId}) => isSameId(own, hostId));
   return twin === undefined ? null : `this host and ${twin.name} have the same host id, ${own.id}`;
 }

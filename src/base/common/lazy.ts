@@ -13,7 +13,7 @@ export function lazy<Code>(what: string, read: () => Promise<Code>): Lazy<Code> 
   return {
     async load() {
       code ??= await read().catch((cause: unknown) => {
-        throw new Error(`${what} can not be loaded: ${String(cause)}`, {cause});
+        throw new Error(`${what} cannot be loaded: ${String(cause)}`, {cause});
       });
     },
     get() {

@@ -32,7 +32,7 @@ export function exportLines(share: {
   readonly path: string;
   readonly clients: readonly Client[];
 }): Result<readonly ExportLine[], string> {
-  if (/[\s"'\\]/.test(share.path)) return err('mountd takes no path with blanks or quotes');
+  if (/[\s"'\\]/.test(share.path)) return err('mountd does not accept paths with blanks or quotes');
   const lines: ExportLine[] = [];
   for (const {client, options} of share.clients) {
     const [who, how] = [whoOf(client), howOf(options)];

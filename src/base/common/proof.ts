@@ -26,10 +26,10 @@ export const proofNeeded = {
 
 /** What each class says of a service, for those who meet its name for the first time. */
 export const classMeanings = {
-  none: 'may run twice',
-  address: 'harmless if it runs twice',
-  exclusive: 'must not run twice',
-  data: 'loses data if it runs twice',
+  none: 'may run on two nodes',
+  address: 'harmless if it runs on two nodes',
+  exclusive: 'must not run on two nodes',
+  data: 'loses data if it runs on two nodes',
 } as const satisfies Readonly<Record<keyof typeof proofNeeded, string>>;
 
 /** What gives each class its proof after a crash, in an operator's words. */

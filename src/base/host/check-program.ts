@@ -89,9 +89,9 @@ export async function executionFault(path: string, stats: Stats): Promise<string
 
 function fileFault(path: string, stats: Stats): string | null {
   if (stats.isDirectory()) return `${path}: this is a directory, not a program`;
-  if (!stats.isFile()) return `${path}: this is not a regular file, so it can not be run`;
+  if (!stats.isFile()) return `${path}: this is not a regular file, so it cannot be run`;
   if ((stats.mode & 0o111) === 0)
-    return `${path}: it is not executable. To correct this, type: chmod +x ${path}`;
+    return `${path}: it is not executable. To correct this, run: chmod +x ${path}`;
   return null;
 }
 
@@ -102,7 +102,7 @@ function fileFault(path: string, stats: Stats): string | null {
 async function permissionFault(path: string): Promise<string | null> {
   if (await isExecutable(path)) return null;
   const why = 'its file system is mounted noexec, or only other users have execute permission';
-  return `${path}: it can not be executed: ${why}`;
+  return `${path}: it cannot be executed: ${why}`;
 }
 
 /**
@@ -118,7 +118,7 @@ export async function headFault(path: string, head: string): Promise<string | nu
   const line = head.slice(2).split('\n', 1)[0]!;
   if (line.endsWith('\r')) {
     const remedy = habitsOf(platform).unixLines(path);
-    return `${path}: the file has Windows line ends. To correct this: ${remedy}`;
+    return `${path}: the file has Windows line endings. To correct this: ${remedy}`;
   }
   const interpreter = line.trim().split(/[ \t]/, 1)[0]!;
   if (interpreter === '') return `${path}: its first line does not name an interpreter after "#!"`;

@@ -68,14 +68,14 @@ function judge(
   signal: SignalGroup,
 ): Judged {
   if (table === null)
-    return {why: 'the process table can not be read, so the action might still be running'};
+    return {why: 'the process table cannot be read, so the action might still be running'};
   const {pid} = found;
   if (pid === null) return judgeMarked(found, table);
   const seen = table.find((one) => one.pid === pid);
   if (seen === undefined) {
     const isHidden = signal(pid, 0) && !table.some((one) => one.pgid === pid);
     return isHidden
-      ? {why: `process ${pid} exists, but this daemon can not see it in the process table`}
+      ? {why: `process ${pid} exists, but this daemon cannot see it in the process table`}
       : 'gone';
   }
   if (seen.state === 'Z') return 'gone';
@@ -95,7 +95,7 @@ function judgeSeen(found: FoundAction, seen: ProcessSeen): Judged {
     if (seen.mark !== null || !isLeader) return 'gone';
     return {
       why:
-        `process ${seen.pid} might belong to this action, but the daemon can not read the ` +
+        `process ${seen.pid} might belong to this action, but the daemon cannot read the ` +
         "process's environment to verify that",
     };
   }
@@ -124,7 +124,7 @@ function judgeMarked({id, facts}: FoundAction, table: readonly ProcessSeen[]): J
   if (leader === undefined && marked.every(isOver)) return 'gone';
   return {
     why:
-      `process ${first.pid} might belong to this action, but the daemon can not identify the ` +
+      `process ${first.pid} might belong to this action, but the daemon cannot identify the ` +
       "action's main process, so it does not terminate anything",
   };
 }

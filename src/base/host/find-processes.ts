@@ -47,7 +47,7 @@ export async function findProcesses(
     }
     return ok([...found.values()].toSorted((left, right) => left.pid - right.pid));
   } catch (error) {
-    return err(`the processes can not be listed: ${(error as Error).message}`);
+    return err(`the processes cannot be listed: ${(error as Error).message}`);
   }
 }
 

@@ -39,14 +39,14 @@ async function read(folder: string): Promise<LaunchersRead> {
   try {
     const names = await readdir(folder);
     if (names.length > entriesMax) {
-      const found = `the folder has ${names.length} entries`;
+      const found = `the directory has ${names.length} entries`;
       return {ok: false, fault: `${folder}: ${found}, but at most ${entriesMax} are allowed`};
     }
     return {ok: true, launchers: await sort(folder, names)};
   } catch (error) {
     const {code} = error as NodeJS.ErrnoException;
-    const why = code === 'ENOENT' ? 'no such folder' : (code ?? String(error));
-    const fault = `${folder}: the launchers can not be read: ${why}`;
+    const why = code === 'ENOENT' ? 'no such directory' : (code ?? String(error));
+    const fault = `${folder}: the launchers cannot be read: ${why}`;
     return {ok: false, fault, ...(code === 'ENOENT' && {missing: true})};
   }
 }
@@ -77,7 +77,7 @@ async function reasonAgainst(folder: string, name: string): Promise<string | nul
     return (stats.mode & 0o111) === 0 ? 'is not executable' : null;
   } catch {
     // An entry that can not be read is usually a link whose target does not exist.
-    return 'is a broken link or can not be read';
+    return 'is a broken link or cannot be read';
   }
 }
 

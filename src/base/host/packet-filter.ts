@@ -18,7 +18,7 @@ export async function filter(command: FilterCommand): Promise<string | null> {
 /** Why this host can not hold clients back, or null. Only root may ask the kernel. */
 export async function holdObstacle(): Promise<string | null> {
   const {holds} = system.network;
-  if (holds === null) return `ha can not filter packets on ${system.title}`;
+  if (holds === null) return `ha cannot filter packets on ${system.title}`;
   if (process.geteuid?.() === 0) return filter(holds.trial);
   const found = await checkProgram(holds.trial.argv[0]!);
   return found.ok ? null : found.fault;

@@ -60,7 +60,7 @@ function begin(program: string, words: readonly string[]): void {
 
 function printed(program: string, words: readonly string[]): string {
   const ended = spawnSync(program, words, {...options, encoding: 'utf8', maxBuffer: listBytesMax});
-  if (ended.status !== 0) throw new Error(`${program} can not list the addresses`);
+  if (ended.status !== 0) throw new Error(`${program} cannot list the addresses`);
   return ended.stdout;
 }
 

@@ -61,5 +61,5 @@ export async function launchRefusal(
   // and the configured user is not the problem. Another check reports a missing program.
   const isThere = (await run({argv: ['test', '-x', program], ...limits})).code === 0;
   if (result.kind !== 'exited' || result.code !== 1 || !isThere) return null;
-  return `${program} can not be executed by ${runAs.user ?? `the group ${runAs.group}`}`;
+  return `${program} cannot be executed by ${runAs.user ?? `the group ${runAs.group}`}`;
 }

@@ -73,7 +73,7 @@ export async function accessFault(
 function readersFault(path: string, mode: number): string | null {
   return (mode & 0o077) === 0
     ? null
-    : `${path}: others can read it. To correct this, type: chmod 600 ${path}`;
+    : `${path}: others can read it. To correct this, run: chmod 600 ${path}`;
 }
 
 async function firstLine(path: string, judge: Judge): Promise<Secret> {

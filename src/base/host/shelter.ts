@@ -108,7 +108,7 @@ function moveTree(source: string, target: string): void {
     if (pids.length === 0) break;
     // 0 is a process of another pid namespace, but to write it would move this process.
     if (pids.includes(0) || round === roundsMax) {
-      throw new Error(`${source} has processes that can not be moved`);
+      throw new Error(`${source} has processes that cannot be moved`);
     }
     mkdirSync(target, {recursive: true});
     for (const pid of pids) unlessGone(() => writeFileSync(`${target}/cgroup.procs`, `${pid}`));

@@ -56,7 +56,7 @@ export async function startProgram(options: ProgramOptions): Promise<Result<Prog
       child.once('error', (error) => resolve(error.message));
     });
     if (child.pid === undefined) {
-      return err({code: 'HA_SPAWN', message: `${command} can not be started: ${await ended}`});
+      return err({code: 'HA_SPAWN', message: `${command} cannot be started: ${await ended}`});
     }
     const refusal = (await admit?.(child.pid)) ?? null;
     const input = child.stdio[3] as Writable | null;

@@ -34,7 +34,7 @@ export async function tryCgroups(home: string): Promise<CgroupFaults> {
     );
     return {noCgroups, noFreezer: noCgroups === null ? await freezerFault(group) : null};
   } catch (error) {
-    return {noCgroups: null, noFreezer: `the trial has failed: ${String(error)}`};
+    return {noCgroups: null, noFreezer: `the test has failed: ${String(error)}`};
   } finally {
     child.kill('SIGKILL');
     setFrozen(group, false);

@@ -88,7 +88,7 @@ export function parsePs(facts: string, environments: string): readonly ListedPro
 function tableOf(facts: string, environments: string): readonly ListedProcess[] {
   const table = parsePs(facts, environments);
   if (table.some(({pid}) => pid === process.pid)) return table;
-  throw new Error('ps does not list our own process, so it can not be used to find others');
+  throw new Error('ps does not list our own process, so it cannot be used to find others');
 }
 
 export function psProcesses({facts, environments, commandLines}: PsWords): Processes {

@@ -24,7 +24,7 @@ export type Step = readonly [command: string, what: string];
 export function inShell(steps: readonly Step[]): readonly string[] {
   if (steps.length === 0) return [];
   const lines = steps.map(([command, what]) => `${command} || no ${singleQuoted(what)}`);
-  const refuse = String.raw`no() { printf '%s: can not set %s\n' "$0" "$1" >&2; exit 125; }`;
+  const refuse = String.raw`no() { printf '%s: cannot set %s\n' "$0" "$1" >&2; exit 125; }`;
   return ['sh', '-c', [refuse, ...lines, 'exec "$@"'].join('; '), 'ha-run-as'];
 }
 
@@ -42,7 +42,8 @@ export function shellRunningAs(
         steps.push([`ulimit ${how[0]} ${Math.floor(value / how[1])}`, `limit_${name}`]);
       }
       // The folder comes last, because a change of the user may leave it.
-      const folder: Step[] = cwd === null ? [] : [[`cd ${singleQuoted(cwd)}`, `the folder ${cwd}`]];
+      const folder: Step[] =
+        cwd === null ? [] : [[`cd ${singleQuoted(cwd)}`, `the directory ${cwd}`]];
       if (user === null && group === null) return ok(inShell([...steps, ...folder]));
       const own = user === null ? ok([]) : await askIds('-G', user);
       if (!own.ok) return own;

@@ -117,7 +117,10 @@ export async function askFor(
   const {exit, text, data} = answer.value;
   if (exit === exitCodes.done || data !== null) return {exit, data};
   const isOld = exit === exitCodes.usage && text.includes('op: expected');
-  const why = isOld ? 'the daemon is older than this command. Restart the daemon first' : text;
+  const why = isOld
+    ? 'the running daemon is older than this command and does not support it. Restart the ' +
+      'daemon first'
+    : text;
   world.stderr.write(`ha: ${printableLines(why)}\n`);
   if (flags['json'] === true) printJson(world, {result: 'refused', error: why});
   return exit;

@@ -18,7 +18,7 @@ export async function generations(invocation: Invocation): Promise<number> {
   if (extra !== undefined) return misuse(world, command, `extra operand "${extra}"`);
   const wrong = words.find((word) => !/^[1-9]\d{0,14}$/.test(word));
   if (wrong !== undefined) {
-    return misuse(world, command, `expected the number of a version, found "${wrong}"`);
+    return misuse(world, command, `expected a version number, found "${wrong}"`);
   }
   const numbers = words.map(Number);
   if (action === 'rollback') {
@@ -42,7 +42,10 @@ export async function generations(invocation: Invocation): Promise<number> {
 
 function historyLines(all: readonly GenerationView[]): readonly string[] {
   if (all.length === 0) {
-    return ['there is no version yet: the nodes have never had the same files. Type: ha apply'];
+    return [
+      'there is no configuration version yet, because the nodes have never had identical ' +
+        'files. To create the first one, run: ha apply',
+    ];
   }
   const rows = all.map(({number, at, author, node, what}) => [
     String(number),
@@ -61,7 +64,7 @@ function historyLines(all: readonly GenerationView[]): readonly string[] {
 }
 
 function comparisonLines({from, to, files, fault}: Comparison): readonly string[] {
-  if (fault !== undefined) return [`${to} can not be compared with ${from}: ${fault}`];
+  if (fault !== undefined) return [`${to} cannot be compared with ${from}: ${fault}`];
   if (files.length === 0) return [`${to} has the same files as ${from}`];
   return [`from ${from} to ${to}:`, ...files.flatMap(fileLines).map((line) => `  ${line}`)];
 }

@@ -34,9 +34,9 @@ export function previewText({result, files, services, notCarried, warnings}: App
 }
 
 const absent: Readonly<Partial<Record<NodeOutcome['state'], string>>> = {
-  off: 'is off. It fetches the files when it is back, unless its own were changed',
-  added: 'is new, and was not asked. It gets the files from: ha join',
-  removed: 'leaves the cluster, and was not asked',
+  off: 'is down. It fetches the files when it returns, unless its own files were edited',
+  added: 'is new, so it was not contacted. It gets the files when you run ha join on it',
+  removed: 'is being removed from the cluster, so it was not contacted',
 };
 
 /** What the nodes have said, and the result. */
@@ -45,7 +45,10 @@ export function outcomeText(report: ApplyReport): string {
     const note = absent[state];
     if (note !== undefined) return report.result === 'refused' ? [] : [`${node} ${note}`];
     if (code === undefined) return [];
-    const heading = `${node} ${state === 'failed' ? 'is not done' : 'refuses'} (${code}):`;
+    const heading =
+      `${node} ` +
+      `${state === 'failed' ? 'has not finished' : 'rejects the change'} ` +
+      `(${code}):`;
     return [heading, ...lines.map((line) => `  ${line}`)];
   });
   return toText([...nodes, resultLine(report)]);
@@ -56,14 +59,16 @@ function resultLine({result, generation, nodes}: ApplyReport): string {
   const names = ready.map(({node}) => node).join(', ');
   const applied = `version ${generation} of the configuration`;
   const lines: Readonly<Record<ApplyReport['result'], string>> = {
-    'applied': `${applied} is in force on ${names}`,
-    'unchanged': `nothing to do: ${applied} is in force on ${names}`,
+    'applied': `${applied} is active on ${names}`,
+    'unchanged': `nothing to do: ${applied} is active on ${names}`,
     'dry-run': `${names} would accept this as version ${generation}. Nothing was changed`,
-    'unconfirmed': 'the files have changed since you were asked. Nothing was changed',
+    'unconfirmed':
+      'nothing was changed, because the files were edited after you saw the preview. Run the ' +
+      'command again',
     'refused': 'nothing was changed on any node',
     'incomplete':
-      `${applied} is not in force everywhere yet. The nodes complete it by ` +
-      'themselves when the cause is gone. To follow that, type: ha status',
+      `${applied} is not active on every node yet. The nodes finish applying it ` +
+      'automatically once the cause is fixed. To follow their progress, run: ha status',
   };
   return lines[result];
 }

@@ -83,7 +83,8 @@ export async function confirmLoss(invocation: Invocation, start: Start): Promise
   const known = [...(copy?.newer ?? []), ...(copy?.uncompared ?? [])];
   const [better] = now.newer.filter((other) => !known.includes(other));
   if (better !== undefined) {
-    const text = `${better} has a newer copy by now. Nothing was done. To start on that`;
+    const text =
+      `nothing was done, because ${better} now has a newer ` + 'replica. To start on that node';
     world.stderr.write(`ha: refused: ${text}: ha start ${service.name} --node ${better} --force\n`);
     return exitCodes.unsafe;
   }
@@ -129,8 +130,8 @@ function siteLoss({view, service, node}: Start): readonly string[] {
     ...ages.map((text) => `replica on ${node} of ${text}`),
     ...silent.map(
       (other) =>
-        `${other} does not answer: any data that exists ` +
-        `only on ${other} will be missing on ${node}`,
+        `${other} is unreachable, so any data that exists only on ${other} will be missing ` +
+        `on ${node}`,
     ),
   ];
 }

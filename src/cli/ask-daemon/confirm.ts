@@ -28,7 +28,7 @@ export async function confirm(invocation: Invocation, danger: Danger): Promise<n
     world.stderr.write('Nothing was done.\n');
     return exitCodes.unsafe;
   }
-  world.stderr.write(`ha: refused until you confirm: ${danger.warning}\n`);
+  world.stderr.write(`ha: this command needs your confirmation. ${danger.warning}\n`);
   world.stderr.write(`Without a terminal, this command needs --${danger.flag}.\n`);
   return exitCodes.unsafe;
 }

@@ -215,7 +215,7 @@ async function runStep(
     return {title, node, exit, text, data: null, hints};
   }
   const follow = 'service' in step.command ? ` --service ${step.command.service}` : '';
-  const text = `${title} is still running; follow it with: ha events -f${follow}`;
+  const text = `${title} is still in progress. To follow it, run: ha events -f${follow}`;
   return {title, node, exit: exitCodes.running, text, data: null};
 }
 

@@ -68,9 +68,9 @@ export function downWhileFrozen(view: DaemonView, reach: Reach, target: string):
   const [runs, stays] =
     names.length === 1 ? ['is not running', 'stays'] : ['are not running', 'stay'];
   return (
-    `${names.join(', ')} ${runs} on any node, and ${stays} ` +
-    'down until the freeze ends. To let starts and takeovers finish ' +
-    `first, type: ha unfreeze ${target}; ha freeze ${target} --settled`
+    `${names.join(', ')} ${runs} on any node, and ${stays} down until the freeze ends. To ` +
+    `let starts and takeovers finish first, run: ha unfreeze ${target}; ha freeze ${target} ` +
+    '--settled'
   );
 }
 

@@ -25,7 +25,7 @@ export function patienceOf(invocation: Invocation): Patience | number {
   const wait = flags['no-wait'] !== true;
   const text = flags['wait'];
   if (typeof text !== 'string' || text === '') return {wait, waitMs: null};
-  if (!wait) return misuse(world, command, '--wait and --no-wait can not be combined');
+  if (!wait) return misuse(world, command, '--wait and --no-wait cannot be combined');
   const waitMs = parseDuration(text);
   // Treat `--wait=0` as `--no-wait`, which still waits until the request has been accepted. A
   // literal timeout of 0 would disconnect at once. If the daemon was still forwarding the request

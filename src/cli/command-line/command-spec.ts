@@ -55,7 +55,7 @@ export interface Program {
 
 /** The topics of `ha help --all`. */
 export const groups = [
-  ...(['Look', 'Act', 'Maintain', 'Configure'] as const),
+  ...(['Inspect', 'Operate', 'Maintain', 'Configure'] as const),
   ...(['Set up', 'Test', 'Integrate', 'Get help'] as const),
 ] as const;
 

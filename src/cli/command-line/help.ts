@@ -18,9 +18,9 @@ export function everydayHelp(commands: readonly CommandSpec[]): string {
   return [
     'Usage: ha COMMAND [options]. SVC is the name of a service.\n',
     ...lists,
-    'A new cluster:          ha init\n' +
-      'Examples of a command:  ha help COMMAND\n' +
-      'All commands:           ha help --all\n',
+    'Set up a new cluster:   ha init\n' +
+      'Help for one command:   ha help COMMAND\n' +
+      'List all commands:      ha help --all\n',
   ].join('\n');
 }
 
@@ -31,7 +31,11 @@ export function overviewHelp(commands: readonly CommandSpec[]): string {
     return `${group}\n${members.map((one) => row(usage(one), one.summary, 24)).join('')}\n`;
   });
   const openha = row('service, hb, openha', "OpenHA's commands, with the same output", 24);
-  return `${lists.join('')}As OpenHA\n${openha}\nExamples of a command: ha help COMMAND\n`;
+  return (
+    `${lists.join('')}OpenHA compatibility\n` +
+    `${openha}\n` +
+    'Help for one command: ha help COMMAND\n'
+  );
 }
 
 /** The help for one command. */

@@ -34,7 +34,7 @@ export const options = {
     help: 'wait at most this long for the result; default: no limit',
   },
   'no-wait': {takes: 'nothing', help: 'do not wait for the result; exit with code 75'},
-  'dry-run': {takes: 'nothing', help: 'show what would be done, and do nothing'},
+  'dry-run': {takes: 'nothing', help: 'show what would be done, without doing it'},
   'force': {
     takes: 'nothing',
     help: 'override a safety check; docs/reference/commands.md says which',
@@ -43,13 +43,16 @@ export const options = {
   'to': {takes: 'value', value: 'NODE', help: 'the node that will run the service'},
   'all': {
     takes: 'nothing',
-    help: 'show everything. With freeze: the whole cluster. With drill: every fault',
+    help: 'show all details; with freeze, the whole cluster; with drill, every fault',
   },
   'for': {takes: 'value', value: 'TIME', help: 'end automatically after this time, such as 2h'},
   'why': {takes: 'value', value: 'TEXT', help: 'your reason for the action; ha status shows it'},
   'settled': {takes: 'nothing', help: 'let starts and takeovers finish before freezing'},
   'check': {takes: 'nothing', help: 'act as a Nagios plugin: one line, exit code 0 to 3'},
-  'platform': {takes: 'nothing', help: 'compare the answers of this system with what ha expects'},
+  'platform': {
+    takes: 'nothing',
+    help: "check that this system's tools and kernel behave as ha expects",
+  },
   'svg': {takes: 'value', value: 'FILE', help: 'save the graph as an SVG file'},
   'compact': {takes: 'nothing', short: 'c', help: 'one line per service'},
   'follow': {takes: 'nothing', short: 'f', help: 'show new events as they happen'},
@@ -58,7 +61,7 @@ export const options = {
   'nodes': {takes: 'value', value: 'A,B', help: 'names of the nodes'},
   'iface': {takes: 'value', value: 'A,B', help: 'network interfaces that carry heartbeats'},
   'disk': {takes: 'value', value: 'PATH', help: 'an empty shared disk for heartbeats'},
-  'bucket': {takes: 'value', value: 'URL', help: 'a folder in an S3 bucket for heartbeats'},
+  'bucket': {takes: 'value', value: 'URL', help: 'a directory in an S3 bucket for heartbeats'},
   'addresses': {
     takes: 'value',
     value: 'A,B',
@@ -89,16 +92,23 @@ export const options = {
   'dense': {takes: 'nothing', help: 'inject three times as many random faults'},
   'coverage': {
     takes: 'nothing',
-    help: 'show what each rule has judged, and which exceptions applied',
+    help: 'show how often each safety rule was checked, and which exceptions applied',
   },
-  'keep-going': {takes: 'nothing', help: 'go on after a seed that breaks a rule, and count them'},
+  'keep-going': {
+    takes: 'nothing',
+    help: 'continue after a seed that violates a safety rule, and count such seeds',
+  },
   'kill': {
     takes: 'values',
     value: 'NODE',
     help: 'fault: kill the daemon, but leave the services running',
   },
   'power-off': {takes: 'values', value: 'NODE', help: 'fault: the node loses power'},
-  'panic': {takes: 'values', value: 'NODE', help: 'fault: the kernel dies, and the power stays on'},
+  'panic': {
+    takes: 'values',
+    value: 'NODE',
+    help: 'fault: the kernel panics, but the power stays on',
+  },
   'pause': {
     takes: 'values',
     value: 'NODE',
@@ -122,7 +132,7 @@ export const options = {
   'arbiter-fail': {
     takes: 'values',
     value: 'NODE',
-    help: 'fault: the node can not reach the witness',
+    help: 'fault: the node cannot reach the witness',
   },
   'fence-fail': {
     takes: 'values',
@@ -132,7 +142,7 @@ export const options = {
   'ping-fail': {
     takes: 'values',
     value: 'NODE',
-    help: 'fault: the node can not reach any ping target',
+    help: 'fault: the node cannot reach any ping target',
   },
   'stop-fail': {
     takes: 'values',
@@ -163,7 +173,7 @@ export const options = {
   },
   'hand-back': {
     takes: 'nothing',
-    help: "with remove: leave the data of PostgreSQL to the system's own start",
+    help: "with remove: hand PostgreSQL back to the system's own service manager",
   },
   'impersonate': {
     takes: 'value',
@@ -208,11 +218,15 @@ export const options = {
   'end': {takes: 'nothing', help: 'end the recovery test, and delete its clone'},
   'role': {takes: 'value', value: 'ROLE', help: "the token's role: look, operate or admin"},
   'reboot': {takes: 'nothing', help: 'reboot each node after the command'},
-  'timeout': {takes: 'value', value: 'TIME', help: 'limit of the command on one node; default: 1h'},
+  'timeout': {
+    takes: 'value',
+    value: 'TIME',
+    help: 'time limit for the command on each node; default: 1h',
+  },
   'ready-timeout': {
     takes: 'value',
     value: 'TIME',
-    help: 'limit of each other step, such as the reboot; default: 30m',
+    help: 'time limit for each other step, such as the reboot; default: 30m',
   },
   'once': {takes: 'nothing', help: 'exit after the demonstration'},
 } as const satisfies Readonly<Record<string, OptionSpec>>;

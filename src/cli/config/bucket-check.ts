@@ -62,5 +62,5 @@ export async function newBucketFault(invocation: Invocation): Promise<string | n
   const found = reports.find(
     ({id, fault}) => fault !== null && !media.some((one) => one.id === id && one.fault !== null),
   );
-  return found === undefined ? null : `the bucket of ${found.id} fails: ${found.fault}`;
+  return found === undefined ? null : `the bucket of ${found.id} does not work: ${found.fault}`;
 }

@@ -37,12 +37,12 @@ export function findingLines(directory: string, findings: readonly Finding[]): r
 }
 
 /**
- * Wraps a hint to the page width. If the hint ends with a shell command (`type: (COMMANDS)`), the
+ * Wraps a hint to the page width. If the hint ends with a shell command (`run: (COMMANDS)`), the
  * command is not wrapped, because users paste it into a shell. Some of these commands redirect a
  * secret into a file. With a line break before the `>`, they would print the secret on the screen
  * instead.
  */
 function hintLines(hint: string): readonly Line[] {
-  const [text = '', ...commands] = hint.split(/(?<= type:) (?=\()/);
+  const [text = '', ...commands] = hint.split(/(?<= run:) (?=\()/);
   return [...paragraph(text, 4), ...commands.map((command) => [`    ${command}`])];
 }

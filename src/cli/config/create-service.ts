@@ -20,7 +20,7 @@ export async function createService(invocation: Invocation): Promise<number> {
   const loaded = await loadConfiguration(paths);
   const found = serviceFileName(loaded.files, service);
   if (found !== null) {
-    const text = `${printable(found)} exists already. To change it: ha config edit`;
+    const text = `${printable(found)} already exists. To change it, run: ha config edit`;
     world.stderr.write(`ha: ${text} ${printable(service)}\n`);
     return exitCodes.failed;
   }

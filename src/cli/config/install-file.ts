@@ -134,15 +134,17 @@ export async function reload(invocation: Invocation, isShared = false): Promise<
   const answer = await ask(invocation, {op: 'reload', node: null});
   if (answer.ok) {
     const {exit, text} = answer.value;
-    const said = text === '' ? 'the daemon has read the new configuration' : text;
+    const said = text === '' ? 'the daemon has reloaded the configuration' : text;
     (exit === exitCodes.done ? world.stdout : world.stderr).write(`${printableLines(said)}\n`);
     if (isShared && exit === exitCodes.done && !said.includes('ha apply')) {
-      world.stdout.write('To bring the files to every node, type: ha apply\n');
+      world.stdout.write('To apply the change on every node, run: ha apply\n');
     }
     return exit;
   }
   if (answer.error.code === 'HA_DAEMON_UNREACHABLE') {
-    world.stdout.write('no daemon runs here; the change takes effect when the daemon starts\n');
+    world.stdout.write(
+      'no daemon is running on this node, so the change takes effect when it starts\n',
+    );
     return exitCodes.done;
   }
   world.stderr.write(`${printable(answer.error.message)}\n`);

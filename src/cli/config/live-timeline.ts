@@ -31,7 +31,12 @@ function withForecast(grade: ServiceGrade, forecast?: ServiceForecastView): Serv
   const waits =
     Math.round(grade.worstMs) === Math.round(worstMs - dampedMs)
       ? grade.parts
-      : [{what: `wait for the proof, as forecast by ${by}`, durationMs: worstMs - dampedMs}];
+      : [
+          {
+            what: `wait for fencing or lease expiry, as forecast by ${by}`,
+            durationMs: worstMs - dampedMs,
+          },
+        ];
   const damping = dampedMs > 0 ? [{what: 'wait until damping ends', durationMs: dampedMs}] : [];
   return {...grade, source, usualMs, worstMs, startMs, parts: [...damping, ...waits]};
 }

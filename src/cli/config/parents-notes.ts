@@ -7,8 +7,8 @@ import type {ClusterConfig} from '../../config/types.ts';
 
 const code = 'HA_CONF_PARENTS_DOWN';
 const unknownText =
-  'parents_down is not written. It means keep, but stop if release 0.3 has run the service, ' +
-  'which only a user who can read the saved state can tell';
+  'parents_down is not set. It defaults to keep, or to stop if release 0.3 has run the ' +
+  'service. To see which applies, run this command as a user who can read the saved state';
 
 /** `state` is the state directory, which knows the past also while no daemon runs. */
 export async function parentsNotes(

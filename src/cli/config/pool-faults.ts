@@ -44,6 +44,6 @@ export function poolFaultLines(faults: readonly string[]): readonly Line[] {
     [{text: 'host id', tone: 'warn'}, ' ZFS could import a pool here while another node uses it'],
     ...faults.flatMap((fault) => paragraph(fault, 2)),
     ...paragraph('ZFS protects a pool only if each node has a unique host id. Create a new id.', 2),
-    ...paragraph(`On a node that does not run the service, type: ${remedy}`, 2),
+    ...paragraph(`On a node that does not run the service, run: ${remedy}`, 2),
   ];
 }

@@ -40,7 +40,7 @@ export async function openClusterFile({paths, world}: Invocation): Promise<Servi
   const file = 'cluster.conf';
   const [path, text] = [`${paths.conf}/${file}`, loaded.files.texts.get(file)];
   if (text !== undefined) return {service: 'cluster', file, path, text, loaded};
-  world.stderr.write(`ha: there is no ${printable(path)}. To create it, type: ha init\n`);
+  world.stderr.write(`ha: there is no ${printable(path)}. To create it, run: ha init\n`);
   return exitCodes.noSuch;
 }
 

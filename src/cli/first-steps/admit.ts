@@ -48,10 +48,13 @@ export async function whyNoCluster(invocation: Invocation): Promise<string | nul
   const {files, config, findings} = await loadConfiguration(invocation.paths);
   if (config !== null) return null;
   if (!files.texts.has(clusterFile) && !files.texts.has('nodes')) {
-    return `There is no configuration in ${invocation.paths.conf} yet. To create one: ha init`;
+    return `There is no configuration in ${invocation.paths.conf} yet. To create one, run: ha init`;
   }
   const first = findings.find(({severity}) => severity === 'error');
-  return `The configuration has errors: ${first?.message ?? 'see ha check'}. For details: ha check`;
+  return (
+    `The configuration has errors: ${first?.message ?? 'see ha check'}. For details, run: ha ` +
+    'check'
+  );
 }
 
 /**
@@ -69,7 +72,7 @@ export async function admit(
   if (loaded.config === null)
     return `the configuration of ${own} has errors; to list them, run ha check on ${own}`;
   if (guest.node === own) {
-    const hint = 'To rename the new machine, type on that machine: hostnamectl hostname NAME';
+    const hint = 'To rename the new machine, run on that machine: hostnamectl hostname NAME';
     return `both machines are called ${own}, but each node needs its own name. ${hint}`;
   }
   const isKnown = loaded.config.nodes.some((name) => name === guest.node);
@@ -116,7 +119,7 @@ async function addOnAll(
   const exit = await applyChange({...invocation, world, flags: {}}, change);
   if (exit === exitCodes.done) return;
   throw new Error(
-    `the cluster has not accepted ${node}; for details: ha node add ${node} --dry-run`,
+    `the cluster did not accept ${node}. For details, run: ha node add ${node} --dry-run`,
   );
 }
 
@@ -135,12 +138,12 @@ async function withGuest(
   node: string,
 ): Promise<ReadonlyMap<string, string> | string> {
   const added = addNode(files.texts, node);
-  if (!added.ok) return `${node} can not be added: ${added.error.message}. ${added.error.hint}`;
+  if (!added.ok) return `${node} cannot be added: ${added.error.message}. ${added.error.hint}`;
   const {findings} = await reparse(files, added.value);
   const error = findings.find(isFatal);
   if (error === undefined) return added.value;
   const {file, message, hint} = error;
-  return `${node} can not be added to ${file}: ${message}. ${hint ?? ''}`.trim();
+  return `${node} cannot be added to ${file}: ${message}. ${hint ?? ''}`.trim();
 }
 
 /**

@@ -63,7 +63,10 @@ function cloudChoice(
   const addresses = wordsOf(flags['addresses']);
   const url = typeof flags['bucket'] === 'string' ? flags['bucket'] : null;
   if (addresses !== null && (flags['iface'] !== undefined || openha.monitor))
-    return '--addresses defines the heartbeat, so there must be no --iface and no file "monitor"';
+    return (
+      '--addresses defines the heartbeat links, so it cannot be combined with --iface or with ' +
+      'OpenHA\'s file "monitor"'
+    );
   if (addresses?.some((one) => parseAddress(one) === null) === true)
     return '--addresses must list IP addresses';
   if (
@@ -179,8 +182,9 @@ function diskQuestion({disks}: Sight): Question {
   return {
     option: 'disk',
     about:
-      'With a shared disk, ha can prove that a silent node has stopped its services.\n' +
-      `Heartbeats will overwrite the disk you choose. These disks are empty:\n${lines.join('')}`,
+      'With a shared disk, ha can prove that an unreachable node has stopped its services.\n' +
+      'Heartbeats will overwrite the disk you choose. These disks are empty:\n' +
+      `${lines.join('')}`,
     text: 'Number of the shared disk [none]: ',
     fallback: '',
     read: (answer) => disks[Number(answer) - 1] ?? answer,
@@ -237,5 +241,5 @@ function faultOfInterfaces(names: readonly string[]): string | null {
 async function faultOfDisk(path: string): Promise<string | null> {
   if (!/^\/\S+$/.test(path)) return `--disk must be an absolute path, but is "${path}"`;
   const found = await whyNotEmpty(path);
-  return found === null ? null : `--disk ${path} can not be used for heartbeats: ${found}`;
+  return found === null ? null : `--disk ${path} cannot be used for heartbeats: ${found}`;
 }

@@ -31,9 +31,9 @@ export const hookFiles: Readonly<Record<string, readonly HookFile[]>> = {
       to: '/usr/local/libexec/ha/hast-event',
       mode: 0o755,
       next:
-        'write "exec /usr/local/libexec/ha/hast-event" in hast.conf, ' +
-        'and type: service hastd onereload',
-      after: 'remove the "exec" line from hast.conf, and type: service hastd onereload',
+        'write "exec /usr/local/libexec/ha/hast-event" in hast.conf, and run: service hastd ' +
+        'onereload',
+      after: 'remove the "exec" line from hast.conf, and run: service hastd onereload',
     },
     {from: 'freebsd/failover', to: '/usr/local/bin/failover', mode: 0o755, next: ''},
   ],

@@ -25,7 +25,7 @@ export async function showLinks(line: OpenhaLine): Promise<number> {
   const {config} = parseConfig({...files, facts: unknownHost(files.facts.nodeName)});
   if (config === null) {
     world.stderr.write(
-      `The configuration in ${printable(paths.conf)} has errors. To list them: ha check\n`,
+      `The configuration in ${printable(paths.conf)} has errors. To list them, run: ha check\n`,
     );
     return exitCodes.configuration;
   }

@@ -28,7 +28,11 @@ export async function nodeAction(
   if (verb === 'status') return svcmon(world);
   if (subject === 'daemon') {
     const start = habitsOf(world.platform).enable;
-    return instead(world, `To start the daemon: ${start}. To end it alone: ha daemon stop --keep`);
+    return instead(
+      world,
+      `To start the daemon, run: ${start}. To stop it without stopping the services, run: ` +
+        'ha daemon stop --keep',
+    );
   }
   if (['freeze', 'thaw', 'unfreeze'].includes(verb)) {
     const {hostname} = await import('node:os');
@@ -40,7 +44,10 @@ export async function nodeAction(
   const isEdit = verb === 'set' || verb === 'unset' || verb === 'edit';
   const line = isEdit ? ownLine('cluster', [verb, ...rest]) : null;
   if (line !== null) return program.run(world, [line.command, ...line.args]);
-  return instead(world, 'The settings: ha config print. All commands: ha help --all');
+  return instead(
+    world,
+    'To see the settings, run ha config print. To list all commands, run ha help --all',
+  );
 }
 
 /** Returns null if the first word of `om` names a service. */
@@ -49,7 +56,7 @@ export function om(world: World): Promise<number> | null {
   if (subject === 'mon' || subject === 'monitor') return svcmon(world);
   if (['node', 'cluster', 'daemon'].includes(subject)) return nodeAction(world, subject, rest);
   if (!/^(?:-.*|svc|vol|sec|cfg|usr|pool|net|network|array|)$/.test(subject)) return null;
-  return Promise.resolve(instead(world, 'Type om SERVICE ACTION, om mon, or: ha help'));
+  return Promise.resolve(instead(world, 'Run om SERVICE ACTION, om mon, or ha help'));
 }
 
 /** The daemon belongs to the service manager, so `start` only says how to start it there. */
@@ -61,9 +68,11 @@ export async function ezhaInit(world: World): Promise<number> {
   const seen = await askView({world, paths: pathsOf(world, {}), flags: {}}, null);
   if (typeof seen === 'number') return seen;
   if (seen.stale !== null) {
-    world.stderr.write(`The daemon does not run. Type: ${seen.stale.commands.join('; ')}\n`);
+    world.stderr.write(
+      `The daemon is not running. To start it, run: ${seen.stale.commands.join('; ')}\n`,
+    );
     return exitCodes.unreachable;
   }
-  world.stdout.write('The daemon runs already.\n');
+  world.stdout.write('The daemon is already running.\n');
   return exitCodes.done;
 }

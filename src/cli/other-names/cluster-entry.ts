@@ -29,7 +29,7 @@ export async function clusterEntry(world: World, name: string): Promise<number> 
     // each would wait for the other.
     const files = `${printable(name)}.conf or ${printable(name)}.env`;
     world.stderr.write(
-      `${program} can not be the script of a service: the script would wait for the daemon, ` +
+      `${program} cannot be the script of a service: the script would wait for the daemon, ` +
         'and the daemon would wait for the script. ' +
         `Instead, define the service in ${files} in the directory ${paths.conf}\n`,
     );

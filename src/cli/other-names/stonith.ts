@@ -37,13 +37,13 @@ export async function stonith(world: World, name: string): Promise<number> {
   const holder = service.instances.find((one) => mayRun(one) && !isSettled(view, one.node));
   if (holder !== undefined) {
     const place = `${name} is ${holder.state} on ${holder.node}, so it might still run there`;
-    const text = `${place}. Look at: ha explain ${name}`;
+    const text = `${place}. For details, run: ha explain ${name}`;
     world.stderr.write(`${printable(`${world.programName}: ${text}`)}\n`);
     return exitCodes.unsafe;
   }
   if (silent.length === 0) {
     world.stdout.write(
-      `${printable(world.programName)}: nothing to do: there is no silent node to fence\n`,
+      `${printable(world.programName)}: nothing to do: there is no unreachable node to fence\n`,
     );
     return exitCodes.done;
   }

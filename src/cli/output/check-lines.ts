@@ -18,9 +18,9 @@ import {blank, dim, paragraph, strong} from '../../operator/status/lines.ts';
 import {table} from '../../operator/status/table.ts';
 
 const gradeWords: Readonly<Record<Timeline['grade'], string>> = {
-  A: 'fencing proves that a node is off, and every node has a watchdog',
-  B: 'fencing or a watchdog proves that a node has stopped',
-  C: 'the guard of a silent node ends its services in time, unless the machine is paused',
+  A: 'fencing confirms that a failed node is powered off, and every node has a watchdog',
+  B: 'fencing or a watchdog ensures that a failed node has stopped',
+  C: 'the guard on an unreachable node stops its services in time, unless the machine is paused',
   D: 'a takeover relies only on missed heartbeats, or needs an operator',
 };
 
@@ -41,7 +41,7 @@ export function riskLines(
   const improve = (text: string): readonly Line[] => labelled('improve', 'plain', text);
   const lines = [
     ...weak.flatMap(({node, why}) =>
-      labelled('risk', 'warn', `The watchdog of ${node} does not count for class data: ${why}.`),
+      labelled('risk', 'warn', `${node}'s watchdog cannot protect services of class data: ${why}.`),
     ),
     ...scenarios.flatMap(({kind, text, remedy}, at) => {
       // If several scenarios have the same remedy, it is shown once, after the last of them.
@@ -62,7 +62,7 @@ const rulesPage = 'docs/reference/rules.md';
 export function resetLines(guarded: readonly Guarded[]): readonly Line[] {
   const names = guarded.filter(({way}) => way === 'resets').map(({service}) => service);
   if (names.length === 0) return [];
-  const text = `A node that loses its lease resets itself if it can not end ${someOf(names)}.`;
+  const text = `A node that loses its lease resets itself if it cannot stop ${someOf(names)}.`;
   return [blank, ...labelled('note', 'plain', text)];
 }
 
@@ -105,11 +105,11 @@ export function guardLines(guarded: readonly Guarded[]): readonly Line[] {
 }
 
 function guardText({reserveMs, atDeadline, suspends}: Guarded): string {
-  const lead = suspends ? 'the guard suspends it. If it can not be frozen, ' : '';
+  const lead = suspends ? 'the guard suspends it. If that fails, ' : '';
   return reserveMs === null
     ? `if the daemon is dead or hangs, the guard ${atDeadline} before another node adds them.`
-    : `at the end of a lease ${lead}the stop has ${formatDuration(reserveMs)}. ` +
-        `Then the guard ${atDeadline}.`;
+    : `when the lease expires, ${lead}the service has ${formatDuration(reserveMs)} to stop. ` +
+        `After that, the guard ${atDeadline}.`;
 }
 
 const statusTones: Readonly<Record<RuleStatus, Tone>> = {
@@ -158,9 +158,9 @@ export function nextLines(
   services: readonly ServiceGrade[],
   options: {readonly all: boolean; readonly valid: boolean},
 ): readonly Line[] {
-  if (!options.valid) return [blank, [dim('correct the errors, then: ha check')]];
+  if (!options.valid) return [blank, [dim('Fix the errors, then run: ha check')]];
   const first = services[0];
   const play = first === undefined ? 'ha timeline' : `ha timeline ${first.service}`;
-  const each = options.all ? [] : [[dim('all details:           ha check --all')]];
-  return [blank, ...each, [dim(`each fault in detail:  ${play}`)]];
+  const each = options.all ? [] : [[dim('To see all details:    ha check --all')]];
+  return [blank, ...each, [dim(`To see each fault:     ${play}`)]];
 }

@@ -44,7 +44,7 @@ export function fateOf(config: Config, grade: ServiceGrade): Fate {
   const {flex, orchestrate} = service;
   if (grade.nodes.length < 2) return down('no other node can take it over');
   if (flex !== undefined && flex.target > 1) {
-    return {text: 'goes on with its instances on other nodes', isDown: false};
+    return {text: 'keeps running as instances on other nodes', isDown: false};
   }
   if (orchestrate !== 'ha') return down(`orchestrate = ${orchestrate}`);
   if (flex !== undefined && flex.max > 1) return {text: 'starts on another node', isDown: false};
@@ -55,9 +55,9 @@ export function fateOf(config: Config, grade: ServiceGrade): Fate {
 }
 
 const whichClass =
-  `A service with disks or replication has the class data: it ${classMeanings.data}. ` +
-  `Any other has the class exclusive: it ${classMeanings.exclusive}. ` +
-  'For one that may, write class = address or class = none into its file.';
+  `A service with disks or replication has class data, so it ${classMeanings.data}. Any ` +
+  `other service has class exclusive, so it ${classMeanings.exclusive}. If it is safe for a ` +
+  'service to run on two nodes at once, set class = address or class = none in its file.';
 
 /** One line for each class, for a configuration that has no service yet. */
 function classLines(config: Config, takeovers: readonly Takeover[]): readonly Line[] {

@@ -28,7 +28,7 @@ function limitText(config: ClusterConfig, weak: ReadonlySet<NodeName>): string |
   const long = config.services.filter((one) => !allowsShortLease(config, one, weak));
   if (long.length === 0) return null;
   const names = someOf(long.map(({name}) => name));
-  return `${names} can not be suspended, so its node has the long lease for all services.`;
+  return `${names} cannot be suspended, so its node uses the long lease for all services.`;
 }
 
 function offerText(config: ClusterConfig, weak: ReadonlySet<NodeName>): string | null {
@@ -44,10 +44,9 @@ function offerText(config: ClusterConfig, weak: ReadonlySet<NodeName>): string |
   const pause = formatWait(promiseMs(config) - config.timing.beatMs);
   const who = isLeasedByMajority(config) ? 'whose machine or daemon' : 'whose machine';
   return (
-    `With lease = short in [cluster], ${now[best]!.service} would usually begin to start ` +
-    `after ${fast} instead of ${slow}. ` +
-    `The price: a node ${who} stands still for more than ${pause} ` +
-    'may lose its services. To keep the present times, write lease = long.'
+    `With lease = short in [cluster], the takeover of ${now[best]!.service} would usually ` +
+    `begin after ${fast} instead of ${slow}. In return, a node ${who} stalls for more than ` +
+    `${pause} may lose its services. To keep the current timing, set lease = long.`
   );
 }
 
@@ -58,9 +57,11 @@ export function bucketLines(reports: readonly BucketReport[]): readonly Line[] {
     const counts = `${millions(writesPerMonth)} writes and ${millions(readsPerMonth)} reads`;
     const late = heedsIfMatch
       ? ''
-      : ' It ignores If-Match, so it gives no lease for a minute after a write without an answer.';
+      : ' The store ignores If-Match, so it cannot grant a lease for one minute after a write ' +
+        'that got no response.';
     const works = `The bucket of ${id} works. The cluster makes about ${counts} a month.${late}`;
-    const fails = `The bucket of ${id}: ${fault}. The forecast below assumes that it works.`;
+    const fails =
+      `The bucket of ${id} does not work: ${fault}. The ` + 'forecast below assumes that it does.';
     const versions =
       `The bucket of ${id} has versioning enabled, so it keeps every write: about ` +
       `${millions(writesPerMonth)} old versions a month, which the store may charge for. ` +

@@ -37,10 +37,10 @@ export function replayLines(replay: Replay): readonly Line[] {
   const lines: Line[] = [...broken, [strong(headline(rows)), ` (${path})`]];
   if (corruptCount > 0) {
     const what = plural(corruptCount, 'line is damaged', 'lines are damaged');
-    lines.push([warn(`${what} and can not be replayed`)]);
+    lines.push([warn(`${what} and cannot be replayed`)]);
   }
   if (rows.length === 0) {
-    lines.push(...paragraph('Decisions about takeovers are recorded only while a node is silent.'));
+    lines.push(...paragraph('Takeover decisions are recorded only while a node is unreachable.'));
     return lines;
   }
   lines.push(blank);
@@ -56,12 +56,12 @@ function headline(rows: readonly ReplayRow[]): string {
   const count = (outcome: string): number =>
     rows.filter(({replayed}) => replayed.outcome === outcome).length;
   const [otherwise, left] = [count('otherwise'), count('not-replayed')];
-  if (rows.length === 0) return 'no decision about a takeover is recorded';
+  if (rows.length === 0) return 'no takeover decision is recorded';
   const verdict =
     otherwise > 0
       ? `this version of ha would decide differently in ${otherwise} of ${rows.length} cases`
       : `this version confirms the recorded decision in ${count('same')} of ${rows.length} cases`;
-  return left === 0 ? verdict : `${verdict}; ${left} can not be replayed`;
+  return left === 0 ? verdict : `${verdict}; ${left} cannot be replayed`;
 }
 
 function isOdd({replayed}: ReplayRow): boolean {
@@ -103,7 +103,7 @@ function decidedText({decision, proof, reason, clauses}: Decided): string {
 function oddLines({record, replayed}: ReplayRow): readonly Line[] {
   const head = `${record.at} ${servicesText(record)}`;
   if (replayed.outcome === 'not-replayed') {
-    return paragraph(`${head}: can not be replayed: ${replayed.why}`);
+    return paragraph(`${head}: cannot be replayed: ${replayed.why}`);
   }
   return replayed.outcome === 'same'
     ? []
@@ -134,6 +134,6 @@ function knownCells(medium: string, ageMs: number | null): readonly Piece[] {
     medium,
     ageMs === null
       ? 'no heartbeat since the daemon started'
-      : `last heard ${formatAge(ageMs)} before the decision`,
+      : `last heartbeat ${formatAge(ageMs)} before the decision`,
   ];
 }

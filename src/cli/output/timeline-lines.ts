@@ -85,7 +85,9 @@ export function matrixLines(forecasts: readonly ServiceForecast[], disk: string)
   return [
     blank,
     ...table([header, ...rows], {elastic: 0}),
-    ...(every.some(({outcome}) => outcome === 'split') ? [[dim('SPLIT: it may run twice')]] : []),
+    ...(every.some(({outcome}) => outcome === 'split')
+      ? [[dim('SPLIT: it may run on two nodes')]]
+      : []),
     ...hung,
     blank,
     [dim(`step by step: ha timeline ${example}`)],

@@ -57,7 +57,7 @@ async function test(invocation: Invocation, name: string | undefined): Promise<n
   if (unused.length > 0) {
     world.stderr.write(
       `Tested only from this shell: ${unused.join(', ')}. No daemon uses these settings.\n` +
-        'Start the daemon or type "ha apply", then repeat the test.\n',
+        'Start the daemon or run "ha apply", then repeat the test.\n',
     );
   }
   return answers.every(({ok}) => ok) ? exitCodes.done : exitCodes.failed;
@@ -116,7 +116,7 @@ function testMessage({world, paths}: Invocation, cluster: string): Message {
 async function list({world, paths, flags}: Invocation): Promise<number> {
   const saved = await readBook(paths.state);
   if (!saved.ok) {
-    const text = `${bookPath(paths.state)} can not be read: ${saved.error}`;
+    const text = `${bookPath(paths.state)} cannot be read: ${saved.error}`;
     world.stderr.write(`ha: ${printable(text)}\nTo see the current faults: ha status\n`);
     return exitCodes.failed;
   }

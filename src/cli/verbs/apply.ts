@@ -23,5 +23,7 @@ async function bucketRefusal(invocation: Invocation): Promise<string | null> {
   const text = await readFile(`${invocation.paths.conf}/cluster.conf`, 'latin1').catch(() => '');
   if (!/bucket/i.test(text.replaceAll('\0', ''))) return null;
   const fault = await (await import('../config/bucket-check.ts')).newBucketFault(invocation);
-  return fault && `nothing was changed, because ${fault}. To apply it anyway: ha apply --force`;
+  return (
+    fault && `nothing was changed, because ${fault}. To apply it anyway, run: ha apply --force`
+  );
 }

@@ -49,7 +49,7 @@ export async function carp(invocation: Invocation): Promise<number> {
   const listener = await CarpListener.open(device);
   if (typeof listener === 'string') {
     world.stderr.write(
-      `can not listen for CARP packets: ${printable(listener)}; ` +
+      `cannot listen for CARP packets: ${printable(listener)}; ` +
         'showing the CARP state that ifconfig reports for this host instead\n',
     );
     return follow(invocation, kernelWatch(device), forMs);

@@ -79,8 +79,8 @@ export async function start(invocation: Invocation): Promise<number> {
   const hasNew = node === view.node ? await hasNewLaunchers(state, service.name, launchers) : null;
   if (hasNew === true) return runSteps(invocation, withLaunchers(steps, launchers));
   const note =
-    `${service.name} was running already, so no new launcher was called. ` +
-    `To call them: ha restart ${service.name} --rid ${launchers}`;
+    `${service.name} was already running, so its new launchers were not run. To run them: ` +
+    `ha restart ${service.name} --rid ${launchers}`;
   return runSteps(invocation, steps, () => (hasNew === null ? note : ''));
 }
 
@@ -96,7 +96,7 @@ function withLaunchers(steps: readonly Step[], rid: string): readonly Step[] {
   return steps.flatMap((step) => {
     if (step.command.verb !== 'start') return [step];
     const select = {rid, tags: null, subset: null, upto: null, downto: null};
-    const title = `call the new launchers of ${step.command.service}`;
+    const title = `run the new launchers of ${step.command.service}`;
     return [{...step, command: {...step.command, select}, title}, step];
   });
 }
@@ -194,7 +194,7 @@ export async function stop(invocation: Invocation): Promise<number> {
   };
   return runSteps(invocation, [order], () =>
     asked === null
-      ? `The service stays stopped until you type: ha start ${name}`
+      ? `The service stays stopped until you run: ha start ${name}`
       : afterStopOn(asked, view, service),
   );
 }
@@ -258,7 +258,8 @@ export async function switchOver(invocation: Invocation): Promise<number> {
     ? service.nodes.filter((node) => runningNodes(service).includes(node))
     : [];
   if (up.length > 1) {
-    const text = `${service.name} runs on ${up.join(', ')}: name the instance to move with --node`;
+    const text =
+      `${service.name} runs on ${up.join(', ')}, so use --node ` + 'to choose the instance to move';
     return misuse(invocation.world, invocation.command, text);
   }
   const node = asked ?? up[0] ?? service.owner ?? view.node;
@@ -287,8 +288,8 @@ export async function takeover(invocation: Invocation): Promise<number> {
   const refused = await confirm(invocation, {
     flag: 'yes',
     warning:
-      `This starts ${service.name} on ${node}, although the service's old node does not answer. ` +
-      `If the old node is alive, use this instead: ha switch ${service.name}`,
+      `This starts ${service.name} on ${node}, although the service's old node is ` +
+      `unreachable. If the old node is alive, use this instead: ha switch ${service.name}`,
   });
   if (refused !== null) return refused;
   return runSteps(invocation, [

@@ -126,7 +126,12 @@ async function ofPoolers(config: ClusterConfig | null, node: NodeName): Promise<
 /** If there is no configuration, but one of OpenHA or OpenSVC, the hint is to import that. */
 function withImport(finding: Finding): Finding {
   const command = finding.code === 'HA_CONF_EMPTY' ? importCommand() : null;
-  return command === null ? finding : {...finding, hint: `Old files were found. Type: ${command}`};
+  return command === null
+    ? finding
+    : {
+        ...finding,
+        hint: `Another cluster manager's configuration was found. To import it, run: ${command}`,
+      };
 }
 
 interface Assessment {
@@ -169,7 +174,7 @@ function differenceLines(
     blank,
     [
       {text: 'differs', tone: 'warn'} as const,
-      ` from ${node}: until both configurations agree, there is no automatic takeover`,
+      ` from ${node}: automatic takeover is disabled until both nodes have the same configuration`,
     ],
     ...lines.flatMap((line) => paragraph(line, 2)),
   ]);
@@ -182,10 +187,10 @@ function differenceLines(
 function arbiterLines(view: DaemonView | null): readonly Line[] {
   if (view?.arbiter?.state !== 'failed') return [];
   const effect =
-    'Services keep running, ' +
-    'but takeovers that rely on the witness are not possible until it answers.';
-  const text = `The witness does not answer this node: ${view.arbiter.detail}. ${effect}`;
-  return [blank, ...labelled('away', 'bad', `${text} Type: ha witness check`)];
+    'Services keep running, but takeovers that rely on the witness are not possible until ' +
+    'it is reachable again.';
+  const text = `This node cannot reach the witness (${view.arbiter.detail}). ${effect}`;
+  return [blank, ...labelled('away', 'bad', `${text} To diagnose it, run: ha witness check`)];
 }
 
 /** The daemon tests the proofs, so that this command does not log in to a fence device. */
@@ -195,12 +200,13 @@ function failingProofs(view: DaemonView | null): readonly string[] {
   const ofFences = (view?.alarms ?? []).filter(({code}) => /^FENCE_(?:UNSURE|LIED)$/.test(code));
   return [
     ...ofFences.map(({text}) => text),
-    ...(isFull ? [`${id} takes no writes: ${writeFault}`] : []),
+    ...(isFull ? [`${id} rejects writes: ${writeFault}`] : []),
   ];
 }
 
 function failingLines(failing: readonly string[]): readonly Line[] {
-  const effect = 'Where no other proof can replace it, the forecast below assumes that it works.';
+  const effect =
+    'Unless another mechanism can replace it, the forecast below assumes that it works.';
   return failing.flatMap((text) => [blank, ...labelled('fails', 'bad', `${text}. ${effect}`)]);
 }
 

@@ -111,7 +111,7 @@ async function reload(invocation: Invocation): Promise<number> {
     return misuse(
       world,
       command,
-      '--dry-run is not possible for a reload. To check the files first, type: ha check',
+      '--dry-run is not possible for a reload. To check the files first, run: ha check',
     );
   }
   if (flags['wait'] !== undefined || flags['no-wait'] !== undefined) {

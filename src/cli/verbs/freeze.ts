@@ -65,7 +65,7 @@ function carryOut(
   const steps: Step[] = [{node: view.node, command: {...command, on}, title, duty: 'each'}];
   const back = wordsFor(invocation, reach);
   if (command.verb !== 'freeze') return runSteps(invocation, steps);
-  const lift = `Frozen ${note}. To end the freeze, type: ha unfreeze ${back}`;
+  const lift = `Frozen ${note}. To end the freeze, run: ha unfreeze ${back}`;
   const down = downWhileFrozen(reach.view, reach, back);
   return runSteps(invocation, steps, () => (down === '' ? lift : `${lift}\n${down}`));
 }
@@ -88,7 +88,7 @@ async function reachOf(invocation: Invocation): Promise<Reach | number> {
   const node = nodeFlag(invocation);
   const all = flags['all'] === true;
   if (all && (name !== undefined || node !== null)) {
-    return misuse(world, command, '--all can not be combined with a service or with --node');
+    return misuse(world, command, '--all cannot be combined with a service or with --node');
   }
   if (!all && name === undefined && node === null) {
     return misuse(world, command, 'name a service, or give --node NODE or --all');
@@ -138,5 +138,5 @@ async function onOneNode(
     duty: 'needed',
   } as const;
   const lift = `ha unfreeze ${service}${node === null ? '' : ` --node ${node}`}`;
-  return runSteps(invocation, [step], () => `To end the freeze, type: ${lift}`);
+  return runSteps(invocation, [step], () => `To end the freeze, run: ${lift}`);
 }

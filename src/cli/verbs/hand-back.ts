@@ -26,24 +26,27 @@ export async function planHandBack(
   const no = (message: string, hint: string): number =>
     refuse(invocation, {message, hint}, exitCodes.unsafe);
   const service = view.services.find((one) => one.name === name);
-  if (service === undefined) return no(`the daemon does not know ${name}`, 'Type: ha apply');
+  if (service === undefined) return no(`the daemon does not know ${name}`, 'Run: ha apply');
   const living = service.nodes.filter((node) => isReached(view, node));
   const asked = living.map((node) => askNode(invocation, {node, name, dryRun: true}));
   const answers = (await Promise.all(asked)).flat();
-  const plain = 'To remove the service and leave its data as it is, leave out --hand-back.';
+  const plain = 'To remove the service and leave its data as it is, omit --hand-back.';
   const refused = answers.find(({role}) => role === 'refused');
   if (refused !== undefined) return no(`${refused.node}: ${refused.text}`, plain);
   if (answers.length === 0) return no(`${name} has no data that needs to be handed back`, plain);
   const writers = new Set(answers.filter(({role}) => role === 'primary').map(({node}) => node));
-  const start = `Let it run once, then repeat this command: ha start ${name}`;
+  const start =
+    'Start the service once, then repeat this command. To ' + `start it, run: ha start ${name}`;
   const [writer] = writers;
-  if (writer === undefined) return no('no living node has the copy that wrote last', start);
-  if (writers.size > 1) return no(`${[...writers].join(' and ')} may have written last`, start);
+  if (writer === undefined)
+    return no('no reachable node has the most recently written data', start);
+  if (writers.size > 1)
+    return no(`${[...writers].join(' and ')} may have the most recent writes`, start);
   const copy = copyOn(service, writer);
   if (copy !== undefined && copy.word !== 'complete')
-    return no(`the copy on ${writer} is ${copyText(copy)}`, start);
+    return no(`the replica on ${writer} is ${copyText(copy)}`, start);
   const absent = service.nodes.filter((node) => !living.includes(node));
-  const text = 'it is away, and its data stays as it is: do not let it start as a primary';
+  const text = 'it is unreachable, so its data is unchanged. Do not let it start as a primary';
   return [...answers, ...absent.map((node) => ({node, role: 'none', text}) as const)];
 }
 
@@ -61,7 +64,8 @@ export async function handBack(invocation: Invocation, name: string): Promise<nu
   for (const {node, text} of plan) if (!nodes.has(node)) say(invocation, `${node}: ${text}`);
   for (const node of nodes) {
     for (const {role, text} of await askNode(invocation, {node, name, dryRun: false})) {
-      const hint = `${name} is stopped, and not removed. Mend that, and repeat this command.`;
+      const hint =
+        `${name} was stopped, but not removed. Fix the ` + 'problem, then repeat this command.';
       if (role === 'refused')
         return refuse(invocation, {message: `${node}: ${text}`, hint}, exitCodes.failed);
       say(invocation, `${node}: ${text}`);

@@ -39,8 +39,8 @@ export async function init(invocation: Invocation): Promise<number> {
     const isPhysical = (await world.isVirtual?.()) === false;
     const text = initialClusterConf({...withFamilies(choice), isPhysical});
     const conf = await createFile(`${paths.conf}/cluster.conf`, text, 0o644);
-    world.stdout.write(`${paths.conf}/secret.key: ${key ? 'made' : 'exists, not changed'}\n`);
-    world.stdout.write(`${paths.conf}/cluster.conf: ${conf ? 'made' : 'exists, not changed'}\n`);
+    world.stdout.write(`${paths.conf}/secret.key: ${key ? 'created' : 'exists, not changed'}\n`);
+    world.stdout.write(`${paths.conf}/cluster.conf: ${conf ? 'created' : 'exists, not changed'}\n`);
     if (conf) world.stdout.write(deadLine({...choice, isPhysical}) + outlook(choice));
     if (conf && choice.bucket !== undefined) world.stdout.write(await bucketLine(choice.bucket));
     world.stdout.write(nextSteps);
@@ -58,7 +58,7 @@ export function initFailure(conf: string, error: unknown): {text: string; exit: 
   const why = printable(messageOf(error));
   if (code !== 'EACCES' && code !== 'EPERM') return {text: `ha: ${why}\n`, exit: exitCodes.failed};
   const hint = 'Run this command as root, or choose a writable directory with --conf.';
-  const text = `ha: can not write to ${printable(conf)}: ${why}\n${hint}\n`;
+  const text = `ha: cannot write to ${printable(conf)}: ${why}\n${hint}\n`;
   return {text, exit: exitCodes.notPermitted};
 }
 
@@ -104,7 +104,10 @@ function keyText(): string {
 function deadLine(choice: InitialChoice): string {
   if (choice.nodes.length < 2 || choice.openha?.includes('monitor') === true) return '';
   const dead = initialDead(choice);
-  return `dead = ${dead}: a crash costs about that long, and a longer pause moves services.\n`;
+  return (
+    `dead = ${dead}: a crash causes about that much downtime, and a longer pause causes a ` +
+    'failover.\n'
+  );
 }
 
 /** Which services the new file lets fail over. */
@@ -113,7 +116,7 @@ function outlook({nodes, disk = null, bucket}: InitialChoice): string {
   if (disk === null && bucket === undefined)
     return 'Most services need fencing or a lease to fail over. cluster.conf explains both.\n';
   const medium = bucket === undefined ? 'disk' : 'bucket';
-  return `The ${medium} gives a lease. A service with data also needs fencing or a watchdog.\n`;
+  return `The ${medium} provides a lease. A service with data also needs fencing or a watchdog.\n`;
 }
 
 async function bucketLine({url, file}: NonNullable<InitialChoice['bucket']>): Promise<string> {
@@ -129,6 +132,5 @@ async function bucketLine({url, file}: NonNullable<InitialChoice['bucket']>): Pr
     : `The bucket does not work yet: ${printable(fault)}\n`;
 }
 
-const nextSteps = `Next, on this machine: ha check
-Then let each other machine join: ha invite
-`;
+const nextSteps =
+  'Next, run on this machine: ha check\nThen, to let each other machine join, run: ha invite\n';

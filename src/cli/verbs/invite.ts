@@ -66,7 +66,7 @@ async function withCode(invocation: Invocation, port: number): Promise<number> {
       serve: async (channel, address) => 'node' in (await serve(invocation, channel, address)),
     });
     if (end === 'joined') return exitCodes.done;
-    world.stderr.write(`ha: ${ends[end]}. For a new code, type: ha invite.\n`);
+    world.stderr.write(`ha: ${ends[end]}. For a new code, run: ha invite.\n`);
     return exitCodes.failed;
   } catch (error) {
     const why = messageOf(error);
@@ -83,7 +83,8 @@ function instructions({paths}: Invocation, code: string, port: number): string {
   const more = port === joinPort ? '' : ` --port ${port}`;
   const own = printable(paths.nodeName ?? hostname());
   return (
-    `Type on the other machine: ha join ${own}${more}\nCode: ${code}\n` +
+    `Run on the other machine: ha join ${own}${more}\n` +
+    `Code: ${code}\n` +
     `The code is valid for ${plural(lifeMs / 60_000, 'minute')}, and only one machine can ` +
     'use it. Ctrl-C cancels the invitation.\n'
   );
@@ -131,7 +132,7 @@ async function serve(invocation: Invocation, channel: Channel, address: string):
   const hasJoined = 'node' in joined;
   if (hasJoined && added?.isForAll === false) await tellDaemon(invocation);
   if (hasJoined && added?.isForAll === true) {
-    const next = `When its daemon runs, let it have services: ha node add ${joined.node}`;
+    const next = `When its daemon is running, let it run services with: ha node add ${joined.node}`;
     world.stderr.write(`${printable(next)}\n`);
   }
   // Also after a failed attempt, which may already have added the new node to the local files. A
@@ -150,7 +151,7 @@ function untold(
 ): string {
   const who = `${others.join(' and ')} ${others.length === 1 ? 'does' : 'do'}`;
   const first = hasJoined ? '' : 'First run "ha join" again on the new machine. ';
-  const next = `When all daemons run, type on ${own}: ha apply`;
+  const next = `When all daemons are running, run on ${own}: ha apply`;
   return `${who} not know ${guest} yet. ${first}${next}\n`;
 }
 

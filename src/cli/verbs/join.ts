@@ -25,7 +25,7 @@ const patienceMs = 600_000;
  * logs hard to compare, and can make certificates invalid.
  */
 const clockMsMax = 5_000;
-const keptText = 'not replaced, although it differs from the file of the cluster';
+const keptText = "not replaced, although it differs from the cluster's file";
 const configFiles = ['cluster.conf', 'secret.key', 'nodes', 'monitor', 'services'];
 
 export async function join(invocation: Invocation): Promise<number> {
@@ -117,7 +117,7 @@ async function fetch(invocation: Invocation, line: Line): Promise<number> {
       const staged = await stageFiles(conf, files, more);
       const names = [...files, ...more].map(({name}) => name);
       const made = names.filter((name) => !name.includes('/') && !staged.kept.includes(name));
-      told.push(...made.map((name) => `${conf}/${name}: made`));
+      told.push(...made.map((name) => `${conf}/${name}: created`));
       told.push(...staged.kept.map((name) => `${conf}/${name}: ${keptText}`));
       return staged;
     },
@@ -137,7 +137,7 @@ function warnings(own: Introduction, host: Introduction): string {
   const offMs = Math.abs(own.wallMs - host.wallMs);
   const clock = `The clocks differ by ${formatDuration(Math.round(offMs / 1_000) * 1_000)}.`;
   return [
-    offMs > clockMsMax ? `${clock} Type on both machines: timedatectl set-ntp true\n` : '',
+    offMs > clockMsMax ? `${clock} Run on both machines: timedatectl set-ntp true\n` : '',
     own.version === host.version
       ? ''
       : `${other} has version ${printable(host.version)} of ha, ` +

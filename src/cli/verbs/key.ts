@@ -29,7 +29,7 @@ const effects: Readonly<Record<KeyRound['step'], string>> = {
   'drop-old': 'refuse the old key',
 };
 const newTrust = 'Clients of the HTTP port must trust a new certificate';
-const again = 'type "ha key change" again. It goes on where it has ended.';
+const again = 'run "ha key change" again. It resumes where it stopped.';
 
 export async function key(invocation: Invocation): Promise<number> {
   const {world, command, operands, flags} = invocation;
@@ -52,8 +52,9 @@ export async function key(invocation: Invocation): Promise<number> {
   if (tried.exit !== exitCodes.done) return tellTrial(invocation, tried);
   const edited = tried.report.files.find(({path}) => path !== keyFile);
   if (edited !== undefined) {
-    const message = `${edited.path} was edited, and would come into force with the key`;
-    return refuse(invocation, {message, hint: 'First type: ha apply'}, exitCodes.unsafe);
+    const message =
+      `${edited.path} was edited, and that change would be ` + 'applied together with the new key';
+    return refuse(invocation, {message, hint: 'First run: ha apply'}, exitCodes.unsafe);
   }
   const isTrial = flags['dry-run'] === true;
   const isDerived =
@@ -91,8 +92,8 @@ function awayOf(view: DaemonView, first: DaemonView): Refusal | null {
   const {name, state} = away;
   if (isPresent(away)) return {message: `${name} has restarted meanwhile`, hint: `Just ${again}`};
   return {
-    message: `${name} is away (${state}), and a new key would lock it out`,
-    hint: `Start its daemon, or type "ha node remove ${name}". Then repeat this command.`,
+    message: `${name} is unavailable (${state}), and a new key would lock it out`,
+    hint: `Start its daemon, or run "ha node remove ${name}". Then repeat this command.`,
   };
 }
 
@@ -124,12 +125,14 @@ async function play(
     const away = awayOf(view, begin.view);
     if (away !== null) return refuse(invocation, away, exitCodes.unsafe);
     if ((await keyText(invocation)) !== expected) {
-      const message = `somebody else has changed ${keyFile} meanwhile`;
+      const message = `someone else has changed ${keyFile} in the meantime`;
       return refuse(invocation, {message, hint: `When they are done, ${again}`}, exitCodes.busy);
     }
     const exit = await quietly(invocation, (quiet) => applyChange(quiet, changeOf(round)));
     if (exit !== exitCodes.done) {
-      invocation.world.stderr.write(`The key is not changed yet. Correct this, then ${again}\n`);
+      invocation.world.stderr.write(
+        `The key has not been changed yet. Fix the problem, then ${again}\n`,
+      );
       return exit;
     }
     say(invocation, `all nodes ${effects[round.step]}`);

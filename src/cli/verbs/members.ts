@@ -94,22 +94,28 @@ export async function node(invocation: Invocation): Promise<number> {
 
 function misfitOf({gone, added}: Exchange, nodes: readonly string[], own: string): Refusal | null {
   if (gone === own) {
-    return {message: `${own} can not remove itself`, hint: 'Type this on a node that stays.'};
+    return {
+      message: `${own} cannot remove itself`,
+      hint: 'Run this command on a node that stays in the cluster.',
+    };
   }
   if (gone === null || added === null || !nodes.includes(added)) return null;
   const hint =
     gone === added
-      ? 'A new machine with the same name needs no change. Type "ha invite" here, "ha join" there.'
-      : `To do without ${gone}, type: ha node remove ${gone}`;
-  return {message: `${added} is a node of the cluster already`, hint};
+      ? 'A new machine with the same name needs no configuration change. Run "ha invite" ' +
+        'here, and "ha join" on the new machine.'
+      : `To remove ${gone} without replacing it, run: ha node remove ${gone}`;
+  return {message: `${added} is already a node of the cluster`, hint};
 }
 
 function doubtOf({nodes}: DaemonView, gone: string | null): Refusal | null {
   const state = nodes.find(({name}) => name === gone)?.state;
   if (state !== 'silent' && state !== 'joining') return null;
   return {
-    message: `${gone} is not heard, and not known to be off, so it may still run services`,
-    hint: `If it is off, type: ha confirm-dead ${gone} --i-have-checked`,
+    message:
+      `${gone} is unreachable and has not been confirmed powered ` +
+      'off, so it may still run services',
+    hint: `If it is powered off, run: ha confirm-dead ${gone} --i-have-checked`,
   };
 }
 
@@ -175,10 +181,12 @@ function inheritedFence(
     const section = `fence#${added}${old.slice(`fence#${gone}`.length)}`;
     if (named.includes(section)) continue;
     return {
-      message: `[${old}] switches off the old machine, and can not simply count for ${added}`,
+      message:
+        `[${old}] powers off the old machine, so it cannot be ` +
+        `reused for ${added} automatically`,
       hint:
-        `Name the device of ${added}, even if it is the same: add --kw ${section}.KEY=VALUE, ` +
-        `or first write [${section}] into ${clusterFile}.`,
+        `Specify the fence device of ${added}, even if it is the same: add --kw ` +
+        `${section}.KEY=VALUE, or first write [${section}] into ${clusterFile}.`,
     };
   }
   return null;
@@ -215,10 +223,10 @@ async function carryOut(
   if (exit !== exitCodes.done || invocation.flags['dry-run'] === true) return exit;
   if (gone !== null) {
     for (const line of oldFilesWarning(gone)) say(invocation, line);
-    say(invocation, 'It also has the key. To lock it out, type: ha key change');
+    say(invocation, 'It also still has the cluster key. To lock it out, run: ha key change');
   }
   if (added !== null && !hasJoined) {
-    say(invocation, `Next, type "ha invite" here, and "ha join ${view.node}" on ${added}.`);
+    say(invocation, `Next, run "ha invite" here, and "ha join ${view.node}" on ${added}.`);
   }
   return exit;
 }
@@ -228,8 +236,9 @@ function oldFilesWarning(gone: string): readonly string[] {
   return [
     `${gone} still has its old configuration. If it boots without contact to the cluster, it can ` +
       'take services over and cause a split brain.',
-    `To prevent that, type on ${gone}: systemctl disable --now ha`,
-    `If ${gone} is off, boot it for that with its network and storage unplugged, or reinstall it.`,
+    `To prevent that, run on ${gone}: systemctl disable --now ha`,
+    `If ${gone} is powered off, boot it with its network and storage unplugged to do so, or ` +
+      'reinstall it.',
   ];
 }
 
@@ -240,7 +249,7 @@ async function stopThenApply(
 ): Promise<number> {
   const running = view.services.filter(({owner}) => owner === gone).map(({name}) => name);
   const moves = running.length === 0 ? '' : `moves ${running.join(', ')} to other nodes, `;
-  const effect = `This ${moves}stops the daemon of ${gone}, and takes ${gone} out of the cluster.`;
+  const effect = `This ${moves}stops the daemon of ${gone}, and removes ${gone} from the cluster.`;
   const tried = await tryChange(invocation, change);
   if (typeof tried === 'number') return tried;
   if (tried.exit !== exitCodes.done && !lacksOnlyStop(tried)) return tellTrial(invocation, tried);
@@ -259,7 +268,10 @@ async function stopThenApply(
   for (const verb of running.length === 0 ? [] : [drain, undrain]) {
     const exit = await quietly({...invocation, operands: [gone]}, verb);
     if (exit === exitCodes.done) continue;
-    say(invocation, `${gone} stays in the cluster. If it is to run services: ha undrain ${gone}`);
+    say(
+      invocation,
+      `${gone} stays in the cluster. To let it run services again, run: ha undrain ${gone}`,
+    );
     return exit;
   }
   const command = {verb: 'shutdown', keep: false, keepMs: 600_000} as const;

@@ -119,7 +119,9 @@ export async function failback(invocation: Invocation, name: string): Promise<nu
   if (refused !== null) return refused;
   const done = await sync(as(invocation, line, {node: owner, force: true}));
   if (done === exitCodes.done) {
-    invocation.world.stderr.write(`To move the service back: ha dr failover ${name} --to NODE\n`);
+    invocation.world.stderr.write(
+      `To move the service back, run: ha dr failover ${name} --to NODE\n`,
+    );
   }
   return done;
 }

@@ -51,7 +51,7 @@ export async function drain(invocation: Invocation): Promise<number> {
   return runSteps(
     invocation,
     drainSteps(target, {verb: 'drain', freeze}),
-    () => `${warnings.join('')}To let ${node} run services again, type: ha undrain ${node}`,
+    () => `${warnings.join('')}To let ${node} run services again, run: ha undrain ${node}`,
   );
 }
 
@@ -82,8 +82,9 @@ export async function confirmDead(invocation: Invocation): Promise<number> {
   const refused = await confirm(invocation, {
     flag: 'i-have-checked',
     warning:
-      `You confirm that ${name} is off: it has no power, or is disconnected from ` +
-      'disks and network. If it still runs a service, that service will run twice.',
+      `You confirm that ${name} has no power, or is disconnected from its disks and the ` +
+      'network. If it still runs a service, that service will run on two nodes (split ' +
+      'brain).',
   });
   if (refused !== null) return refused;
   const node = nodeFlag(invocation) ?? view.node;
@@ -103,12 +104,12 @@ export async function fence(invocation: Invocation): Promise<number> {
   if (typeof target === 'number') return target;
   const node = nodeFlag(invocation) ?? target.view.node;
   if (node === name) {
-    const text = `${name} can not fence itself: type this command on another node`;
+    const text = `${name} cannot fence itself: run this command on another node`;
     return misuse(invocation.world, invocation.command, text);
   }
   const refused = await confirm(invocation, {
     flag: 'yes',
-    warning: `This switches ${name} off at once, without stopping its services first.`,
+    warning: `This powers off ${name} immediately, without stopping its services first.`,
   });
   if (refused !== null) return refused;
   const command = {verb: 'fence', node: name} as const;

@@ -50,7 +50,11 @@ export async function patch(typed: Invocation): Promise<number> {
   if (typeof patience === 'number') return patience;
   const node = nodeFlag(invocation);
   if (node !== null && wish.action !== 'show') {
-    return misuse(world, typed.command, 'a patch is for all nodes: --node can only show it');
+    return misuse(
+      world,
+      typed.command,
+      'a patch applies to all nodes, so --node can only be used to show its progress',
+    );
   }
   const answer = await ask(invocation, {...wish, node}, {silenceMs});
   if (!answer.ok) return explainFailure(invocation, answer.error);
@@ -83,9 +87,13 @@ function wishOf({flags, operands: [word]}: Invocation): Wish | string {
   }
   if (word !== undefined) return `extra operand "${word}"; put the command in quotes`;
   if (command.trim() === '' || command.length > commandCharsMax || /\p{Cc}/u.test(command)) {
-    return `--run needs one line of at most ${commandCharsMax} characters; put more into a script`;
+    return (
+      `--run needs one line of at most ${commandCharsMax} characters; put longer commands ` +
+      'into a script'
+    );
   }
-  if (isDirectory(command)) return 'here --run is the command; name the directory in HA_RUN';
+  if (isDirectory(command))
+    return 'for ha patch, --run is the command to run; set the socket directory with HA_RUN';
   const [commandMs, readyMs] = Object.entries(defaultsMs).map(([name, otherwise]) => {
     const text = flags[name];
     const spanMs = typeof text === 'string' ? Math.round(parseDuration(text) ?? 0) : otherwise;
@@ -130,13 +138,15 @@ async function follow(
     const report = isAnswered ? (answer.value.data as PatchReport) : null;
     if (report?.patch) {
       if (report.patch.id !== last.patch.id) {
-        world.stderr.write('ha: another patch has replaced this one. To see it: ha patch\n');
+        world.stderr.write('ha: another patch has replaced this one. To see it, run: ha patch\n');
         last = {patch: {...last.patch, isAborted: true}, waiting: ''};
         break;
       }
       [last, heardMs] = [report, performance.now()];
     } else if (performance.now() - heardMs > last.patch.order.readyMs) {
-      world.stderr.write('ha: the daemon does not answer. This is the last that it said:\n');
+      world.stderr.write(
+        'ha: the daemon is not responding. This is the last state that it reported:\n',
+      );
       break;
     }
   }
@@ -145,7 +155,7 @@ async function follow(
 }
 
 function reportLines({patch: one, waiting}: PatchReport): readonly string[] {
-  if (one === null) return ['no patch was ordered. To order one: ha patch --run COMMAND'];
+  if (one === null) return ['no patch has been started. To start one, run: ha patch --run COMMAND'];
   const {order, nodes, turn, stop} = one;
   const width = Math.max(...nodes.map((node) => node.length));
   const now = stateOf(one) === 'running' ? one.step : `${stateOf(one)} at the step ${one.step}`;
@@ -163,23 +173,29 @@ function reportLines({patch: one, waiting}: PatchReport): readonly string[] {
 
 function waysOn(one: Patch): readonly string[] {
   const node = holderOf(one);
-  if (stateOf(one) === 'running') return ['', 'It goes on by itself. To watch it: ha patch --wait'];
+  if (stateOf(one) === 'running')
+    return ['', 'The patch continues in the background. To follow it, run: ha patch --wait'];
   if (stateOf(one) === 'aborted' && one.step !== 'wait' && one.step !== 'ready') {
-    const run = one.step === 'run' ? ' A command that still runs is not ended.' : '';
-    return ['', `${node} may still be drained.${run} When it is well: ha undrain ${node}`];
+    const run = one.step === 'run' ? ' A command that is still running is not interrupted.' : '';
+    return [
+      '',
+      `${node} may still be drained.${run} When the node is healthy, run: ha undrain ${node}`,
+    ];
   }
   if (!isOpen(one)) return [];
   const isCommand = one.stop?.reason === 'command';
   const again = isCommand ? `run the command on ${node} again` : 'try this step again';
   return [
     '',
-    'Remove the cause, then type one of these:',
-    `  ha patch continue   ${again}, and go on`,
-    ...(isCommand ? [`  ha patch skip       go on; you have finished the work on ${node}`] : []),
-    '  ha patch abort      patch no further node',
+    'Fix the cause, then run one of these commands:',
+    `  ha patch continue   ${again}, and continue`,
+    ...(isCommand
+      ? [`  ha patch skip       continue, if you have finished the work on ${node} by hand`]
+      : []),
+    '  ha patch abort      cancel the patch for the remaining nodes',
     ...(one.step === 'wait' || one.step === 'ready'
       ? []
-      : [`If a service is down, and ${node} can run it: ha undrain ${node}`]),
+      : [`If a service is down and ${node} is able to run it, run: ha undrain ${node}`]),
   ];
 }
 
@@ -202,7 +218,7 @@ function printPlan({world, flags}: Invocation, order: PatchOrder, plan: Plan): n
     ...plan.map(({node, services}, at) => {
       return `  ${at + 1}. ${node}, which now runs ${services.join(', ') || 'no service'}`;
     }),
-    'Each one waits until the others are ready, is drained, and runs as root:',
+    'Each node waits until the others are ready, is drained, and runs this command as root:',
     `  ${order.command}   (at most ${formatDuration(order.commandMs)})`,
     `Then it ${order.reboot ? 'reboots, ' : ''}is undrained, and waits until it is ready again.`,
   ];

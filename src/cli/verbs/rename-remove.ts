@@ -21,7 +21,7 @@ async function configWith(invocation: Invocation, service: string): Promise<Usab
   const names: readonly string[] = loaded.config.services.map(({name}) => name);
   if (names.includes(service)) return loaded;
   const near = nearest(service, names);
-  const hint = near === null ? 'To list the services: ha status' : `Did you mean "${near}"?`;
+  const hint = near === null ? 'To list the services, run: ha status' : `Did you mean "${near}"?`;
   return refuse(invocation, {message: `no service is called "${service}"`, hint}, exitCodes.noSuch);
 }
 
@@ -52,8 +52,10 @@ export async function rename(invocation: Invocation): Promise<number> {
   const tried = await tryChange(invocation, change);
   if (typeof tried === 'number') return tried;
   if (tried.report.services.some((one) => one.service === from && one.change === 'removed')) {
-    const message = `files were edited, so ${to} would not be the service that is now ${from}`;
-    const hint = 'Type "ha apply" and "ha daemon reload", then repeat this command.';
+    const message =
+      `the configuration has unapplied edits, so ${to} would differ from the current service ` +
+      `${from}`;
+    const hint = 'Run "ha apply" and "ha daemon reload", then repeat this command.';
     return refuse(invocation, {message, hint}, exitCodes.unsafe);
   }
   return applyChange(invocation, change);
@@ -74,10 +76,10 @@ async function hindrance(directory: string, from: string, to: string): Promise<R
   );
   if (script === undefined) return null;
   return {
-    message: `${directory}/${script.path} names ${folder}, which would no longer exist`,
+    message: `${directory}/${script.path} refers to ${folder}, which would no longer exist`,
     hint:
-      'Use a relative link, or "$(dirname "$0")" in a script. ' +
-      'Type "ha apply", then repeat this command.',
+      'Use a relative link, or "$(dirname "$0")" in a script. Run "ha apply", then repeat ' +
+      'this command.',
   };
 }
 
@@ -109,7 +111,9 @@ export async function remove(invocation: Invocation): Promise<number> {
       for (const {node, text} of plan) say(invocation, `${node}: ${text}`);
     return tellTrial(invocation, {...tried, report: {...tried.report, services}});
   }
-  const warning = `This stops ${service}, and removes its files on all nodes. Its data stays.`;
+  const warning =
+    `This stops ${service}, and removes its configuration files ` +
+    'on all nodes. Its data is kept.';
   const refused = await confirm(invocation, {flag: 'yes', warning});
   if (refused !== null) return refused;
   // With `force` the standby resources stop too. Nothing would stop them later.

@@ -25,7 +25,9 @@ export async function webCertificate(invocation: Invocation): Promise<number> {
   const {name: cluster, nodes, web} = loaded.config;
   const names = [...(web?.values() ?? [defaultWeb(nodes)])].flatMap((one) => one.names);
   if (action === 'new') {
-    const warning = 'Clients that trust the present authority will refuse the port of every node.';
+    const warning =
+      'Clients that trust the current certificate authority will reject the HTTP port of ' +
+      'every node.';
     return store(invocation, newAuthority(cluster, names), {what: 'replace', warning});
   }
   const authority = await readAuthority({conf: paths.conf, cluster}, names);
@@ -38,17 +40,23 @@ export async function webCertificate(invocation: Invocation): Promise<number> {
   const missing = uncovered(authority.value, names).join(', ');
   if (action === 'extend') {
     const warning =
-      `Clients that have not fetched "ha web certificate" since ${missing} was added ` +
-      'will refuse the nodes with that name.';
+      `Clients that have not fetched "ha web certificate" since ${missing} was added will ` +
+      'reject the nodes with that name.';
     if (missing !== '') return store(invocation, whole, {what: 'extend', warning});
-    say(invocation, 'The authority covers all names.');
+    say(invocation, 'The certificate authority already covers all names.');
     return exitCodes.done;
   }
   world.stdout.write(whole.cert);
   if (missing !== '') {
-    tell(`new names: ${missing}. Give this to all clients, then type: ha web certificate extend`);
+    tell(
+      `this certificate adds the names ${missing}. Distribute it to all clients, then run: ` +
+        'ha web certificate extend',
+    );
   } else if (!authority.value.isStored && world.stderr.isTerminal) {
-    tell('this authority changes with the cluster key. For one that stays: ha web certificate new');
+    tell(
+      'this certificate authority changes whenever the cluster key does. To create a ' +
+        'permanent one, run: ha web certificate new',
+    );
   }
   return exitCodes.done;
 }
@@ -61,7 +69,14 @@ async function store(
   const write = new Map([[authorityFile, {text: `${cert}${key}`, mode: 0o600}]]);
   const exit =
     (await confirm(invocation, {flag: 'yes', warning})) ??
-    (await applyChange(invocation, {what: `${what} the authority of the HTTP port`, write}));
-  if (exit === exitCodes.done) say(invocation, 'Clients must trust: ha web certificate');
+    (await applyChange(invocation, {
+      what: `${what} the certificate authority of the HTTP port`,
+      write,
+    }));
+  if (exit === exitCodes.done)
+    say(
+      invocation,
+      'Clients must trust the certificate that this command prints: ha web certificate',
+    );
   return exit;
 }

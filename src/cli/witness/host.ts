@@ -45,7 +45,7 @@ export async function recordOf(paths: Paths): Promise<Result<WitnessRecord, stri
 
 /** Says why the etcd of this machine can not serve a witness, or returns null. */
 export async function etcdFault(): Promise<string | null> {
-  if (!existsSync(etcdProgram)) return `can not find ${etcdProgram}. Type: apt install etcd-server`;
+  if (!existsSync(etcdProgram)) return `cannot find ${etcdProgram}. Run: apt install etcd-server`;
   return etcdVersionFault(await installedEtcd());
 }
 
@@ -156,7 +156,7 @@ async function untilPortAnswers(record: WitnessRecord): Promise<string | null> {
     const {fault} = await askPort(record);
     if (fault === null) return null;
     if (performance.now() > endMs) {
-      return `the port can not be used (${fault}): look at "journalctl -u ha-witness"`;
+      return `the port cannot be used (${fault}). For details, run "journalctl -u ha-witness"`;
     }
     await delay(pauseMs);
   }

@@ -24,7 +24,7 @@ interface Served {
 }
 
 const repair = (unit: string): string =>
-  `Look at "journalctl -u ${unit}", then type: ha witness create`;
+  `Check "journalctl -u ${unit}", then run: ha witness create`;
 
 const noEtcd: Trouble = {
   code: 'etcd',
@@ -35,19 +35,21 @@ const full: Trouble = {
   code: 'database',
   isFault: true,
   text:
-    'it takes no writes. Give unused space back with "ha witness create", ' +
-    'or remove the cluster that has filled it: ha witness remove NAME',
+    'it rejects writes. Reclaim unused space with "ha witness create", or remove the ' +
+    'cluster that has filled it with: ha witness remove NAME',
 };
 const oldPort: Trouble = {
   code: 'port-version',
   isFault: false,
-  text: 'its port is that of ha 0.2, which does not keep clusters apart. Type: ha witness create',
+  text:
+    'its port still runs ha 0.2, which does not isolate clusters from each other. To upgrade ' +
+    'it, run: ha witness create',
 };
 
 function portTroubles({fault, isOld}: PortAnswer): readonly Trouble[] {
   // `troublesOf` reports an expired certificate, with its date.
   if (fault === null || fault === 'CERT_HAS_EXPIRED') return isOld ? [oldPort] : [];
-  const text = `its port can not be used (${fault}). ${repair('ha-witness')}`;
+  const text = `its port cannot be used (${fault}). ${repair('ha-witness')}`;
   return [{code: 'port', isFault: true, text}];
 }
 

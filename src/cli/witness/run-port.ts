@@ -34,7 +34,7 @@ function filesIn(folder: string) {
       password: read('password'),
     };
   } catch (error) {
-    return `can not use the files in ${folder}: ${(error as Error).message}`;
+    return `cannot use the files in ${folder}: ${(error as Error).message}`;
   }
 }
 
@@ -42,7 +42,7 @@ export async function runPort(invocation: Invocation): Promise<number> {
   nameProcess('ha-witness');
   const files = filesIn(folderOf(invocation.paths));
   if (typeof files === 'string') {
-    return fail(invocation, `${files}. Type: ha witness create`, exitCodes.configuration);
+    return fail(invocation, `${files}. Run: ha witness create`, exitCodes.configuration);
   }
   const own = {...files, version: await installedHa()};
   const store = new WitnessStore(files.password);
@@ -55,7 +55,7 @@ export async function runPort(invocation: Invocation): Promise<number> {
   const gate = new Gate(store, () => troubles);
   const server = await listen({...own, port: witnessPort, gate}).catch((error: Error) => error);
   if (server instanceof Error) {
-    return fail(invocation, `can not listen on TCP port ${witnessPort}: ${server.message}`);
+    return fail(invocation, `cannot listen on TCP port ${witnessPort}: ${server.message}`);
   }
   for (;;) {
     await delay(surveyMs);

@@ -40,8 +40,8 @@ export async function known(invocation: Invocation): Promise<WitnessRecord | num
   const record = await recordOf(invocation.paths);
   if (record === null) {
     const why =
-      'this machine is not a witness. To set one up, ' +
-      'type "ha witness create" on the machine that should become the witness';
+      'this machine is not a witness. To set one up, run "ha witness create" on the machine ' +
+      'that should become the witness';
     return fail(invocation, why, exitCodes.configuration);
   }
   return record.ok ? record.value : fail(invocation, record.error, exitCodes.configuration);
@@ -76,12 +76,12 @@ export async function create(invocation: Invocation): Promise<number> {
   const typed = operands[1];
   const record = existing === null ? newRecord(typed) : existing.value;
   if (typeof record === 'string') {
-    return misuse(world, command, `${record}. Type: ha witness create ADDRESS`);
+    return misuse(world, command, `${record}. Run: ha witness create ADDRESS`);
   }
   if (typed !== undefined && typed !== record.address) {
     return fail(
       invocation,
-      `this machine is a witness already, with the address ${record.address}`,
+      `this machine is already a witness, with the address ${record.address}`,
     );
   }
   return settled(invocation, record, {changed: namesOf(record), port: 'renew', reclaims: true});
@@ -101,7 +101,7 @@ async function settled(
   }
   const fault = await settle(paths, record, how);
   if (fault !== null)
-    return fail(invocation, `${fault}. Correct this, then type: ha witness create`);
+    return fail(invocation, `${fault}. Correct this, then run: ha witness create`);
   const port = `TCP port ${witnessPort} of ${record.address}`;
   world.stderr.write(`The witness serves ${clustersOf(record)} on ${port}.\n`);
   return exitCodes.done;
@@ -136,8 +136,8 @@ export async function add(invocation: Invocation): Promise<number> {
   if (record.clusters.some((one) => one.name === name)) {
     return fail(
       invocation,
-      `the cluster ${name} already has access to this witness. ` +
-        `For a new code, type: ha witness renew ${name}`,
+      `the cluster ${name} already has access to this witness. For a new code, run: ` +
+        `ha witness renew ${name}`,
     );
   }
   if (record.clusters.length >= clustersMax) {
@@ -165,7 +165,7 @@ async function grant(invocation: Invocation, record: WitnessRecord, name: string
   const {password} = member;
   const code = codeOf({name, address, password, authority: authority.cert, identity});
   world.stderr.write(
-    `Type on each node of ${name}: ha witness use\nWhen prompted, enter this code:\n`,
+    `Run on each node of ${name}: ha witness use\nWhen prompted, enter this code:\n`,
   );
   world.stdout.write(`${code}\n`);
   return exitCodes.done;
@@ -189,7 +189,7 @@ export async function renew(invocation: Invocation): Promise<number> {
 const noSuch = (invocation: Invocation, name: string): number =>
   fail(
     invocation,
-    `this witness has no cluster "${name}". To list its clusters, type: ha witness`,
+    `this witness has no cluster "${name}". To list its clusters, run: ha witness`,
     exitCodes.noSuch,
   );
 
@@ -234,8 +234,8 @@ export async function restore(invocation: Invocation): Promise<number> {
   if ((await recordOf(paths)) !== null) {
     return fail(
       invocation,
-      'this machine is a witness already, so the backup was not restored. ' +
-        'To repair the existing witness: ha witness create',
+      'this machine is already a witness, so the backup was not restored. To repair the ' +
+        'existing witness, run: ha witness create',
     );
   }
   const text = await readFile(file, 'utf8').catch((error: Error) => error);
@@ -244,7 +244,7 @@ export async function restore(invocation: Invocation): Promise<number> {
   if (!record.ok) return fail(invocation, `${file}: ${record.error}`, exitCodes.configuration);
   const exit = await settled(invocation, record.value, {changed: [], port: 'renew'});
   if (exit === exitCodes.done && record.value.clusters.length > 0) {
-    world.stderr.write('On each node that uses this witness, type: ha daemon reload\n');
+    world.stderr.write('On each node that uses this witness, run: ha daemon reload\n');
   }
   return exit;
 }

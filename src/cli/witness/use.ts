@@ -116,7 +116,7 @@ async function useHere(
   if (exit !== exitCodes.done) return exit;
   if (others.length > 0) {
     world.stdout.write(
-      `Type the same command on ${others.join(' and ')}, unless you already have.\n`,
+      `Run the same command on ${others.join(' and ')}, unless you already have.\n`,
     );
   }
   return exit;
@@ -182,8 +182,7 @@ export async function check(invocation: Invocation): Promise<number> {
   if (typeof loaded === 'number') return loaded;
   const {arbiter} = loaded.config;
   if (arbiter === null) {
-    const how =
-      'Type "ha witness add NAME" on a third machine, then "ha witness use" on this node.';
+    const how = 'Run "ha witness add NAME" on a third machine, then "ha witness use" on this node.';
     world.stderr.write(`ha: ${clusterFile} has no [${section}]. ${how}\n`);
     return exitCodes.configuration;
   }
@@ -198,9 +197,7 @@ export async function check(invocation: Invocation): Promise<number> {
   const isEnough = answering > arbiter.endpoints.length / 2;
   const effect = 'Services keep running, but takeovers that rely on the witness are not possible.';
   if (!isEnough) {
-    world.stdout.write(
-      `Too few etcd members take a write: more than half of them must. ${effect}\n`,
-    );
+    world.stdout.write(`Too few etcd members accept writes to form a quorum. ${effect}\n`);
   }
   return isEnough ? exitCodes.done : exitCodes.unreachable;
 }

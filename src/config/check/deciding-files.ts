@@ -203,8 +203,8 @@ export function checkWriters(
     if (told.has(writer.at)) continue;
     told.add(writer.at);
     const move =
-      writer.at === path ? '' : `, or move ${path} to a folder that only root can write to`;
-    const hint = `Type "${remedyOf(writer)}"${move}.`;
+      writer.at === path ? '' : `, or move ${path} to a directory that only root can write to`;
+    const hint = `Run "${remedyOf(writer)}"${move}.`;
     report(decidingKinds[kind].code, place, writerMessage(path, writer), hint);
   }
 }

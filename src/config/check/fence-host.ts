@@ -40,7 +40,7 @@ export function checkFenceHost(
     for (const program of fencePrograms(fence)) {
       const fault = facts.fencePrograms?.get(program)?.fault ?? '';
       if (fault === '') continue;
-      const message = `the program that fences ${fence.node} can not run: ${fault}`;
+      const message = `the program that fences ${fence.node} cannot run: ${fault}`;
       report('HA_CONF_FENCE_PROGRAM', fence.place, message);
     }
     checkAgent(fence, facts, report);
@@ -81,7 +81,7 @@ function checkAgent({method, timeoutMs, place}: FenceConfig, facts: HostFacts, r
 function checkIpmitool({node, method, place}: FenceConfig, facts: HostFacts, report: Report): void {
   if (method.kind !== 'agent' || method.parameters.has('ipmitool_path')) return;
   if (facts.fencePrograms?.get(method.agent)?.lacksIpmitool !== true) return;
-  const message = `${method.agent} can not fence ${node}: it needs the program ipmitool`;
+  const message = `${method.agent} cannot fence ${node}: it needs the program ipmitool`;
   report('HA_CONF_FENCE_PROGRAM', place, message, 'Install the package ipmitool.');
 }
 
@@ -92,7 +92,7 @@ function checkParameters({method, place}: FenceConfig, facts: HostFacts, report:
   for (const name of method.parameters.keys()) {
     if (known.includes(name)) continue;
     const near = nearest(name, known);
-    const hint = near === null ? `Type "${method.agent} -o metadata".` : `Did you mean "${near}"?`;
+    const hint = near === null ? `Run "${method.agent} -o metadata".` : `Did you mean "${near}"?`;
     const message = `${method.agent} has no parameter ${quote(name)}`;
     report('HA_CONF_FENCE_PARAMETER', place, message, hint);
   }
@@ -129,5 +129,5 @@ function refuseReadable(
   const found = (mode & 0o777).toString(8).padStart(4, '0');
   const code: ConfigCode = 'HA_CONF_FENCE_SECRET_READABLE';
   const message = `${path} contains a password and must have mode 0600, but has ${found}`;
-  report(code, place, message, `Type "chmod 600 ${path}".`);
+  report(code, place, message, `Run "chmod 600 ${path}".`);
 }

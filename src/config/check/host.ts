@@ -101,7 +101,7 @@ export function checkSecret(secret: HostFacts['secret'], report: Report): void {
     report('HA_CONF_SECRET_READABLE', place, `the file must have mode 0600, but has ${found}`);
   }
   if (secret.fault !== undefined) {
-    const message = `the file can not be read: ${secret.fault}`;
+    const message = `the file cannot be read: ${secret.fault}`;
     report('HA_CONF_FILE_UNREADABLE', place, message);
   } else if (secret.bytes < secretBytesMin) {
     const message = `the file is too short: ${secret.bytes} bytes (minimum: ${secretBytesMin})`;
@@ -122,7 +122,7 @@ function checkDevice(disk: DiskDraft, own: NodeName, {facts, report}: Judged): v
   if (path === undefined || device === undefined) return;
   const {id, slotBlocks, place} = disk.config;
   if (device === null) {
-    const message = `${id}: the device ${path} can not be opened for reading and writing`;
+    const message = `${id}: the device ${path} cannot be opened for reading and writing`;
     report('HA_CONF_DEVICE_MISSING', disk.places.get(own) ?? place, message);
     return;
   }
@@ -234,7 +234,7 @@ function checkLaunches(
   for (const {runAs, program} of commands) {
     const fault = facts.launches?.get(launchKey(runAs, program)) ?? '';
     if (fault === '') continue;
-    const message = `${rid} can not run with its configured user, folder or limits`;
+    const message = `${rid} cannot run with its configured user, directory or limits`;
     report('HA_CONF_RUN_AS', place, `${message}: ${fault}`);
   }
 }
@@ -266,7 +266,7 @@ function checkScript(
   const problem = facts.scripts.get(path) ?? '';
   if (problem === '') return;
   if (problem !== 'missing' && problem !== 'not executable') {
-    report('HA_CONF_SCRIPT_UNFIT', place, `the script can not be run: ${problem}`);
+    report('HA_CONF_SCRIPT_UNFIT', place, `the script cannot be run: ${problem}`);
     return;
   }
   const isThere = problem === 'not executable';
@@ -276,7 +276,7 @@ function checkScript(
     ? 'ha reads the whole value as the path, including its blanks. To pass arguments, write ' +
       'start = COMMAND and stop = COMMAND instead.'
     : undefined;
-  report(code, place, message, isThere ? `Type "chmod +x ${path}".` : split);
+  report(code, place, message, isThere ? `Run "chmod +x ${path}".` : split);
 }
 
 /** Refuses a resource that needs what this operating system lacks. True if it was refused. */
@@ -288,7 +288,7 @@ function refuseLacking(resource: ResourceConfig, files: ConfigFiles, report: Rep
     const {rid, type, place} = resource;
     const what = when === undefined ? `the type ${type}` : `the value of "${when.key}"`;
     const at = when === undefined ? place : placeOfKey(when.key, place, files);
-    const message = `${rid}: ${what} can not work on ${system.title}: ${reason}`;
+    const message = `${rid}: ${what} cannot work on ${system.title}: ${reason}`;
     report('HA_CONF_SYSTEM_LACKS', at, message, hint);
   }
   return lacks.length > 0;

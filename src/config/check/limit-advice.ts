@@ -41,7 +41,7 @@ function triedHint(files: ConfigFiles, {line, hint}: Finding): string {
     .find((way) => way.startsWith(`${key} = `));
   if (better !== undefined) return `Write ${better}.`;
   const more = new Set(broken.map((one) => one.hint));
-  return more.size === 0 ? hint : `${hint} That needs a further change. ${[...more].join(' ')}`;
+  return more.size === 0 ? hint : `${hint} That requires another change. ${[...more].join(' ')}`;
 }
 
 /** The services play no part in these rules. */

@@ -40,7 +40,7 @@ function checkHashes(named: readonly Named[], report: Report): void {
       report(
         'HA_CONF_NAME_COLLISION',
         place,
-        `the names ${name} and ${owner} have the same hash, so heartbeats can not tell them apart`,
+        `the names ${name} and ${owner} have the same hash, so heartbeats cannot tell them apart`,
       );
     }
   }

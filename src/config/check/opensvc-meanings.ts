@@ -101,8 +101,8 @@ function reportOrchestration(reading: Reading): void {
   const written = head?.entries.find(({key, scope}) => key === 'orchestrate' && scope === null);
   if (written === undefined) {
     const message =
-      `${name} has no key "orchestrate", so it starts and fails over by itself; ` +
-      'in OpenSVC it moved only by order';
+      `${name} has no key "orchestrate", so it starts and fails over automatically; in ` +
+      "OpenSVC it moved only on an operator's command";
     const hint = 'Write orchestrate = no in [DEFAULT] to keep that, or orchestrate = ha.';
     report('HA_CONF_VALUE_REPLACED', {file, line: head?.line ?? 0}, message, hint);
   } else if (nodes.length - drpnodes.length < 2 || service.flex !== undefined) return;
@@ -128,7 +128,7 @@ function reportHead(reading: Reading): void {
   const scale = entryOf(reading, null, 'scale');
   if (wordsOf(scale)[0] === '0') {
     const message = `${service.name} can run here; with scale = 0, OpenSVC ran no instance of it`;
-    warn(scale!, message, 'Remove the key. To keep the service off, write orchestrate = no.');
+    warn(scale!, message, 'Remove the key. To keep the service stopped, write orchestrate = no.');
   }
   const disable = entryOf(reading, null, 'disable');
   const isOff = service.resources.every(({disabled}) => disabled);
@@ -143,7 +143,7 @@ function reportHead(reading: Reading): void {
     const message =
       `the containers and named volumes in ${data.key} are not used: new ones are created ` +
       'on each node, and their data does not move with the service';
-    warn(data, message, 'Mount folders of the service with volume_mounts, and remove the key.');
+    warn(data, message, 'Mount directories of the service with volume_mounts, and remove the key.');
   }
 }
 
@@ -218,7 +218,7 @@ function reportAlwaysOn(reading: Reading): void {
       value === 'yes'
         ? `${section.name} is not kept up on the drpnodes: always_on does not know that word`
         : `${section.name} is also kept up on the drpnodes: here "nodes" means all nodes`;
-    const hint = `To do as OpenSVC did, write standby@drpnodes = ${value} in [${section.name}].`;
+    const hint = `To match OpenSVC, write standby@drpnodes = ${value} in [${section.name}].`;
     reading.report('HA_CONF_VALUE_REPLACED', entry, message, hint);
   }
 }

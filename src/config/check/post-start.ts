@@ -19,8 +19,8 @@ export function checkPostStarts(services: readonly ServiceConfig[], report: Repo
       .find((one) => [...triggers, ...one.triggers].some(followsStart));
     if (address === undefined) continue;
     const message =
-      `${name}: a post_start is not repeated after a split, ` +
-      `so what it says about ${address.name} may come from the node that gave up`;
+      `${name}: post_start is not run again after a split brain, so what it has published ` +
+      `about ${address.name} may come from the node that gave up the service`;
     report('HA_CONF_NOT_REPEATED', address.place, message);
   }
 }

@@ -25,7 +25,7 @@ export const inequalityFaults: Readonly<Partial<Record<RuleId, RuleFault>>> = {
   I3: {
     code: 'HA_CONF_I3_LEASE',
     what: 'the lease of',
-    danger: 'a slow disk ends the lease of a healthy node',
+    danger: 'a slow disk makes a healthy node lose its lease',
   },
   I6: {
     code: 'HA_CONF_I6_WATCHDOG',
@@ -40,11 +40,11 @@ export const inequalityFaults: Readonly<Partial<Record<RuleId, RuleFault>>> = {
   I12: {
     code: 'HA_CONF_I12_ARBITER',
     what: 'the lease in',
-    danger: 'two slow requests end the lease of a healthy node',
+    danger: 'two slow requests make a healthy node lose its lease',
   },
   I13: {
     code: 'HA_CONF_I13_PROMISE',
     what: 'the dead time of',
-    danger: 'the answers to heartbeats can come too late',
+    danger: 'heartbeat acknowledgements can arrive too late',
   },
 };

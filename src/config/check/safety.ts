@@ -61,7 +61,7 @@ function checkFences({config}: ClusterDraft, report: Report): void {
   if (first === undefined) return;
   const without = config.nodes.filter((node) => !config.fences.some((one) => one.node === node));
   if (without.length === 0) return;
-  const found = `${someOf(without)} can not be fenced`;
+  const found = `${someOf(without)} cannot be fenced`;
   const message = `not every node has a section [fence#NODE], so ${found}`;
   report('HA_CONF_FENCE_PARTIAL', first.place, message);
 }
@@ -83,8 +83,8 @@ function checkStandbys({config}: ClusterDraft, report: Report): void {
     const without = nodes.filter((node) => !config.fences.some((one) => one.node === node));
     if (without.length === 0) continue;
     const message =
-      `${someOf(without)} can not be fenced: if such a node fails as a standby, ` +
-      `the commits of ${name} wait until it is back, or until ha confirm-dead`;
+      `${someOf(without)} cannot be fenced. If such a node fails while it is a standby, ` +
+      `commits on ${name} wait until it returns, or until you run ha confirm-dead`;
     report('HA_CONF_FENCE_STANDBY', primary.place, message);
   }
 }
@@ -104,8 +104,8 @@ function checkProofs({config}: ClusterDraft, report: Report): void {
   const unproven = ofClass('none');
   if (unproven[0] !== undefined) {
     const message =
-      `with class none, a node takes over ${named(unproven)} from a silent peer at once, ` +
-      `without proof that the peer has stopped its services`;
+      `with class none, a node takes over ${named(unproven)} from an unreachable peer ` +
+      'immediately, even though the peer may still be running its services';
     report('HA_CONF_CLASS_NONE', unproven[0].place, message);
   }
   if (config.takeover === 'manual') return;

@@ -39,14 +39,14 @@ export function checkStored(
       told.add(path);
       if (fault.isMissing) {
         const command = fillCommand(value, value.path ?? objectPath(value));
-        const hint = `Write the value into the file. On an OpenSVC node, type: ${command}`;
+        const hint = `Write the value into the file. On an OpenSVC node, run: ${command}`;
         report(
           'HA_CONF_VALUE_MISSING',
           place,
           `${rid} reads a variable from ${path}, but this file is missing`,
           hint,
         );
-      } else report('HA_CONF_VALUE_UNFIT', place, `${rid} can not use ${fault.text}`);
+      } else report('HA_CONF_VALUE_UNFIT', place, `${rid} cannot use ${fault.text}`);
     }
   }
 }

@@ -194,12 +194,12 @@ export function checkArbiterHost(
     const fact = facts.credentials.get(path);
     if (fact === undefined) continue;
     if (fact === null) {
-      const message = `${path} is missing or can not be read`;
+      const message = `${path} is missing or cannot be read`;
       report('HA_CONF_ARBITER_FILE', arbiter.place, message);
     } else if (isSecret && (fact.mode & 0o077) !== 0) {
       const found = (fact.mode & 0o777).toString(8).padStart(4, '0');
       const message = `${path} must have mode 0600, but has ${found}`;
-      report('HA_CONF_ARBITER_SECRET', arbiter.place, message, `Type "chmod 600 ${path}".`);
+      report('HA_CONF_ARBITER_SECRET', arbiter.place, message, `Run "chmod 600 ${path}".`);
     }
   }
 }

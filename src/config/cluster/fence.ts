@@ -283,7 +283,7 @@ function refuseKeys(
   for (const name of keys) {
     if (!values.has(name)) continue;
     const other = values.has('agent') ? 'agent' : name === 'status' ? 'verify = exit' : 'command';
-    const message = `"${name}" and "${other}" can not be used in the same section`;
+    const message = `"${name}" and "${other}" cannot be used in the same section`;
     report('HA_CONF_FENCE_METHOD', values.placeOf(name), message, `Remove ${name}.`);
   }
 }
@@ -293,7 +293,7 @@ function readParameters(entries: readonly IniEntry[], report: Report): ReadonlyM
   for (const entry of entries) {
     const {key: name, scope} = entry;
     if (scope !== null) {
-      const message = `${quote(`${name}@${scope}`)} is ignored: ${name} can not be set per node`;
+      const message = `${quote(`${name}@${scope}`)} is ignored: ${name} cannot be set per node`;
       report('HA_CONF_NOT_SCOPABLE', entry, message);
     } else if (reserved.has(name)) {
       report(

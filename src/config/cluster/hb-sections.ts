@@ -203,7 +203,7 @@ function checkFamily(
   for (const [node, {iface, address}] of seats) {
     const place = values.placeOf('address', node);
     if (address !== null && familyOf(address) !== familyOf(leader)) {
-      const message = `one link can not use both ${leader} and ${address}`;
+      const message = `one link cannot use both ${leader} and ${address}`;
       report('HA_CONF_BAD_VALUE', place, message, 'Use either IPv4 or IPv6 in each [hb#N].');
       return;
     }

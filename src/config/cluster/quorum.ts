@@ -42,7 +42,7 @@ export function readQuorum(
   }
   if (policy !== 'freeze' && (disks.length > 0 || arbiter !== null)) {
     const found = arbiter === null ? 'a disk heartbeat' : `[${arbiter.id}]`;
-    const message = `no_quorum = ${policy} can not be used together with ${found}`;
+    const message = `no_quorum = ${policy} cannot be used together with ${found}`;
     report('HA_CONF_QUORUM', place, message, 'Write no_quorum = freeze, or remove the key.');
     return null;
   }

@@ -97,7 +97,7 @@ export function readBase(
     triggers: triggersOf(values, actions),
     place: values.place,
     ...readRepair(values),
-    ...readUrlCheck(values, report, serving.includes(family) ? undefined : 'this is no server'),
+    ...readUrlCheck(values, report, serving.includes(family) ? undefined : 'it is not a server'),
   };
 }
 

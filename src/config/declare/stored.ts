@@ -99,7 +99,7 @@ function readReferences(
   const twice = references.find(({name}) => plain.some((word) => word.split('=')[0] === name));
   if (twice !== undefined) return refuse(`sets ${twice.name} twice`, 'Remove one of the two.');
   const fault = firstFault(references, reader);
-  if (fault !== null) return refuse(`can not be used: ${fault}`, hintFor(reader));
+  if (fault !== null) return refuse(`cannot be used: ${fault}`, hintFor(reader));
   return references.map(({path, hasSource, ...word}) => {
     if (hasSource) {
       const file = `${word.store}/${word.object}/${word.key}`;
@@ -169,6 +169,6 @@ function readStore(
     name === null || name === name.toUpperCase() ? [] : [{...rest, name: name.toUpperCase()}],
   );
   const fault = firstFault(stored, reader);
-  if (fault !== null) return refuse(`${listKey} can not be used: ${fault}`, hintFor(reader));
+  if (fault !== null) return refuse(`${listKey} cannot be used: ${fault}`, hintFor(reader));
   return [...capitals.filter(({name}) => nameFault(name, reader) === null), ...stored];
 }

@@ -137,13 +137,14 @@ function misplaced(
   }
   if (!rootNames(service).includes(root)) return `${root} does not belong to ${service}`;
   if (parts.length > bundleDepthMax + 1)
-    return `folders are nested more than ${bundleDepthMax} deep`;
+    return `directories are nested more than ${bundleDepthMax} deep`;
   if (parts.length === 1) {
     const isFolder = root.endsWith('.d');
-    return isFolder === (kind === 'file') ? `${root} must not be a ${kind}` : null;
+    const what = kind === 'folder' ? 'directory' : kind;
+    return isFolder === (kind === 'file') ? `${root} must not be a ${what}` : null;
   }
   const parent = kinds.get(parts.slice(0, -1).join('/'));
-  return parent === 'folder' ? null : `the parent folder of ${path} is missing`;
+  return parent === 'folder' ? null : `the parent directory of ${path} is missing`;
 }
 
 const withoutZero = only(anyText, 'no zero byte', (text) => !text.includes('\0'));

@@ -34,7 +34,7 @@ export function setKey(text: string, path: KeyPath, value: string): Result<strin
   if (written === null) {
     return refusal(
       'HA_CONF_BAD_VALUE',
-      'the value can not be quoted in the file, because it has both single and double quotes',
+      'the value cannot be quoted in the file, because it has both single and double quotes',
     );
   }
   const found = find(text, path);
@@ -48,7 +48,7 @@ export function setKey(text: string, path: KeyPath, value: string): Result<strin
   const name = `${path.section}.${nameOf(path)}`;
   return refusal(
     'HA_CONF_SYNTAX',
-    `${quote(value)} can not be written as the value of ${name}: ` +
+    `${quote(value)} cannot be written as the value of ${name}: ` +
       'the file would be read back with a different value, or with other keys changed',
   );
 }
@@ -67,7 +67,7 @@ export function unsetKey(text: string, path: KeyPath): Result<string> {
     return ok(edited);
   }
   const name = `${path.section}.${nameOf(path)}`;
-  return refusal('HA_CONF_SYNTAX', `${name} can not be removed without changing other keys`);
+  return refusal('HA_CONF_SYNTAX', `${name} cannot be removed without changing other keys`);
 }
 
 /**

@@ -33,23 +33,23 @@ export interface InitialChoice {
 export function initialClusterConf(choice: InitialChoice): string {
   const {nodes} = choice;
   return `# Configuration of the cluster; the same file on every node.
-# After an edit, type "ha check", then "ha apply". All keys: man ha.conf
+# After an edit, run "ha check", then "ha apply". All keys: man ha.conf
 
 [cluster]
 name = ha
 ${nodeLines(choice)}
 # proven: another node takes a service over when it is sure that the failed node has stopped it.
-# manual: only after you have typed "ha confirm-dead NODE".
+# manual: only after you have run "ha confirm-dead NODE".
 takeover = proven
 ${timeLines(choice)}
-# A node that loses its lease (see below) and can not end a service resets itself. With no it never
+# A node that loses its lease (see below) and cannot stop a service resets itself. With no it never
 # does, and such a service does not fail over on a lease.
 # guard_reset = yes
 # text for people, or json for a log collector.
 log_format = text
 
 ${heartbeats(choice)}
-# Without a shared disk, a third machine can give the lease. It is called a witness: type
+# Without a shared disk, a third machine can grant the lease. It is called a witness: run
 # "ha witness add NAME" there. Or use your etcd:
 # [arbitrator#1]
 # type = etcd
@@ -60,7 +60,7 @@ ${heartbeats(choice)}
 # [watchdog]
 # mode = required
 
-# Fencing: how the other nodes switch a node off. It is enough for any service, without a lease.
+# Fencing: how the other nodes power off a node. It is enough for any service, without a lease.
 ${nodes.map(fenceOf).join('\n')}
 # Addresses outside of the cluster: a node that reaches none of them is cut off itself.
 # [ping]
@@ -83,7 +83,7 @@ export function initialDead({isPhysical = false}: InitialChoice): string {
 function timeLines(choice: InitialChoice): string {
   const off = choice.openha?.includes('monitor') === true ? '# ' : '';
   return `\
-# A crash costs about this time, and a machine that is paused for longer loses its services.
+# A crash causes about this much downtime, and a longer pause causes a failover.
 # 2750ms suits physical machines, and 5s virtual ones.
 ${off}dead = ${initialDead(choice)}
 # short: a lease (see below) adds nothing to that time. long: it adds 4s to 12s.
@@ -91,8 +91,8 @@ ${off}lease = short`;
 }
 
 const proofs = `\
-# A silent node may still run its services. So most services fail over only with a lease or with
-# fencing. Set up one of them below. "ha check" then says what happens if a node fails.
+# An unreachable node may still run its services, so most services need a lease or
+# fencing to fail over. Set up one of them below. "ha check" shows what happens if a node fails.
 
 # A lease is the permission to run services for a few seconds, renewed on a small shared disk.
 # A node that can no longer renew it stops its services, and then the other node starts them.

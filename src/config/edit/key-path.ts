@@ -50,7 +50,7 @@ export function parseAssignment(text: string, sections: readonly string[]): Resu
   if (!path.ok) return path;
   const index = match[2];
   if (index !== undefined && match[3] !== '') {
-    const message = `${quote(text)}: an index such as [0] can not be combined with ${match[3]!}=`;
+    const message = `${quote(text)}: an index such as [0] cannot be combined with ${match[3]!}=`;
     return err({code: 'HA_CONF_SYNTAX', message});
   }
   return ok({
@@ -72,7 +72,7 @@ export function assignedValue(change: Assignment, old: string | null): Result<st
   if (action === 'remove') {
     if (words.includes(value)) return ok(words.filter((word) => word !== value).join(' '));
     const list = quote(words.join(' '));
-    const message = `can not remove ${quote(value)}: it is not in the list ${list}`;
+    const message = `cannot remove ${quote(value)}: it is not in the list ${list}`;
     return err({code: 'HA_CONF_BAD_VALUE', message});
   }
   const at = index < 0 ? words.length + index : index;

@@ -254,7 +254,7 @@ function withSlots(text: string, nodes: readonly string[], added: string): Resul
       return err({
         message: `[${section}] of cluster.conf lacks the key "slot@${added}"`,
         hint:
-          `If nothing else uses the blocks from ${end} on, type: ` +
+          `If nothing else uses the blocks from ${end} on, run: ` +
           `ha node add ${added} --kw ${section}.slot=${end}`,
       });
     }

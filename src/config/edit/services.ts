@@ -73,7 +73,7 @@ export function renameService(
     return err({message: `${quote(to)} is not a valid name for a service`, hint});
   }
   if (config.services.some(({name}) => name === to)) {
-    return err({message: `a service called ${to} exists already`, hint: 'Choose another name.'});
+    return err({message: `a service called ${to} already exists`, hint: 'Choose another name.'});
   }
   const moved = (file: string): string =>
     rootNames(from).includes(file.split('/')[0]!) ? to + file.slice(from.length) : file;
@@ -117,7 +117,7 @@ function obstacleOf(
   }
   const [found] = renamesBetween(old!.config, next!.config);
   const message =
-    found === undefined ? `${to} would have other resources than ${from}` : found.obstacles[0];
+    found === undefined ? `${to} would not have the same resources as ${from}` : found.obstacles[0];
   if (message === undefined) return null;
   return {message, hint: `Correct that, or stop ${from} and rename its files by hand.`};
 }
@@ -167,11 +167,11 @@ function needOf({texts, directory}: ConfigFiles, service: string): Refusal | nul
         hint: `Change or remove the key "${key}" there, then repeat this command.`,
       });
       if (isOwn && key === 'children' && words.length > 0) {
-        return refusal(`${words.join(' and ')} can not start without ${service}`);
+        return refusal(`${words.join(' and ')} cannot start without ${service}`);
       }
       if (isOwn) continue;
       if (needKeys.includes(key) && words.includes(service)) {
-        return refusal(`${serviceOfFile(file)} can not start without ${service}`);
+        return refusal(`${serviceOfFile(file)} cannot start without ${service}`);
       }
       if (key === 'services' && words.join() === service) {
         return refusal(`this alert is only for ${service}`);

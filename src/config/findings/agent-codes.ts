@@ -66,7 +66,7 @@ export const agentCodes = {
   HA_CONF_HAST_FILE: {
     severity: 'warning',
     sentence: 'hast.conf is invalid, or does not define the HAST resource for this host.',
-    remedy: 'Correct hast.conf on both nodes, then type "service hastd onereload".',
+    remedy: 'Correct hast.conf on both nodes, then run "service hastd onereload".',
   },
   HA_CONF_MOUNTD: {
     severity: 'warning',
@@ -118,7 +118,7 @@ export const agentCodes = {
   HA_CONF_DEVD_RULE: {
     severity: 'warning',
     sentence: 'A devd rule changes HAST roles or moves a pool without going through the daemon.',
-    remedy: 'Remove the rule on both nodes, then type "service devd restart".',
+    remedy: 'Remove the rule on both nodes, then run "service devd restart".',
   },
   HA_CONF_CARP_SKEW: {
     severity: 'warning',
@@ -134,14 +134,14 @@ export const agentCodes = {
       'A takeover might lose these writes.',
     remedy:
       'Add the fence-peer handler from docs/reference/hooks.md to the DRBD resource on both ' +
-      'nodes, then type "drbdadm adjust all".',
+      'nodes, then run "drbdadm adjust all".',
   },
   HA_CONF_DRBD_ROLES: {
     severity: 'warning',
     sentence:
       'A setting in drbd.conf allows two primaries, ' +
       'or lets DRBD promote a node by itself. Both nodes could then write at once.',
-    remedy: 'Remove this setting from drbd.conf on both nodes, then type "drbdadm adjust all".',
+    remedy: 'Remove this setting from drbd.conf on both nodes, then run "drbdadm adjust all".',
   },
   HA_CONF_POOLER: {
     severity: 'warning',
@@ -163,19 +163,19 @@ export const agentCodes = {
   HA_CONF_UNIT_MISSING: {
     severity: 'warning',
     sentence: 'systemd on this host does not know the unit, or cannot load it.',
-    remedy: 'Install the unit. If you changed its file, type "systemctl daemon-reload".',
+    remedy: 'Install the unit. If you changed its file, run "systemctl daemon-reload".',
   },
   HA_CONF_UNIT_MASKED: {
     severity: 'warning',
     sentence: 'A unit is masked, so it cannot start.',
-    remedy: 'Type "systemctl unmask" with the name of the unit.',
+    remedy: 'Run "systemctl unmask" with the name of the unit.',
   },
   HA_CONF_UNIT_ENABLED: {
     severity: 'warning',
     sentence:
       'A systemd unit is enabled, so it starts at boot on this host, ' +
       'even if ha runs the service on another node.',
-    remedy: 'Type "systemctl disable" with the name of the unit.',
+    remedy: 'Run "systemctl disable" with the name of the unit.',
   },
   HA_CONF_UNIT_ONESHOT: {
     severity: 'warning',

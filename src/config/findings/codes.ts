@@ -11,16 +11,16 @@ import {safetyCodes} from './safety-codes.ts';
 const fileCodes = {
   HA_CONF_EMPTY: error(
     'The directory holds neither cluster.conf nor OpenHA\'s file "nodes".',
-    'Type "ha init --nodes node1,node2", or name another directory with --conf.',
+    'Run "ha init --nodes node1,node2", or name another directory with --conf.',
   ),
   HA_CONF_DIRECTORY_WRITABLE: error(
     'Other users can write to the configuration directory, so they could run commands with the ' +
       "daemon's privileges.",
-    'Type "chmod o-w" with the path of the directory.',
+    'Run "chmod o-w" with the path of the directory.',
   ),
   HA_CONF_FILE_WRITABLE: error(
     'Another user can change a file that the daemon uses, or one of its parent directories.',
-    'Type the command that the finding shows. Then check whether anyone has altered the file.',
+    'Run the command that the finding shows. Then check whether anyone has altered the file.',
   ),
   HA_CONF_FILE_UNREADABLE: error(
     'A configuration file cannot be read.',
@@ -245,15 +245,15 @@ const mediaCodes = {
 const secretCodes = {
   HA_CONF_SECRET_MISSING: error(
     'There is no secret.key, so heartbeats cannot be signed.',
-    'Type "ha init" on one node and copy secret.key to the others.',
+    'Run "ha init" on one node and copy secret.key to the others.',
   ),
   HA_CONF_SECRET_READABLE: error(
     'Other users can read secret.key. With this key they could move services.',
-    'Type "chmod 600 secret.key". If somebody may have read the key, make a new one.',
+    'Run "chmod 600 secret.key". If somebody may have read the key, make a new one.',
   ),
   HA_CONF_SECRET_SHORT: error(
     'secret.key is too short to hold a 256-bit key.',
-    'Move secret.key away, type "ha init", and copy the new file to the other nodes.',
+    'Move secret.key away, run "ha init", and copy the new file to the other nodes.',
   ),
   HA_CONF_SECRET_LINK: error(
     'secret.key is not a regular file. It might be a symbolic link.',
@@ -261,11 +261,11 @@ const secretCodes = {
   ),
   HA_CONF_SECRET_SAMPLE: error(
     'The key in secret.key can be guessed: it is a published example, or is not random.',
-    'Move secret.key away, type "ha init", and copy the new file to the other nodes.',
+    'Move secret.key away, run "ha init", and copy the new file to the other nodes.',
   ),
   HA_CONF_SECRET_FORMAT: error(
     'secret.key is malformed. It must have one or two lines, each with a key id and 64 hex digits.',
-    'Copy secret.key again from another node. Or move the malformed file away and type "ha init".',
+    'Copy secret.key again from another node. Or move the malformed file away and run "ha init".',
   ),
 } as const satisfies Record<string, CodeEntry>;
 
@@ -285,7 +285,7 @@ const serviceCodes = {
   ),
   HA_CONF_NO_RESOURCE: error(
     'A service has nothing to start.',
-    'Add an [app#1] section, or put start scripts such as S10web into the folder SERVICE.d.',
+    'Add an [app#1] section, or put start scripts such as S10web into the directory SERVICE.d.',
   ),
   HA_CONF_RESOURCE_UNSUPPORTED: error(
     'This version does not support this type of resource.',
@@ -336,7 +336,8 @@ const serviceCodes = {
   ),
   HA_CONF_VOLUME: warning(
     'A volume is a local directory on each node, so its data does not move with the service.',
-    "Mount one of the service's file systems on that folder, or copy the folder with [sync#N].",
+    "Mount one of the service's file systems on that directory, or copy the directory with " +
+      '[sync#N].',
   ),
   HA_CONF_STANDBY: error(
     'standby = yes runs a resource on all nodes. The resource must be safe to run that way, ' +
@@ -382,12 +383,12 @@ const serviceCodes = {
   ),
   HA_CONF_SCRIPT_NOT_EXECUTABLE: warning(
     'A script is not executable.',
-    'Type "chmod +x" with the path of the script.',
+    'Run "chmod +x" with the path of the script.',
   ),
   HA_CONF_SCRIPT_UNFIT: warning(
     'A script cannot run because of a problem with its #! line, its interpreter or the file ' +
       'system that it is on.',
-    'Correct the reported fault. Until then the resource can not be started or stopped.',
+    'Correct the reported fault. Until then the resource cannot be started or stopped.',
   ),
   HA_CONF_LAUNCHER_NAME: warning(
     'A script in SERVICE.d is skipped, because it has an invalid name or looks like a backup.',
@@ -400,7 +401,7 @@ const serviceCodes = {
   ),
   HA_CONF_SCRIPT_WRITABLE: error(
     'Another user can change a script, or one of its parent directories.',
-    'Type "chmod o-w" with the path of the script or folder.',
+    'Run "chmod o-w" with the path of the script or directory.',
   ),
 } as const satisfies Record<string, CodeEntry>;
 
@@ -442,8 +443,8 @@ const fenceCodes = {
   ),
   HA_CONF_FENCE_SECRET_READABLE: error(
     'Other users can read the password of a fence device.',
-    'Type "chmod 600" with the path of the file. If somebody may have read the file, ' +
-      'change the password.',
+    'Run "chmod 600" with the path of the file. If somebody may have read the file, change ' +
+      'the password.',
   ),
   HA_CONF_FENCE_STANDBY: warning(
     'A node cannot be fenced. If it fails while it runs the synchronous standby, commits ' +
@@ -460,7 +461,7 @@ const fenceCodes = {
 const arrayCodes = {
   HA_CONF_ARRAY_HOST_KEY: warning(
     'The host key of an array is not known, so ha sends no commands to the array.',
-    'Type "ha array check NAME", and compare the fingerprint with the one on the array console.',
+    'Run "ha array check NAME", and compare the fingerprint with the one on the array console.',
   ),
   HA_CONF_ARRAY_FILE: warning(
     'This host cannot read the private key or password file for an array.',
@@ -468,8 +469,8 @@ const arrayCodes = {
   ),
   HA_CONF_ARRAY_SECRET: error(
     'Other users can read the private key or password file for an array.',
-    'Type "chmod 600" with the path of the file. If somebody may have read the file, ' +
-      'change the key or password.',
+    'Run "chmod 600" with the path of the file. If somebody may have read the file, change ' +
+      'the key or password.',
   ),
   HA_CONF_ARRAY_UNKNOWN: error(
     'A resource names an array that is not in cluster.conf.',

@@ -49,7 +49,7 @@ export const safetyCodes = {
     'Increase "ttl" or reduce "timeout" in [arbitrator#1].',
   ),
   HA_CONF_ARBITER_PLAIN: warning(
-    'The connection to the witness is not encrypted. An attacker could end the lease of a node.',
+    "The connection to the witness is not encrypted. An attacker could revoke a node's lease.",
     'Use https:// endpoints with ca_file, cert_file and key_file, or reach the witness over a ' +
       'separate network.',
   ),
@@ -73,11 +73,11 @@ export const safetyCodes = {
   ),
   HA_CONF_ARBITER_SECRET: error(
     'Other users can read a key or password file for the witness.',
-    'Type "chmod 600" with the path of the file.',
+    'Run "chmod 600" with the path of the file.',
   ),
   HA_CONF_PROOF_MISSING: warning(
-    'A service will not fail over automatically. Its class requires proof that the failed node ' +
-      'has stopped it, and this configuration cannot provide that proof.',
+    'A service will not fail over automatically. Its class requires confirmation that the ' +
+      'failed node has stopped it, and this configuration cannot provide that.',
     'Add fencing, or a lease on a shared disk or on a third machine (a witness). Without ' +
       'fencing, a service with disks or replication (class data) also needs watchdogs.',
   ),
@@ -102,8 +102,9 @@ export const safetyCodes = {
     'Load the watchdog driver, correct the key "device", or write mode = off.',
   ),
   HA_CONF_WATCHDOG_VIRTUAL: warning(
-    'The watchdog of a virtual machine stops while the machine is paused, so the other nodes ' +
-      'cannot be sure that this node was reset. Services of class data require that proof.',
+    'The watchdog of a virtual machine stops while the machine is paused, so the other ' +
+      'nodes cannot be sure that this node was reset. Services of class data require that ' +
+      'certainty.',
     'Write assume = no-vm-pause in [watchdog] if this machine is never paused, or use fencing.',
   ),
   HA_CONF_GUARD_SLOW_STOP: warning(
@@ -168,8 +169,8 @@ export const safetyCodes = {
       '"PostgreSQL with a lease alone" in docs/safety.md.',
   ),
   HA_CONF_CLASS_WEAK: warning(
-    'A service has disks, but its class allows a takeover with weaker proof than class "data" ' +
-      'requires. Two nodes could run the service at once and destroy the data.',
+    'A service has disks, but its class allows a takeover with weaker guarantees than class ' +
+      '"data" requires. Two nodes could run the service at once and destroy the data.',
     'Remove the key "class", so that the service gets class "data". That class needs fencing, ' +
       'or a lease plus a watchdog on each node.',
   ),

@@ -221,7 +221,7 @@ interface Reader {
 }
 
 function unreadable(failure: string): string {
-  return `can not be read: ${failure}`;
+  return `cannot be read: ${failure}`;
 }
 
 /**

@@ -56,7 +56,7 @@ async function readAll(directory: string, service: string): Promise<Result<Bundl
     for (const name of rootNames(service)) await readEntry(reader, name, 0);
   } catch (error) {
     const why = error instanceof BundleError ? error.message : reasonOf(error);
-    return err(tooMuch(`the files of ${service} can not be copied: ${why}`));
+    return err(tooMuch(`the files of ${service} cannot be copied: ${why}`));
   }
   const {entries} = reader;
   const hasText = entries.some(({path}) => /\.(?:conf|env)$/.test(path) && !path.includes('/'));
@@ -87,7 +87,7 @@ async function readEntry(reader: Reader, path: string, depth: number): Promise<v
 
 async function readFolder(reader: Reader, folder: BundleEntry, depth: number): Promise<void> {
   if (depth >= bundleDepthMax) {
-    throw new BundleError(`${folder.path}: folders nested more than ${bundleDepthMax} deep`);
+    throw new BundleError(`${folder.path}: directories nested more than ${bundleDepthMax} deep`);
   }
   reader.entries.push(folder);
   const names = await readdir(`${reader.directory}/${folder.path}`);
@@ -104,7 +104,7 @@ async function readFile(
   if ('failure' in read && read.failure === 'too-large') {
     throw new BundleError(`${file.path} exceeds the limit of ${fileBytesMax} bytes`);
   }
-  if ('failure' in read) throw new BundleError(`can not read ${file.path} (${read.failure})`);
+  if ('failure' in read) throw new BundleError(`cannot read ${file.path} (${read.failure})`);
   const content = read.bytes.toString('base64');
   reader.bytes += bytesOf(content);
   if (reader.bytes > bundleBytesMax) {

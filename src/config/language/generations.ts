@@ -242,7 +242,7 @@ const limits = {
 const installed = {
   generations: [2, 3],
   why: "ha does not install files from OpenSVC's configuration and secret objects",
-  hint: 'Install these files and folders on each node yourself, before the service starts.',
+  hint: 'Install these files and directories on each node yourself, before the service starts.',
 } as const;
 const backups = {
   generations: [3],
@@ -270,7 +270,7 @@ export const leftKeys: readonly LeftKeys[] = [
     keys: ['quorum'],
     generations: all,
     why: 'the key "class" of each service decides when another node may take it over',
-    hint: 'To make a node stop its services when it loses the majority, write no_quorum = stop.',
+    hint: 'To make a node stop its services when it loses quorum, write no_quorum = stop.',
   },
   {
     family: 'DEFAULT',
@@ -331,14 +331,14 @@ export const leftKeys: readonly LeftKeys[] = [
     keys: ['perm'],
     generations: [2, 3],
     why: 'this key applies only to files that OpenSVC installs into the volume',
-    hint: 'To set the mode of the folders, write dirperm = 750.',
+    hint: 'To set the mode of the directories, write dirperm = 750.',
   },
   {
     family: 'volume',
     keys: ['volatile'],
     generations: [3],
-    why: 'the volume is a folder on disk, so its files persist',
-    hint: 'To keep the files in memory, mount a tmpfs on that folder: [fs#N] with type = tmpfs.',
+    why: 'the volume is a directory on disk, so its files persist',
+    hint: 'To keep the files in memory, mount a tmpfs on that directory: [fs#N] with type = tmpfs.',
   },
   {
     family: 'fs',
@@ -422,7 +422,7 @@ export const leftKeys: readonly LeftKeys[] = [
     keys: ['log_outputs'],
     generations: [3],
     why: 'docker or podman already keeps the output of the container',
-    hint: 'To see the output, type: podman logs NAME.',
+    hint: 'To see the output, run: podman logs NAME.',
   },
   {
     family: 'container',

@@ -173,7 +173,7 @@ export class Language {
     if (result.error.kind === 'syntax') {
       return ok(`$(${pieces.map(({text}) => text).join('')})`);
     }
-    const message = `${at.entry.key}: can not calculate ${quote(part.source)}`;
+    const message = `${at.entry.key}: cannot calculate ${quote(part.source)}`;
     return failure(at.entry, 'HA_CONF_EXPRESSION', `${message}: ${result.error.why}`);
   }
 
@@ -293,7 +293,7 @@ export class Language {
   }
 
   #unknown(target: string, {entry, where}: At): Evaluated {
-    const message = `${entry.key}: can not resolve the reference {${target}}`;
+    const message = `${entry.key}: cannot resolve the reference {${target}}`;
     if (target === 'nodemgr') {
       const hint =
         'nodemgr is an OpenSVC program, and its arguments do not work with ha. Replace the ' +

@@ -384,7 +384,7 @@ function isWhole(entry: IniEntry, report: Report): boolean {
   report(
     'HA_CONF_SHELL',
     entry,
-    `"${entry.key}" runs without a shell, so it can not have a second command: ${found}`,
+    `"${entry.key}" runs without a shell, so it cannot have a second command: ${found}`,
   );
   return false;
 }
@@ -423,7 +423,7 @@ function checkCommand(
 
 function badCommand(entry: IniEntry, failure: WordsFailure, report: Report): null {
   if (failure.kind === 'shell') {
-    const message = `"${entry.key}" runs without a shell, so it can not use ${quote(failure.at)}`;
+    const message = `"${entry.key}" runs without a shell, so it cannot use ${quote(failure.at)}`;
     report('HA_CONF_SHELL', entry, message);
     return null;
   }

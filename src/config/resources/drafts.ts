@@ -169,7 +169,7 @@ function checkEncapsulated(
       report('HA_CONF_ENCAP', place, `${rid} ${message}`, hint);
     const fault = standby ? 'it is a standby resource' : kindOf(resource).faultInside(resource);
     if (fault !== null)
-      tell(`can not run inside a container: ${fault}`, 'Remove "encap" from this section.');
+      tell(`cannot run inside a container: ${fault}`, 'Remove "encap" from this section.');
     const found = containers.map((one) => one.rid).join(' ') || 'none';
     const {inside} = resource;
     const isMeant = (name: string): boolean =>
@@ -229,9 +229,9 @@ function promotableFault(
   {rid, encap, optional, neutral}: ResourceConfig,
   resources: readonly ResourceConfig[],
 ): readonly [string, string] | null {
-  if (encap) return ['it can not run inside a container', 'Remove "encap".'];
+  if (encap) return ['it cannot run inside a container', 'Remove "encap".'];
   if (neutral) return ['ha must check and promote it', 'Remove the tags noaction and nostatus.'];
-  if (optional) return ['it can not be optional', 'Write optional = no in its section.'];
+  if (optional) return ['it cannot be optional', 'Write optional = no in its section.'];
   const name = primaryRid(rid);
   const isTaken = resources.some((one) => one.rid === name);
   return isTaken ? [`it needs the name ${name}`, `Rename the section [${name}].`] : null;
@@ -259,7 +259,7 @@ function withStandbyChecked(
     if (verdict === 'compared') return {...resource, isCompared: true as const};
     const kind = 'fsType' in resource ? `fs (${resource.fsType})` : resource.type;
     const message =
-      `${resource.rid} can not be a standby resource: it would run on all nodes, ` +
+      `${resource.rid} cannot be a standby resource: it would run on all nodes, ` +
       `but a resource of type ${kind} must not be up on two nodes at once`;
     around.report('HA_CONF_STANDBY', resource.place, message, verdict.hint);
     return resource;
@@ -291,8 +291,8 @@ function reportTwins(resources: readonly ResourceConfig[], report: Report): void
   const [first, ...others] = withLaunchers;
   for (const {rid, place} of others) {
     const message =
-      `${first!.rid} and ${rid} would both run the scripts in the folder SERVICE.d, ` +
-      'but only one section is allowed to run them';
+      `${first!.rid} and ${rid} would both run the scripts in the directory SERVICE.d, but ` +
+      'only one section is allowed to run them';
     report(
       'HA_CONF_LAUNCHERS_TWICE',
       place,

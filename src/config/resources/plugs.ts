@@ -53,7 +53,7 @@ function reportUnreached({rid, place, options}: ImageContainer, report: Report):
     /^(?:-p[\d=]|(?:-[pP]|--publish(?:-all|=.*)?)$)/.test(one),
   );
   if (!publishes) return;
-  const message = `${rid} has no network, so its published ports can not be reached`;
+  const message = `${rid} has no network, so its published ports cannot be reached`;
   report('HA_CONF_NO_NETWORK', place, message);
 }
 

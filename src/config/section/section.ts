@@ -284,7 +284,7 @@ function scopeIsUsable(entry: IniEntry, spec: KeySpec, context: SectionContext):
     return false;
   }
   if (spec.scoped !== true) {
-    const message = `${quote(written)} is ignored: ${entry.key} can not be set per node`;
+    const message = `${quote(written)} is ignored: ${entry.key} cannot be set per node`;
     context.report('HA_CONF_NOT_SCOPABLE', entry, message);
     return false;
   }

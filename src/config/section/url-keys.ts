@@ -33,7 +33,7 @@ interface Source {
 /** `obstacle` says why this section can have no such check. No message quotes a value. */
 export function readUrlCheck(section: Source, report: Report, obstacle?: string): UrlCheck {
   const refuse = (name: Key, why: string, hint: string): UrlCheck => {
-    report('HA_CONF_BAD_VALUE', section.placeOf(name), `${name} can not be used: ${why}`, hint);
+    report('HA_CONF_BAD_VALUE', section.placeOf(name), `${name} cannot be used: ${why}`, hint);
     return {};
   };
   const example = 'For example, write check_url = http://127.0.0.1:8080/health.';

@@ -26,7 +26,7 @@ export function checkClone(
     const fault = reported.has(place.line) ? null : faultOf(resource, others);
     if (fault === null) continue;
     reported.add(place.line);
-    report('HA_CONF_CLONE', place, `${rid} can not be part of a clone: ${fault.why}`, fault.hint);
+    report('HA_CONF_CLONE', place, `${rid} cannot be part of a clone: ${fault.why}`, fault.hint);
   }
 }
 

@@ -36,7 +36,7 @@ export function checkHolds(
 ): void {
   if (holdObstacle === undefined) return;
   for (const {resource} of services.flatMap(heldAddresses)) {
-    const message = `the clients of ${resource.rid} can not be held back: ${holdObstacle}`;
+    const message = `the clients of ${resource.rid} cannot be held back: ${holdObstacle}`;
     report('HA_CONF_NO_HOLD', resource.place, message);
   }
 }

@@ -54,7 +54,7 @@ export function reportWeakClass(written: WrittenClass, report: Report): void {
     return report('HA_CONF_CLASS_LEASE_ALONE', place, message);
   }
   const message =
-    `class ${serviceClass} allows a takeover without proof that the failed node is off, ` +
-    "so two nodes could write to the service's data at the same time";
+    `class ${serviceClass} allows a takeover without confirmation that the failed node is ` +
+    "powered off, so two nodes could write to the service's data at the same time";
   report('HA_CONF_CLASS_WEAK', place, message);
 }

@@ -70,7 +70,7 @@ function comparer(before: ClusterConfig, after: ClusterConfig): (now: ServiceCon
       known.set(key, fallen(ofCluster(before, was, stay), ofCluster(after, now, stay)));
     const isWeaker = rankOf(now) < rankOf(was);
     return [
-      ...(isWeaker ? [`the class falls from ${was.serviceClass} to ${now.serviceClass}`] : []),
+      ...(isWeaker ? [`the class is lowered from ${was.serviceClass} to ${now.serviceClass}`] : []),
       ...known.get(key)!,
       ...fallen(ofChecks(was), ofChecks(now)),
     ];
@@ -99,7 +99,7 @@ function ofCluster(
   const needsProof = proofRank(proofNeeded[serviceClass]) >= proofRank('P2');
   return measures([
     takeover,
-    ['one broken link makes a living node look dead', links.length + disks.length > 1],
+    ['one broken link makes a healthy node look dead', links.length + disks.length > 1],
     ...only(disks.length > 0, ['the nodes have no second network link', links.length > 1]),
     ['a node has no ping targets', stay.every((node) => pings.has(node))],
     ...(needsProof ? ofProofs(config, service, stay) : []),
@@ -129,13 +129,13 @@ function ofProofs(
     ];
   });
   return [
-    ['no fencing proves that a silent node is off', proofs.has('P4')],
-    ['no lease proves that a silent node has stopped', hasLease],
+    ['no fencing confirms that an unreachable node is powered off', proofs.has('P4')],
+    ['no lease ensures that an unreachable node has stopped its services', hasLease],
     ...only(service.serviceClass === 'data', [
-      'no watchdog proves that a silent node was reset',
+      'no watchdog ensures that an unreachable node was reset',
       proofs.has('P3'),
     ]),
-    ...only(hasLease, ['fewer disks and witnesses keep the lease', leaseMedia]),
+    ...only(hasLease, ['fewer disks and witnesses hold the lease', leaseMedia]),
     ['no_quorum is weaker', quorumPolicies.indexOf(quorum?.policy)],
     ['a failed stop waits for an operator', config.stopFailed === 'fence'],
     ...ofNodes,
@@ -165,8 +165,11 @@ function ofChecks(service: ServiceConfig): Measures {
       `${one.rid} has no check`,
       hasCheck(one) && (isChecked(one) || !hasChecks),
     ]),
-    ...enabled.map((one): Measure => [`a failure of ${one.rid} moves nothing`, isVital(one)]),
-    ...leased.map((one): Measure => [`the guard can not end ${one.rid}`, reachOf(one) !== 'never']),
+    ...enabled.map((one): Measure => [
+      `a failure of ${one.rid} does not cause a failover`,
+      isVital(one),
+    ]),
+    ...leased.map((one): Measure => [`the guard cannot stop ${one.rid}`, reachOf(one) !== 'never']),
   ]);
 }
 

@@ -296,8 +296,8 @@ export function fenceRows(config: TimedConfig): readonly Row[] {
       leftMs,
       rightMs,
       remedy:
-        `Two nodes could switch each other off. Remove the key "delay" from ${section}: ` +
-        `its default is at most ${time(rightMs)}.`,
+        `Two nodes could power each other off. Remove the key "delay" from ${section}: its ` +
+        `default is at most ${time(rightMs)}.`,
       place,
     };
   });

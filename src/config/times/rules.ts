@@ -119,11 +119,10 @@ export const safetyRules: Readonly<Record<RuleId, SafetyRule>> = {
   I8: {
     formula: 'W (1 - r) >= L (1 + r)',
     protects:
-      'if a node loses its lease or its majority, it stops its services before another node ' +
-      'starts them',
+      'if a node loses its lease or quorum, it stops its services before another node starts them',
     duty: 'must',
     rows: turnedDownRows,
-    absent: because('this cluster does not use leases from a witness or from a majority'),
+    absent: because('this cluster does not use leases from a witness or from a quorum of nodes'),
   },
   I9: {
     formula: 'T_fence >= sum of delay + timeout x tries',
@@ -143,8 +142,8 @@ export const safetyRules: Readonly<Record<RuleId, SafetyRule>> = {
     duty: 'must',
     rows: neverComputed,
     absent: fenced(
-      'a peer that was not heard yet is fenced only by a majority, in a cluster of 3+ nodes ' +
-        '(see startup_fencing)',
+      'a peer that has not sent a heartbeat yet is fenced only with quorum, in a cluster of ' +
+        '3+ nodes (see startup_fencing)',
     ),
   },
   I11: {
@@ -179,12 +178,12 @@ export const safetyRules: Readonly<Record<RuleId, SafetyRule>> = {
     absent: ({disks, watchdogs}) =>
       disks.length > 0 && watchdogs.size > 0
         ? `the storage gets ${time(waitMarginMs)} to finish pending writes; ` +
-          `ha can not check that this is enough`
+          `ha cannot check that this is enough`
         : 'applies only if both a disk lease and a watchdog are configured',
   },
   I15: {
     formula: 'window >= 2 x skew',
-    protects: 'a clock adjustment does not make a healthy node look silent',
+    protects: 'a clock adjustment does not make a healthy node look unreachable',
     duty: 'must',
     rows: neverComputed,
     absent: because('heartbeats are ordered by counters, not by the wall clock'),
@@ -198,7 +197,7 @@ export const safetyRules: Readonly<Record<RuleId, SafetyRule>> = {
       disks.length === 0
         ? 'no shared disk is configured'
         : `disk I/O times out after ${time(longestAccessMs(disks))}; ` +
-          `ha can not check that multipath fails over before then`,
+          `ha cannot check that multipath fails over before then`,
   },
 };
 

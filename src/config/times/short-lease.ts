@@ -50,8 +50,8 @@ export function shortObstacle(config: ClusterConfig): string | null {
   const [dead, beat] = [promiseMs(config), config.timing.beatMs].map(formatDuration);
   const enough = formatDuration(Math.ceil((leastMs + lastStepsMs + 10) / 100) * 100);
   return (
-    `a dead time of ${dead} leaves no time to ask for the long lease: ` +
-    `with beat = ${beat} it takes dead = ${enough}`
+    `a dead time of ${dead} leaves no time to request the long lease. With beat = ${beat}, ` +
+    `that requires dead = ${enough}`
   );
 }
 

@@ -258,11 +258,11 @@ function quorumWaits({config}: Question): readonly (readonly TakeoverPart[])[] {
   return [
     [
       {
-        what: 'give the silent node time to stop its services',
+        what: 'give the unreachable node time to stop its services',
         durationMs: config.quorum!.waitMs,
       },
       {
-        what: 'wait until the other nodes also report the node as silent',
+        what: 'wait until the other nodes also report the node as unreachable',
         durationMs: 3 * beatMs + 4 * delayMs,
       },
     ],
@@ -288,7 +288,7 @@ function fenceWaits({config, nodes, fencing}: Question): readonly (readonly Take
         .map((own) => turnSpan(config, node, own, fencing).untilMs),
     );
   return nodes.map((node) => [
-    {what: `silence of ${node} on every link`, durationMs: silenceMs},
+    {what: `no heartbeat from ${node} on any link`, durationMs: silenceMs},
     {what: 'delay, so that two nodes do not fence each other', durationMs: turnMs(node)},
     {what: `fence ${node}, including all retries`, durationMs: fenceMsMax(config, node)},
   ]);
@@ -314,7 +314,7 @@ function leaseWaits({config}: Question): readonly (readonly TakeoverPart[])[] {
     const lookMs = disk.renewMs + disk.ioMs;
     return [
       {what: `see the last heartbeat on ${disk.id}`, durationMs: lookMs},
-      {what: 'wait until the lease of the silent node expires', durationMs: waitOf(config, disk)},
+      {what: "wait until the unreachable node's lease expires", durationMs: waitOf(config, disk)},
       {what: `read ${disk.id} once more`, durationMs: rereadMs(disk)},
     ];
   });
@@ -337,7 +337,7 @@ function arbiterWaits(config: ClusterConfig, arbiter: ArbiterConfig): readonly T
   const resetMs = watchedWaitMs(0, watchdogMs, config.timing.clockErrorRatio);
   return [
     ...lease,
-    {what: 'wait until the watchdog has reset the silent node', durationMs: resetMs},
+    {what: 'wait until the watchdog has reset the unreachable node', durationMs: resetMs},
   ];
 }
 

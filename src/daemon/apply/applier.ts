@@ -121,7 +121,7 @@ export class Applier {
         const offer = this.#leading?.change === change ? this.#leading.offer : null;
         return offer
           ? done(answerOffer(offer, after))
-          : failed(exitCodes.noSuch, 'the change is over');
+          : failed(exitCodes.noSuch, 'the change is no longer in progress');
       }
       case 'files-contents': {
         const offered = this.#leading?.offer?.history.contents ?? new Map<string, Buffer>();
@@ -166,7 +166,7 @@ export class Applier {
     const {text, count} = this.#edits.get(request.change) ?? {text: '', count: 0};
     this.#edits.delete(request.change);
     if (count !== request.pieces)
-      return failed(exitCodes.busy, 'a part of the change was lost: try again');
+      return failed(exitCodes.busy, 'part of the change was lost in transit. Try again');
     if (this.#leading !== null) {
       const busy = `${this.#leading.author} is applying another change. Try again in a moment`;
       return failed(exitCodes.busy, `${busy} (HA_APPLY_BUSY)`);
@@ -210,7 +210,7 @@ export class Applier {
     });
     if (report.result === 'applied') this.#survey.forgetFiles();
     const outside = [...parts.files.scripts.keys()].sort();
-    const why = 'it is outside of the configuration directory, and only compared';
+    const why = 'it is outside the configuration directory, so it is only compared';
     const notCarried = [...report.notCarried, ...outside.map((path) => ({path, why}))];
     return {exit, text: '', data: {...report, notCarried}};
   }
@@ -228,5 +228,5 @@ export class Applier {
 
 function noGeneration(number: number): Answer {
   const what = number === 0 ? 'no earlier version' : `no version ${number}`;
-  return failed(exitCodes.noSuch, `this node has ${what}. To list them, type: ha config history`);
+  return failed(exitCodes.noSuch, `this node has ${what}. To list them, run: ha config history`);
 }

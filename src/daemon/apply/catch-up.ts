@@ -59,7 +59,8 @@ export function withLoaded(history: History, {files, by, atMs}: Loaded, node: st
     author: by,
     node,
     at: new Date(atMs).toISOString(),
-    what: history.generations.length === 0 ? 'the files as found' : `reloaded ${someOf(paths)}`,
+    what:
+      history.generations.length === 0 ? 'the files as first found' : `reloaded ${someOf(paths)}`,
     spared: [...files.spared.keys()],
   });
 }
@@ -101,7 +102,7 @@ async function fetchFrom({ports, files, member}: Parts, node: NodeName): Promise
     const busy = await member.lock({change, node: ports.node, author});
     const staged = await member.stage(change, offer, node);
     const refused = busy ?? (staged.ok ? await member.install(change) : staged.error);
-    return refused && `version ${number} is not taken from ${node}: ${refused.lines[0]}`;
+    return refused && `version ${number} was not fetched from ${node}: ${refused.lines[0]}`;
   } finally {
     await member.release(change);
   }

@@ -83,7 +83,7 @@ export async function lead(run: Lead): Promise<Outcome> {
     ...[...wish.files.spared].flatMap(([path, why]) =>
       parts.files.tree.has(path) ? [{path, why}] : [],
     ),
-    ...wish.files.unnamed.map((path) => ({path, why: 'the configuration does not name it'})),
+    ...wish.files.unnamed.map((path) => ({path, why: 'the configuration does not refer to it'})),
   ];
   const empty = {generation: null, files: [], services: [], warnings: [], notCarried};
   const report = {...empty, result: 'refused', digest: wish.files.digest, nodes: absent} as const;
@@ -98,7 +98,7 @@ export async function lead(run: Lead): Promise<Outcome> {
       if (node !== parts.ports.node) states.set(node, locked.value);
     }
     if (lastApplied(parts.files.history) !== run.seen) {
-      const text = 'another change has just been applied. Look at it, and try again';
+      const text = 'another change has just been applied. Review it, and try again';
       return refused(report, new Map([[parts.ports.node, refusal('HA_APPLY_BUSY', text)]]));
     }
     return await leadLocked(run, states, report);
@@ -117,11 +117,14 @@ function castOf({parts, wish, wanted, order}: Lead) {
   for (const [node, state] of peers) {
     if (!wanted.includes(node)) absent.push({node, state: 'removed', lines: []});
     else if (state === 'silent')
-      refusals.set(node, silentNode(node, 'it is silent, but not proved off'));
+      refusals.set(
+        node,
+        silentNode(node, 'it is unreachable, and has not been confirmed powered off'),
+      );
     else if (!isOff(state)) asked.push(node);
     else if (wish.key === undefined || order.force) absent.push({node, state: 'off', lines: []});
     else {
-      const text = 'it is off, and could be locked out by a change of the cluster key';
+      const text = 'it is down, and a new cluster key could lock it out';
       refusals.set(node, refusal('HA_APPLY_UNSAFE', text, `Start the daemon on ${node} first`));
     }
   }
@@ -327,8 +330,8 @@ function otherReading(
   if (theirs.digest !== own.digest) {
     return refusal(
       'HA_APPLY_INVALID',
-      `it reads the same files differently than ${node}, so they would never come into force`,
-      'Compare the versions of ha, and the output of: ha config print',
+      `it interprets the same files differently from ${node}, so they would never become active`,
+      'On both nodes, compare the version of ha and the output of: ha config print',
     );
   }
   const split = theirs.gone.find(({service, change}) =>
@@ -337,8 +340,9 @@ function otherReading(
   if (split === undefined) return null;
   return refusal(
     'HA_APPLY_UNSAFE',
-    `it takes ${split.service} for ${split.change}, and ${node} does not: its folder has changed`,
-    'Put the old files back, type "ha daemon reload" on each node, and try again',
+    `it sees ${split.service} as ${split.change}, but ${node} does not, because the ` +
+      "service's directory has changed",
+    'Restore the old files, run "ha daemon reload" on each node, and try again',
   );
 }
 
@@ -430,7 +434,7 @@ async function installAll(
   else {
     const waits = refusal(
       'HA_APPLY_NOT_IN_FORCE',
-      `it has the files, and waits for ${[...failed.keys()].join(', ')}`,
+      `it has installed the files, and is waiting for ${[...failed.keys()].join(', ')}`,
     );
     for (const node of [parts.ports.node, ...others])
       if (!failed.has(node)) failed.set(node, waits);

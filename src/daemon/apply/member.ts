@@ -129,7 +129,7 @@ export class Member {
       return made.ok ? ok(made.value.accepted) : made;
     } catch (error) {
       await this.#drop();
-      return err(refusal('HA_APPLY_STORAGE', `the files can not be stored: ${messageOf(error)}`));
+      return err(refusal('HA_APPLY_STORAGE', `the files cannot be stored: ${messageOf(error)}`));
     }
   }
 
@@ -142,14 +142,17 @@ export class Member {
     const {history, changes, held, digest} = staged;
     const edited = await this.#editedSince(changes, held);
     if (edited.length > 0) {
-      return refusal('HA_APPLY_CHANGED', `${someOf(edited)}: changed here a moment ago`);
+      return refusal(
+        'HA_APPLY_CHANGED',
+        `${someOf(edited)} changed on this node while the change was being applied`,
+      );
     }
     this.#staged = null;
     try {
       await stageCode.get().installOwnStage(this.#ports.place, changes);
     } catch (error) {
       this.#isUnfinished = true;
-      return refusal('HA_APPLY_STORAGE', `the files can not be installed: ${messageOf(error)}`);
+      return refusal('HA_APPLY_STORAGE', `the files cannot be installed: ${messageOf(error)}`);
     }
     this.#files.took(history);
     const {author, node} = headOf(history)!;
@@ -166,7 +169,7 @@ export class Member {
   async awaitInForce(change: string): Promise<Refusal | null> {
     const installed = this.#installed;
     if (installed?.change !== change) {
-      return refusal('HA_APPLY_NOT_IN_FORCE', 'its daemon has restarted during the change');
+      return refusal('HA_APPLY_NOT_IN_FORCE', 'its daemon restarted during the change');
     }
     const {exit, text} = await installed.reload;
     if (exit !== exitCodes.done) return refusal('HA_APPLY_NOT_IN_FORCE', ...text.split('\n'));
@@ -174,7 +177,7 @@ export class Member {
     // Until this node has heard the others with it, it could not take over from them.
     while (this.#ports.config().digest !== installed.digest || this.#ports.isSkewed()) {
       if (performance.now() > untilMs) {
-        return refusal('HA_APPLY_NOT_IN_FORCE', 'it still waits for another node');
+        return refusal('HA_APPLY_NOT_IN_FORCE', 'it is still waiting for another node');
       }
       await sleep(pollMs, undefined, {ref: false});
     }

@@ -51,8 +51,9 @@ export function serviceChanges(
     const twin = alike.find((pair) => pair.old.name === name)?.next.name;
     if (twin === undefined) return removal;
     const doubt =
-      `${twin} has the same settings, but counts as another service: their scripts differ, ` +
-      'or more than one would fit. If it is a rename, make that a change of its own';
+      `${twin} has the same settings, but is treated as a different service, because their ` +
+      'scripts differ or more than one service matches. If this is a rename, apply it as a ' +
+      'separate change';
     return ['removed', `${removal[1]}. ${doubt}`, true];
   };
   const effects = [
@@ -70,8 +71,8 @@ export function serviceChanges(
 
 function startText({name, orchestrate, origin}: ServiceConfig, frozen: ReadonlySet<string>) {
   if (origin === 'openha' || frozen.has(name))
-    return `added, and frozen. To start it: ha unfreeze ${name}`;
-  return orchestrate === 'no' ? `added. To start it: ha start ${name}` : 'added; it starts';
+    return `added, and frozen. To start it, run: ha unfreeze ${name}`;
+  return orchestrate === 'no' ? `added. To start it, run: ha start ${name}` : 'added; it starts';
 }
 
 function renameOf({to, obstacles, warnings}: Rename, node: string | undefined): Effect {
@@ -80,7 +81,7 @@ function renameOf({to, obstacles, warnings}: Rename, node: string | undefined): 
   if (obstacles.length > 0) {
     return [
       'renamed',
-      `${renamed}, but its next start may miss its data: ${obstacles.join('; ')}`,
+      `${renamed}, but its next start may not find its data: ${obstacles.join('; ')}`,
       true,
     ];
   }
@@ -92,16 +93,18 @@ function removalOf(
   node: string | undefined,
   {losesScripts, successors}: {readonly losesScripts: boolean; readonly successors: string},
 ): Effect {
-  if (node === undefined) return ['removed', 'removed; it does not run'];
+  if (node === undefined) return ['removed', 'removed; it is not running'];
   const text =
-    `removed while it runs on ${node}. It keeps running, but is never repaired or taken over. ` +
+    `removed while it is running on ${node}. It keeps running, but will no longer be ` +
+    'restarted or failed over. ' +
     (successors === ''
       ? ''
-      : `What ${successors} can not adopt there, it can not start meanwhile. `) +
+      : `Until it is stopped, ${successors} cannot start any of its resources that it is ` +
+        'unable to adopt there. ') +
     (losesScripts
-      ? `Without its scripts it can not be stopped, so first type: ha stop ${name}. ` +
-        'To get them back afterwards: ha config rollback'
-      : `To stop it, type on ${node}: ha stop ${name}`);
+      ? `It cannot be stopped without its scripts, so first run: ha stop ${name}. To restore ` +
+        'the scripts afterwards, run: ha config rollback'
+      : `To stop it, run on ${node}: ha stop ${name}`);
   return ['removed', text, true];
 }
 
@@ -129,18 +132,22 @@ function changeOf(
   if (node !== undefined && !now.nodes.includes(node)) {
     return [
       'leaves-node',
-      `keeps running on ${node}, which it may no longer use. To move it: ha switch ${name}`,
+      `keeps running on ${node}, although that is no longer one of its nodes. To move it, ` +
+        `run: ha switch ${name}`,
     ];
   }
   const fates = [...(node === undefined ? [] : fatesOf(edit, node)), ...restartsOf(edit, node)];
-  if (node === undefined) return ['changed', ['changed; it does not run', ...fates].join('. ')];
+  if (node === undefined) return ['changed', ['changed; it is not running', ...fates].join('. ')];
   if (fates.length > 0) return ['needs-restart', fates.join('. ')];
   const scripts = hasScripts ? ', and its next action uses the new scripts' : '';
   // What was changed may only have failed to start.
   const isIdle = olderOn({...edit, isUp: () => true}, node, true).length > 0;
   if (rids.length === 0 || isIdle) return ['changed', `keeps running on ${node}${scripts}`];
   const text = `${rids.join(', ')} changed; it keeps running on ${node}${scripts}`;
-  return ['needs-restart', `${text}. What only a start sets needs: ha restart ${name}`];
+  return [
+    'needs-restart',
+    `${text}. Settings that are only read at start take effect after: ha restart ${name}`,
+  ];
 }
 
 const resourcesOn = (service: ServiceConfig, node: NodeName): readonly ResourceConfig[] =>
@@ -187,7 +194,7 @@ function restartsOf(edit: Edit, owner: NodeName | undefined): readonly string[] 
   const own = owner === undefined ? [] : on(owner);
   const others = was.nodes.filter((node) => node !== owner && now.nodes.includes(node)).flatMap(on);
   const commands = hasRoles(now) && own[0] === `ha restart ${now.name}` ? own : [...others, ...own];
-  return commands.length === 0 ? [] : [`To use the change: ${commands.join(', then ')}`];
+  return commands.length === 0 ? [] : [`To activate the change, run: ${commands.join(', then ')}`];
 }
 
 /** Returns the running services that both take a resource from this one and give one to it. */
@@ -223,8 +230,8 @@ function fatesOf(edit: Edit, node: NodeName): readonly string[] {
   const when = now.monitorMs === 0 ? `ha restart ${now.name}` : 'its next check';
   const started = added.map(({rid, optional}) =>
     optional
-      ? `${rid}: new and optional. To start it: ha start ${now.name} --rid ${rid}`
-      : `${rid}: new, and is started on ${node} by ${when}`,
+      ? `${rid} is new and optional. To start it, run: ha start ${now.name} --rid ${rid}`
+      : `${rid} is new, and will be started on ${node} by ${when}`,
   );
   const successors = successorsAfter(was, now, edit);
   const fates = Map.groupBy(older, ({resource}) =>
@@ -248,9 +255,12 @@ function olderFate(
   {node, successors}: Readonly<Record<'node' | 'successors', string>>,
 ): string {
   if (successors !== '' && isRetired(resource) && stopsAlone(resource)) {
-    return `goes to ${successors}, and is stopped on ${node}, unless ${successors} adopts it there`;
+    return (
+      `is transferred to ${successors}, and is stopped on ${node}, unless ${successors} ` +
+      'adopts it there'
+    );
   }
-  const waits = successors === '' ? '' : `, and ${successors} can not start meanwhile`;
+  const waits = successors === '' ? '' : `, and ${successors} cannot start until then`;
   return isRetired(resource)
     ? `${resource.older}, but keeps running on ${node}${waits}`
     : `keeps running as it was started on ${node}${waits}`;

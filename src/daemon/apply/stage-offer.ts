@@ -140,13 +140,14 @@ function changedHere(conflicts: readonly Change[]): Refusal {
     'HA_APPLY_CHANGED',
     ...lines(
       false,
-      'changed on this node, and the change would be lost',
-      'To see it, type: ha config diff. To overwrite it, add --force',
+      'edited on this node, and that edit would be lost',
+      'To see the edit, run: ha config diff. To overwrite it, add --force',
     ),
     ...lines(
       true,
       'a symbolic link on this node, which would be replaced by a file',
-      'Change its target yourself, or put a copy in its place, as "ha apply --force" does',
+      "Edit the link's target yourself, or replace the link with a copy, as " +
+        '"ha apply --force" does',
     ),
   );
 }

@@ -132,14 +132,15 @@ export function silentNode(node: string, why: string): Refusal {
   return refusal(
     'HA_APPLY_SILENT',
     why,
-    `Repair the connection. If ${node} is off, type: ha confirm-dead ${node} --i-have-checked`,
+    `Repair the connection. If ${node} is powered off, run: ` +
+      `ha confirm-dead ${node} --i-have-checked`,
   );
 }
 
 function oldNode(node: string): Refusal {
   return refusal(
     'HA_APPLY_OLD_NODE',
-    'it runs a release of ha that can not receive the files',
+    'it runs a release of ha that cannot receive the files',
     `Upgrade ${node} to 0.4 first`,
   );
 }

@@ -25,7 +25,7 @@ export async function tryDatabases(
       if (restart === null) return [];
       const reloads = {service, text: 'PostgreSQL reloads its files', isDangerous: false};
       if (restart.length === 0) return [{...reloads, change: 'changed'}];
-      const text = `${reloads.text}. To use ${restart.join(', ')}: ha restart ${service}`;
+      const text = `${reloads.text}. To activate ${restart.join(', ')}, run: ha restart ${service}`;
       return [{...reloads, change: 'needs-restart', text}];
     }),
   );

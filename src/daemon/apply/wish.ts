@@ -65,7 +65,7 @@ export function formerFiles({generations, contents}: History, old: Generation): 
   const marks = filesOf(generations, old.id);
   // What belongs to a single node now must survive the way back.
   const own = [...old.spared, ...generations.at(-1)!.spared].filter((path) => !marks.has(path));
-  const spared = new Map(own.map((path) => [path, 'it belongs to one node']));
+  const spared = new Map(own.map((path) => [path, 'it is specific to one node']));
   const files = {marks, digest: digestOf(marks), contents, spared, unnamed: []};
   const upTo = generations.slice(0, generations.indexOf(old) + 1);
   const owners = new Map(upTo.findLast((one) => one.owners)?.owners);

@@ -90,7 +90,8 @@ export class ServingWriter {
       await writeServing(run, bootId, {services, closeMs}, this.#isTmpfs);
       this.#hasFailed = false;
     } catch (error) {
-      if (!this.#hasFailed) warn(`the HTTP port will not outlive this daemon: ${String(error)}`);
+      if (!this.#hasFailed)
+        warn(`the HTTP port will stop when this daemon stops: ${String(error)}`);
       this.#hasFailed = true;
     }
   }

@@ -120,7 +120,7 @@ export class WebProcess {
     this.#isOpen = why === null;
     this.#fault = why === null ? null : {why, sinceMs: this.#fault?.sinceMs ?? performance.now()};
     const former = this.#former;
-    apart('ending the previous port', async () => {
+    apart('stopping the previous HTTP server', async () => {
       await retireOthers(this.#ports.options.run, () => this.#gate?.pid ?? null);
       former?.close();
     });

@@ -139,7 +139,7 @@ function mentionsOf(file: string, text: string, directory: string): readonly Men
       const isScoped = scope !== null && !groups.includes(scope);
       const isCertificate = certificates.test(`${name} ${key}`);
       const plain = isCertificate ? 'each node has its own certificate' : null;
-      const own = isScoped ? `${key}@${scope} names it for one node` : plain;
+      const own = isScoped ? `${key}@${scope} refers to it for one node only` : plain;
       // A command without a folder is looked up in NAME.d.
       const [program = ''] = raw.split(/\s/, 1);
       const isLocal = service !== '' && commandKeys.includes(key) && /^\w/.test(program);

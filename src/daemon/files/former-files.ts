@@ -116,12 +116,12 @@ export function formerLines({acceptedAt, refused}: Former): readonly string[] {
     'the configuration files on disk have errors, so the daemon started with the files accepted ' +
       `on ${dateOf(acceptedAt)}`,
     ...(errors.length === 0 ? refused.lines : errors.map(findingLine)),
-    'Correct the errors that "ha check" lists, then type: ha daemon reload',
+    'Fix the errors that "ha check" lists, then run: ha daemon reload',
   ];
 }
 
 function withLine(refused: RefusedConf, why: string): StartFailure {
-  const line = `the last accepted configuration files can not be used: ${why}`;
+  const line = `the last accepted configuration files cannot be used: ${why}`;
   return {...refused, lines: [...refused.lines, line]};
 }
 
@@ -147,7 +147,7 @@ function whyNot(
   if (unusedMs <= unusedMsMax) return null;
   const path = `${state}/accepted-files.json`;
   const text = `they were last used ${formatDuration(unusedMs)} ago and might be outdated`;
-  return `${text}. If they are still correct, type "touch ${path}" and start the daemon again`;
+  return `${text}. If they are still correct, run "touch ${path}" and start the daemon again`;
 }
 
 /** False if other users can change the file, so that its content can not be trusted. */

@@ -94,7 +94,7 @@ export function findingsOf(known: Known): readonly Finding[] {
     const names = someOf(paths.map(([path]) => path).sort());
     return paths.length === 0 ? [] : [`between ${known.ports.node} and ${node}: ${names}`];
   });
-  const text = `scripts that ha apply does not carry differ ${scripts.join('; ')}`;
+  const text = `scripts that ha apply does not copy differ ${scripts.join('; ')}`;
   return [
     ...(differing === null ? [] : [filesAlarm(differing, known, answers)]),
     ...(scripts.length === 0 ? [] : [alarmOf('SCRIPTS_DIFFER', text, [])]),
@@ -135,18 +135,18 @@ export function whoseFiles(all: readonly Answer[]): {why: string; command: reado
     return {why: `; those on ${source.node} are the new ones`, command: [apply(source)]};
   if (edited.length === 0) return {why: '', command: []};
   if (edited.some((one) => latest.includes(one))) {
-    const merge = 'merge them on one node, and type "ha apply --force" there';
+    const merge = 'merge them on one node, and run "ha apply --force" there';
     const why = `; ${names(edited)} each have their own edits: ${merge}`;
     return {why, command: []};
   }
-  const why = `; ${names(edited)} has missed a change, which ${latest[0]!.node} has`;
+  const why = `; ${names(edited)} has missed a change that ${latest[0]!.node} has applied`;
   return {why, command: latest[0]!.hasError ? [] : [`${apply(latest[0]!)} --force`]};
 }
 
 function filesFinding({ports, files, heard}: Known, answers: readonly Answer[]): string | null {
   const {disk, history, loaded} = files;
   if (disk === null)
-    return `the configuration files on ${ports.node} can not be compared: ${files.fault}`;
+    return `the configuration files on ${ports.node} cannot be compared: ${files.fault}`;
   const head = headOf(history);
   const isLoaded = loaded?.files.digest === disk.digest;
   const states = ports.peers();

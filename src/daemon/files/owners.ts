@@ -107,8 +107,8 @@ async function openFolderFault(
       if (!isOpen || !((await isGiven(above)) || (await isGiven(path)))) continue;
       const folder = shellWord(`${conf}/${above}`);
       return (
-        `${above} has folders in it, so only root may write to it. ` +
-        `Where the files come from, type: chown root ${folder} && chmod g-w ${folder}`
+        `${above} has subdirectories, so only root may write to it. On the node that the ` +
+        `files come from, run: chown root ${folder} && chmod g-w ${folder}`
       );
     }
   }

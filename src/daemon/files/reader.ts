@@ -74,7 +74,7 @@ export async function readInChild(
 ): Promise<Result<Reading, StartFailure>> {
   const child = options.started ?? startReader(options);
   child.tell(`${serialize(source).toString('base64')}\n`);
-  const late = `no answer within ${answerMsMax} ms`;
+  const late = `no response within ${answerMsMax} ms`;
   const end = await Deadline.in(answerMsMax).race(child.answer, late, options.signal);
   child.kill();
   if (typeof end !== 'string') return ok(end);
@@ -109,7 +109,7 @@ function collector(
     try {
       for (const line of lines) take(deserialize(Buffer.from(line, 'base64')) as Piece);
     } catch (error) {
-      done(`its answer is not understood: ${String(error)}`);
+      done(`its response cannot be parsed: ${String(error)}`);
     }
   };
 }

@@ -121,7 +121,7 @@ export async function listTree(directory: string, before: Tree): Promise<Tree> {
     const lists = await mapBounded(folders, parallelMax, (one) => pathsIn(directory, one));
     const paths = lists.flat();
     if (tree.size + paths.length > most) {
-      throw new Error(`${directory} has more than ${most} files and folders`);
+      throw new Error(`${directory} has more than ${most} files and directories`);
     }
     await mapBounded(paths, parallelMax, async (path) => {
       const item = await itemAt(`${directory}/${path}`, isConfigFile(path), before.get(path));
@@ -143,7 +143,7 @@ async function pathsIn(directory: string, folder: string): Promise<readonly stri
   });
   const paths = names.filter((name) => !isBackup(name)).map((name) => `${folder}${name}`);
   if (!paths.every((path): boolean => isPlainPath(path)))
-    throw new Error(`${directory}/${folder}: the folders are nested too deep`);
+    throw new Error(`${directory}/${folder}: the directories are nested too deeply`);
   return paths;
 }
 
@@ -179,7 +179,7 @@ export async function contentOf(item: Item): Promise<Content> {
     item.kind === 'link'
       ? {bytes: Buffer.from(await readlink(item.source))}
       : await readBounded(item.source, fileBytesMax);
-  if ('failure' in read) throw new Error(`can not read ${item.source} (${read.failure})`);
+  if ('failure' in read) throw new Error(`cannot read ${item.source} (${read.failure})`);
   item.content = {bytes: read.bytes, sum: sumOf(read.bytes)};
   return item.content;
 }
@@ -217,7 +217,7 @@ function makeRoom(tree: Map<string, Item>, path: string): void {
   if (!isPlainPath(path)) throw new Error('a path is outside of the configuration directory');
   for (const folder of foldersAbove(path)) {
     const {kind} = tree.get(folder) ?? {};
-    if (kind !== undefined && kind !== 'folder') throw new Error(`${folder} is not a folder`);
+    if (kind !== undefined && kind !== 'folder') throw new Error(`${folder} is not a directory`);
     const mode = folder.split('/')[0] === 'secrets' ? 0o700 : 0o755;
     if (kind === undefined)
       tree.set(folder, {kind: 'folder', mode, size: 0, source: '', stamp: ''});

@@ -76,16 +76,16 @@ export class GuardLine implements GuardConnection {
       isUrgent: true,
       argument: JSON.stringify(setup),
       onText: () => begun.resolve(null),
-      onEnd: (how) => begun.resolve(`the guard has ended at once (${how})`),
+      onEnd: (how) => begun.resolve(`the guard exited immediately (${how})`),
     });
-    const timer = setTimeout(() => begun.resolve('the guard has not begun in time'), startMsMax);
+    const timer = setTimeout(() => begun.resolve('the guard did not start in time'), startMsMax);
     const fault = await begun.promise;
     clearTimeout(timer);
     const line = fault === null ? new GuardLine(setup.run, helper.pid!, listener) : null;
     if (line !== null) await line.#greeting(startMsMax);
     if (line?.hello != null && line.isOpen) return ok(line);
     helper.kill();
-    return err(fault ?? `the guard does not answer on its socket in ${setup.run}`);
+    return err(fault ?? `the guard does not respond on its socket in ${setup.run}`);
   }
 
   get isOpen(): boolean {

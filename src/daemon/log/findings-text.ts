@@ -41,6 +41,6 @@ const warningsShown = 20;
 export function warningLines(findings: readonly Finding[]): readonly string[] {
   const warnings = findings.filter(({severity}) => severity === 'warning').map(findingLine);
   const more = warnings.length - warningsShown;
-  const rest = more > 0 ? [`and ${more} more warnings; to see them, type: ha check`] : [];
+  const rest = more > 0 ? [`and ${more} more warnings; to see them, run: ha check`] : [];
   return [...warnings.slice(0, warningsShown), ...rest];
 }

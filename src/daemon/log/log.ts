@@ -57,7 +57,11 @@ function masked(name: string, value: unknown): unknown {
 /** Stands for the lines that a stuck destination has lost. */
 export function droppedLine(droppedLines: number, form: LogForm): string {
   const head = {level: 'warn', time: new Date().toISOString(), node: form.node} as const;
-  const entry = {...head, droppedLines, msg: 'the log was not read, so lines were dropped'};
+  const entry = {
+    ...head,
+    droppedLines,
+    msg: 'log lines were dropped, because nothing read the log in time',
+  };
   return lineOf(entry, form);
 }
 

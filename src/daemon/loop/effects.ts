@@ -336,7 +336,7 @@ const unseen: ServiceProbe = {state: 'unknown', partial: false, verifiable: true
 function probe(effect: Effect & {readonly type: 'probe'}, ports: EffectPorts): void {
   const {service: name} = effect;
   const service = ports.service(name);
-  assert(service !== undefined, `can not probe ${name}: this service was never configured`);
+  assert(service !== undefined, `cannot probe ${name}: this service was never configured`);
   const looking = settled(
     `the check of ${name}`,
     () => ports.runner.probe(service, effect),
@@ -351,7 +351,7 @@ function checkReady(effect: Effect & {readonly type: 'check-ready'}, ports: Effe
   const service = ports.service(name);
   assert(
     service !== undefined,
-    `can not check whether ${name} can start: this service was never configured`,
+    `cannot check whether ${name} can start: this service was never configured`,
   );
   const checking = settled<readonly Check[]>(
     `checking whether ${name} can start`,
@@ -365,7 +365,7 @@ function runPlan(plan: ActionPlan, ports: EffectPorts): void {
   const service = ports.service(plan.service);
   assert(
     service !== undefined,
-    `can not start or stop ${plan.service}: this service was never configured`,
+    `cannot start or stop ${plan.service}: this service was never configured`,
   );
   ports.runner.run(plan, service);
 }

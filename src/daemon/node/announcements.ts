@@ -43,7 +43,7 @@ export class Announcements {
 
   /** Call this after each step of the engine. */
   follow(): void {
-    apart('following the other nodes for announcements', () => {
+    apart('tracking the other nodes for address announcements', () => {
       const engine = this.#engine();
       const concerns = engine && this.#changes.since(engine);
       if (concerns !== null) this.announcer.again(concerns);

@@ -89,7 +89,7 @@ export function beginDrill(
     'kill': 'the daemon is killed',
   }[fault];
   const text = fault === 'kill' ? what : `${what} for ${formatDuration(forMs)}`;
-  ports.note(`${text}, as a drill by ${actor}`);
+  ports.note(`${text}, as part of a drill started by ${actor}`);
   if (fault === 'kill') setTimeout(() => process.kill(process.pid, 'SIGKILL'), answerMs);
   else if (fault === 'pause') pause(forMs);
   else for (const id of media) ports.outages.begin(id, {forMs, isMute: fault !== 'deafen'});

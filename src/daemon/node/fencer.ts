@@ -124,7 +124,7 @@ export class Fencer {
   async #look(node: NodeName, level: number, signal: AbortSignal): Promise<PowerReport> {
     const device = this.#deviceOf(node, level);
     if (device === undefined || isBlind(device))
-      return {state: 'unknown', detail: 'it has no status'};
+      return {state: 'unknown', detail: 'it cannot report the power status'};
     return fenceCode.get().powerOf(device, this.#portsUntil(signal));
   }
 

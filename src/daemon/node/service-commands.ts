@@ -29,7 +29,7 @@ export function serviceCommands({host, known, news, give}: Ports): ServiceComman
     const {service: name, id, epoch, timeoutMs: deadlineMs} = effect;
     const work = (): Promise<string | null> => {
       const service = known.get(name);
-      assert(service !== undefined, `can not run ${effect.name}: ${name} was never configured`);
+      assert(service !== undefined, `cannot run ${effect.name}: ${name} was never configured`);
       const log = (line: string): void =>
         news.line({service: name, rid: null, level: 'info', line});
       return runServiceCommand(host, effect, {service, epoch, deadlineMs, signal, log});

@@ -98,13 +98,14 @@ export class Patcher {
     if (request.action === 'show') return this.#report();
     const isForwarded = request.action === 'continue' || request.action === 'skip';
     if (!this.#ports.isRoot || (peer !== null && !isForwarded)) {
-      const text = 'only root can order a patch, from a daemon that runs as root on the same node';
+      const text = 'only root can start a patch, and only through a local daemon that runs as root';
       return refusal(exitCodes.notPermitted, text);
     }
     const discord = await this.#exchange({all: true});
     if ('order' in request) return this.#alone(() => this.#start(request, actor, discord));
     const patch = this.#patch;
-    if (patch === null || !isOpen(patch)) return refusal(exitCodes.failed, 'no patch is under way');
+    if (patch === null || !isOpen(patch))
+      return refusal(exitCodes.failed, 'no patch is in progress');
     const {action} = request;
     if (action === 'abort') return this.#abort(patch, actor);
     if (holderOf(patch) === this.#ports.node || peer !== null) {
@@ -127,13 +128,13 @@ export class Patcher {
     const patch = this.#patch;
     const stamp = stampOf(patch);
     const asked = this.#ports.peers().map(async ({name, life}) => {
-      if (life === null) return `${name} can not be asked`;
+      if (life === null) return `${name} cannot be reached`;
       if (!all && this.#known.get(name) === `${life} ${stamp}`) return null;
       const echo = await this.#ports.offer(name, patch, this.#waiting);
       if (typeof echo === 'string') return `${name} does not answer: ${echo}`;
       await this.#alone(() => this.#adopt(echo.patch));
       this.#known.set(name, `${life} ${stampOf(echo.patch)}`);
-      if (echo.isBusy) return `a command still runs on ${name}`;
+      if (echo.isBusy) return `a command is still running on ${name}`;
       const isSame = stampOf(echo.patch) === stampOf(this.#patch);
       return isSame ? null : `${name} has another record`;
     });
@@ -181,7 +182,7 @@ export class Patcher {
       life,
       bootId,
       ageMs: this.#ports.clocks().nowMs - this.#sinceMs,
-      whyNotAgreed: isBusy ? `a command still runs on ${node}` : discord,
+      whyNotAgreed: isBusy ? `a command is still running on ${node}` : discord,
       job,
       isChecked: (service) => this.#ports.checkedMs(service) >= this.#workedMs,
     });
@@ -204,7 +205,7 @@ export class Patcher {
       if (!this.#ports.isRoot) throw new Error('the daemon does not run as root');
       // This process never starts it again, even if its files vanish.
       if (this.#begun === runKey(patch))
-        throw new Error('it was started before, and left no trace');
+        throw new Error('it was started earlier, but its result was not recorded');
       this.#begun = runKey(patch);
       await this.#ports.command.begin(runKey(patch), patch.order);
     } catch (error) {
@@ -220,7 +221,9 @@ export class Patcher {
   ): Promise<PatchEnd> {
     const before = this.#patch;
     if (before !== null && isOpen(before)) {
-      const text = `another patch is not over. To see it: ha patch. To end it: ha patch abort`;
+      const text =
+        'another patch is still in progress. To see it, run: ha patch. To cancel it, run: ' +
+        'ha patch abort';
       return refusal(exitCodes.busy, text);
     }
     const scene = this.#ports.scene();
@@ -253,7 +256,8 @@ export class Patcher {
       .peers()
       .filter(({name, life}) => this.#known.get(name) !== `${life} ${stamp}`)
       .map(
-        ({name}) => `${name} does not know of the abort yet, but can not go on without this node`,
+        ({name}) =>
+          `${name} has not learned of the abort yet, but cannot continue without this node`,
       );
     return {...this.#report(), text: unaware.join('\n')};
   }
@@ -261,7 +265,8 @@ export class Patcher {
   async #resume(action: 'continue' | 'skip', actor: string): Promise<PatchEnd> {
     const patch = this.#patch!;
     const {node, life, bootId} = this.#ports;
-    if (holderOf(patch) !== node) return refusal(exitCodes.busy, 'the patch has moved on');
+    if (holderOf(patch) !== node)
+      return refusal(exitCodes.busy, 'the patch has advanced to another step');
     const next = resume(patch, action, {life, bootId, ...(await this.#jobOf(patch))});
     if (typeof next === 'string') return refusal(exitCodes.failed, next);
     await this.#adopt(next, `${action} by ${actor}: `);

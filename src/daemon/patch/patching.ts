@@ -75,7 +75,7 @@ export class Patching {
       offer: async (to, patch, waiting) => {
         const end = await this.#ask(to, {op: 'patch-record', patch, waiting}, actor);
         if (end.exit !== exitCodes.done) return end.text;
-        return parseEcho(end.data) ?? 'its answer is not understood';
+        return parseEcho(end.data) ?? 'its response cannot be parsed';
       },
       forward: (to, action, by) => this.#ask(to, {op: 'patch', action}, by),
       work: (patch) => settled('a step of the patch', () => this.#work(patch), failed),
@@ -87,7 +87,8 @@ export class Patching {
       },
     };
     const saved = readSaved(path);
-    if (saved === 'damaged') log.warn(`${path} is not readable: the other nodes are asked for it`);
+    if (saved === 'damaged')
+      log.warn(`${path} cannot be read, so it is requested from the other nodes`);
     this.#patcher = new Patcher(own, saved === 'damaged' ? null : saved);
   }
 
@@ -129,7 +130,7 @@ export class Patching {
       if (this.#mayHaveOutput) return pausesMs.idle;
       return Math.min(pausesMs.most, Math.max(pausesMs.idle, 2 * restedMs));
     } catch (error) {
-      const fault = `ha patch can not go on: ${String(error)}`;
+      const fault = `ha patch cannot continue: ${String(error)}`;
       if (fault !== this.#lastFault) this.#ports.log.warn(fault);
       this.#lastFault = fault;
       return pausesMs.idle;
@@ -170,7 +171,7 @@ export class Patching {
     const commands = new CommandRequests(this.#ports, new OtherNodes(this.#ports));
     const {exit, text} = await commands.order({command, wait: true}, nobody, actor);
     if (exit === exitCodes.done) return {state: 'done'};
-    return failed(`ha ${command.verb} has ended with exit code ${exit}`, text.split('\n'));
+    return failed(`ha ${command.verb} exited with code ${exit}`, text.split('\n'));
   }
 
   async #ask(node: NodeName, request: PatchRequest, by: string): Promise<PatchEnd> {

@@ -37,7 +37,7 @@ export function hostIdAlarms(
   const [first] = faults;
   if (first === undefined) return [];
   const pools = [...new Set(faults.map(({name}) => name))].join(', ');
-  const harm = `ZFS can not detect whether another host is using ${pools}`;
+  const harm = `ZFS cannot detect whether another host is using ${pools}`;
   const remedy = system.zfs.newHostId;
   const text =
     `${first.fault}, so ${harm}. Until that is corrected, a takeover would fail: ` +

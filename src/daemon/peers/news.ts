@@ -112,7 +112,7 @@ const news = object({
 
 export class PeerNews {
   readonly #ports: NewsPorts;
-  readonly #poller = new Poller('asking the other nodes for news', () => this.#askAll());
+  readonly #poller = new Poller('polling the other nodes for changes', () => this.#askAll());
   /**
    * The last answer of each node, also of a silent one. `aheadMs` is how far that node's wall clock
    * was ahead of this daemon's monotonic clock.
@@ -166,7 +166,7 @@ export class PeerNews {
       this.#isComparing = false;
       if (printOf(this.#own!) !== printOf(this.#now())) this.poll();
     };
-    queueMicrotask(() => apart('comparing the news of this node', compare));
+    queueMicrotask(() => apart('checking this node for changes', compare));
   }
 
   /** Call this when another node can be reached again. */

@@ -37,5 +37,7 @@ export async function lossesOf(
 ): Promise<readonly string[]> {
   const unloaded = await loadForCommand(lossCode);
   if (unloaded === null) return lossCode.get().lostProtection(before, after, nextTurn);
-  return [`it is not known whether this costs protection: ${unloaded.replaceAll('\n', ' ')}`];
+  return [
+    `ha cannot tell whether this change reduces protection: ${unloaded.replaceAll('\n', ' ')}`,
+  ];
 }

@@ -10,9 +10,9 @@ export interface StartFailure {
 
 /** What to do if a file of this daemon's code is missing. */
 export const upgradeRemedy = [
-  'If understudy was upgraded while this daemon ran, type "ha daemon stop --keep" and start it ' +
-    'again. The services keep running.',
-  'Otherwise install understudy again.',
+  'If understudy was upgraded while this daemon ran, run "ha daemon stop --keep" and start ' +
+    'it again. The services keep running.',
+  'Otherwise, reinstall understudy.',
 ];
 
 /** Builds the lines from the message, the code and the hint. */

@@ -115,7 +115,7 @@ export class Reload {
       if (failed !== null && failed.length > 0) this.#notePartial('the cluster', failed);
       return failed;
     };
-    this.#applied = settled('putting the configuration in force', apply, (why) => [why]);
+    this.#applied = settled('activating the configuration', apply, (why) => [why]);
   }
 
   #propose(conf: Conf): boolean {
@@ -203,7 +203,7 @@ export class Reload {
     if (failed.length === 0) return {exit: exitCodes.done, text: text.join('\n')};
     if (!isChange) this.#notePartial(actor, failed);
     const left = 'a part of this daemon could not apply the new configuration';
-    const partial = [`${left}; to try again: ha daemon reload`, ...failed, ...text];
+    const partial = [`${left}. To try again, run: ha daemon reload`, ...failed, ...text];
     return {exit: exitCodes.failed, text: partial.join('\n')};
   }
 
@@ -233,9 +233,9 @@ function pending(what: string, awaited: readonly Awaited[], warnings: readonly s
   const lines = [
     `configuration reloaded: ${what}`,
     awaited.length === 0
-      ? 'it is not in force yet; to see when it is: ha status'
+      ? 'it is not active yet. To see when it is, run: ha status'
       : waitText(awaited),
-    ...(lacksFiles ? ['To bring the files to every node, type: ha apply'] : []),
+    ...(lacksFiles ? ['To apply the files on every node, run: ha apply'] : []),
     ...warnings,
   ];
   return {exit: exitCodes.done, text: lines.join('\n')};

@@ -219,7 +219,7 @@ export class CommandRequests {
 function acceptedText(command: Command): string {
   const subject = 'service' in command ? command.service : 'node' in command ? command.node : null;
   const name = subject === null ? '' : ` ${subject}`;
-  return `${command.verb}${name} was accepted and is in progress; to follow it, type: ha events -f`;
+  return `${command.verb}${name} was accepted and is in progress. To follow it, run: ha events -f`;
 }
 
 interface PeerLogs {

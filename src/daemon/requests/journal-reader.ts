@@ -95,7 +95,10 @@ export class JournalReader {
   #ask(life: Life, order: ReaderOrder): Promise<string> {
     if (life.last !== null) return Promise.resolve(life.last);
     return new Promise((resolve) => {
-      const late = setTimeout(() => this.#end(life, `no answer in ${pieceMsMax} ms`), pieceMsMax);
+      const late = setTimeout(
+        () => this.#end(life, `no response within ${pieceMsMax} ms`),
+        pieceMsMax,
+      );
       life.awaited.set(order.id, (text) => {
         clearTimeout(late);
         life.awaited.delete(order.id);
@@ -125,7 +128,7 @@ export class JournalReader {
   }
 
   #end(life: Life, how: string): void {
-    const piece: ReaderPiece = {error: `the process that reads the journal has ended: ${how}`};
+    const piece: ReaderPiece = {error: `the process that reads the journal has exited: ${how}`};
     life.last = JSON.stringify(piece);
     life.helper.kill();
     if (this.#life === life) this.#life = null;

@@ -187,7 +187,9 @@ function wordsFor(command: Command, {plans, keepRisk}: Rehearsal): readonly stri
   switch (command.verb) {
     case 'confirm-dead': {
       const what = count === 0 ? '; no service would start here' : '. Then:';
-      return [`${command.node} would count as dead until it is heard again${what}`];
+      return [
+        `${command.node} would be treated as powered off until it sends a heartbeat again${what}`,
+      ];
     }
     case 'drain':
       return [`this node would not accept any services${gives}${colon}`];
@@ -219,7 +221,7 @@ function fenceWords(node: NodeName, fences: readonly FenceConfig[]): string {
       );
     });
   if (lines.length === 0) return `cluster.conf has no section [fence#${node}]`;
-  return [`${node} would be switched off, with everything that runs there`, ...lines].join('\n');
+  return [`${node} would be powered off, with everything that runs there`, ...lines].join('\n');
 }
 
 function plain(exit: number, text: string): PlanAnswer {

@@ -46,14 +46,17 @@ export function roundRefusal(command: Command, {engine, service}: Round): Outcom
     const state = instanceOn(engine, service, node);
     const text = `${name} is ${state} on ${node}`;
     if (state === 'STARTING' || state === 'STOPPING') {
-      return {exit: exitCodes.busy, text: `${text}: try again when that has ended`};
+      return {exit: exitCodes.busy, text: `${text}. Try again when that has finished`};
     }
     if (state === 'FROZEN_START' && !('select' in command)) {
-      return {exit: exitCodes.frozen, text: `${text}. To end the freeze: ha unfreeze ${name}`};
+      return {exit: exitCodes.frozen, text: `${text}. To end the freeze, run: ha unfreeze ${name}`};
     }
   }
   if (countInstances(engine, service).up.length > 0) return null;
-  return {exit: exitCodes.failed, text: `no instance of ${name} runs. Type: ha start ${name}`};
+  return {
+    exit: exitCodes.failed,
+    text: `no instance of ${name} is running. To start one, run: ha start ${name}`,
+  };
 }
 
 export function leadRound(command: Command, round: Round): Promise<Outcome> {
@@ -71,7 +74,7 @@ async function inTurn(round: Round): Promise<Outcome> {
   while (left.length > 0 && answers.every(isDone)) {
     answers.push(await ask(left.shift()!));
     for (const node of await notSeenUp(round, answers)) {
-      answers.push({node, exit: exitCodes.failed, text: 'the instance has not stayed up'});
+      answers.push({node, exit: exitCodes.failed, text: 'the instance did not stay up'});
     }
   }
   const {exit, text} = mergeAnswers(answers, []);

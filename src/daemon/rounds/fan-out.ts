@@ -99,6 +99,7 @@ export function mergeAnswers(
   const lines = answers.map((one) =>
     one.text.includes(one.node) ? one.text : `${one.node}: ${one.text}`,
   );
-  for (const {node, state} of missed) lines.push(`${node} is ${state} and did not get the command`);
+  for (const {node, state} of missed)
+    lines.push(`${node} is ${state} and did not receive the command`);
   return {exit: (failed ?? running)?.exit ?? exitCodes.done, text: lines.join('\n')};
 }

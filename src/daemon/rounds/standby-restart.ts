@@ -41,7 +41,7 @@ export function standbysRefusal({engine, service}: Round): Outcome | null {
   const {name} = service.config;
   return {
     exit: exitCodes.frozen,
-    text: `${name} is frozen on ${frozen}. To see why: ha explain ${name}`,
+    text: `${name} is frozen on ${frozen}. To see why, run: ha explain ${name}`,
   };
 }
 
@@ -103,6 +103,6 @@ async function restartStandby({engine, service, ask}: Round, node: NodeName): Pr
   if (!isUpset() && isReady())
     return {...answer, text: `the standby on ${node} was restarted, and is ready`};
   const what = isUpset() ? 'it is gone, or the primary has changed' : 'it has not become ready';
-  const text = `${node} was restarted, but ${what}. To see why: ha status ${name}`;
+  const text = `${node} was restarted, but ${what}. To see why, run: ha status ${name}`;
   return {node, exit: exitCodes.failed, text};
 }

@@ -116,7 +116,7 @@ async function readWhole(path: string): Promise<Result<string, string> | null | 
 }
 
 /** The hint for the operator when the saved state is lost. */
-export const unfreezeHint = 'Check which services run on each node, then type: ha unfreeze SERVICE';
+export const unfreezeHint = 'Check which services run on each node, then run: ha unfreeze SERVICE';
 
 async function corrupt(
   paths: readonly string[],

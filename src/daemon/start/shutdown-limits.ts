@@ -31,7 +31,7 @@ export async function shutdownFault(
   if (short.length === 0) return null;
   const [given, wanted] = [least, needed].map((seconds) => formatDuration(seconds * 1_000));
   const fault =
-    `when the machine shuts down, the system waits only ${given} for the services to stop, but ` +
-    `they might need ${wanted}. To raise the limit, type`;
+    `when the machine shuts down, the system waits only ${given} for the services to stop, ` +
+    `but they might need ${wanted}. To raise the limit, run`;
   return `${fault}: ${short.join('; ')}`;
 }

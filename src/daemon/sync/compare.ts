@@ -264,7 +264,7 @@ export class Compare {
     if (lines.length > 0) return lines;
     return [
       `${name}: the files are the same on both nodes, but one of the daemons has not ` +
-        'reloaded them yet. On each node, type: ha daemon reload',
+        'reloaded them yet. On each node, run: ha daemon reload',
     ];
   }
 }

@@ -111,7 +111,7 @@ export class CopyFence {
       return end(
         exchange,
         null,
-        `can not identify the disconnected DRBD peer: DRBD reports ${said}, but the ` +
+        `cannot identify the disconnected DRBD peer: DRBD reports ${said}, but the ` +
           `nodes of ${name} are ${nodes.join(' ')}`,
       );
     }
@@ -184,21 +184,23 @@ export class CopyFence {
       const waitedMs = performance.now() - sinceMs;
       const isPromotion = promoting.includes(this.#ports.stateOf(service));
       if (isPromotion || isGone || waitedMs >= frozenMsMax) {
-        const resume = isPromotion ? '' : `. Once ${other} is off, type: drbdadm resume-io ${disk}`;
+        const resume = isPromotion
+          ? ''
+          : `. Once ${other} is powered off, run: drbdadm resume-io ${disk}`;
         const within = isPromotion ? '' : ` (this node waited ${formatDuration(waitedMs)})`;
         const text =
-          `writes to ${disk} are not allowed${within}. DRBD needs proof that ${other} is off ` +
-          `or that the replica on ${other} is marked as outdated. ` +
-          `There is no such proof: ${why}${resume}`;
+          `writes to ${disk} are not allowed${within}. DRBD needs confirmation that ` +
+          `${other} is powered off, or that the replica on ${other} is marked as outdated. ` +
+          `Neither is confirmed: ${why}${resume}`;
         log.error(where, text);
         return end(exchange, null, text);
       }
       if (!isTold) {
-        const way = `If ${other} is off, type: ha confirm-dead ${other} --i-have-checked`;
+        const way = `If ${other} is powered off, run: ha confirm-dead ${other} --i-have-checked`;
         log.warn(
           where,
-          `${disk}: writes are blocked until ${other} is off or the replica on ${other} is ` +
-            `marked as outdated. Neither is proven yet: ${why}. ${way}`,
+          `${disk}: writes are blocked until ${other} is powered off or the replica on ` +
+            `${other} is marked as outdated. Neither is confirmed yet: ${why}. ${way}`,
         );
         isTold = true;
       }

@@ -36,7 +36,7 @@ export function lagText(lag: CopyLag): string {
   const oldest = oldestOf(lag);
   const whose = oldest === null ? '' : ` (oldest: ${oldest})`;
   const age = `${ageMs === null ? 'never copied' : `last copied ${formatAge(ageMs)} ago`}${whose}`;
-  return fault === null ? age : `${age}; the last copy failed: ${fault}`;
+  return fault === null ? age : `${age}; the last transfer failed: ${fault}`;
 }
 
 function lateAlarm({service, rid}: CopyView, lag: CopyLag): AlarmView {

@@ -183,7 +183,7 @@ async function install(
   try {
     installed = await installBundle(ports.directory, bundle);
   } catch (error) {
-    return {exit: exitCodes.failed, text: `the new files can not be written: ${messageOf(error)}`};
+    return {exit: exitCodes.failed, text: `the new files cannot be written: ${messageOf(error)}`};
   }
   const reloaded = await ports.reload(`sync of ${from}`);
   if (reloaded.exit !== exitCodes.done) {
@@ -199,7 +199,10 @@ async function install(
   ports.log(name, filesRid, `installed the configuration files from ${from}: ${lines.join('; ')}`);
   const said = [`updated (${lines.length} changed)`, ...lines.map((line) => `  ${line}`)];
   if (ports.config().digest !== judged.config.digest) {
-    said.push('  not in force before every node has the same files. For that, type: ha apply');
+    said.push(
+      '  the files are not active until every node has the same ones. To apply them ' +
+        'everywhere, run: ha apply',
+    );
   }
   const postsync = await runPostsync(judged.service, ports);
   if (postsync !== null) said.push(`  ${postsync.text}`);

@@ -47,7 +47,7 @@ function noTargetText({service, verb}: FilesOrder, own: NodeName): string {
   if (others.length === 0) return `${name}: no other node to copy the files to`;
   const [key, order] = verb === 'nodes' ? ['drpnodes', 'drp'] : ['nodes', 'nodes'];
   const what = `nothing was copied: this command skips the nodes in "${key}"`;
-  return `${name}: ${what}. To copy to them, type: ha sync ${order} ${name}`;
+  return `${name}: ${what}. To copy to them, run: ha sync ${order} ${name}`;
 }
 
 /** Answers a node that asks for the files of a service. */
@@ -142,8 +142,8 @@ async function takeOver(
   if (loadedSum(service.name) === sum) return null;
   if (scheduled) {
     const text =
-      "nothing was sent, because the service's files have changed since the daemon read them. " +
-      'Type: ha daemon reload';
+      "nothing was sent, because the service's files have changed since the daemon read " +
+      'them. Run: ha daemon reload';
     return {exit: exitCodes.failed, text};
   }
   if (dryRun) return null;

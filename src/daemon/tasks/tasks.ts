@@ -149,7 +149,7 @@ export class Tasks {
       return {exit: exitCodes.done, text: `would run on ${this.#ports.node}: ${call}`};
     }
     const unmet = await this.#unmet(task);
-    if (unmet !== null) return {exit: exitCodes.failed, text: `${rid} can not run now: ${unmet}`};
+    if (unmet !== null) return {exit: exitCodes.failed, text: `${rid} cannot run now: ${unmet}`};
     // Check again after the probe. While it ran, the scheduler may have started the task, or the
     // service may have stopped.
     const late = this.#refusalOf(task);
@@ -207,7 +207,7 @@ export class Tasks {
     else if (this.#toldHeld.get(task.id) !== held) {
       this.#toldHeld.set(task.id, held);
       const where = {service: task.service.name, rid: task.resource.rid};
-      this.#ports.log(where, `the task is due, but can not run now: ${held}`);
+      this.#ports.log(where, `the task is due, but cannot run now: ${held}`);
     }
     return held;
   }

@@ -20,7 +20,7 @@ const without: Wake = {
   heed: nothing,
   reached: nothing,
   serve(_, exchange) {
-    const text = `ha can not list connections on ${system.title}`;
+    const text = `ha cannot list connections on ${system.title}`;
     exchange.reply({kind: 'end', exit: exitCodes.usage, text, data: null});
   },
   counts: () => ({}),

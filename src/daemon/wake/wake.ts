@@ -40,7 +40,7 @@ export interface Wake {
  */
 const pauseMs = {least: 1_000, most: 5_000, factor: 20};
 const closeMsMax = 250;
-const following = 'following the connections of the clients';
+const following = "tracking the clients' connections";
 
 export function createWake(ports: WakePorts): Wake {
   const lister = createLister(ports);

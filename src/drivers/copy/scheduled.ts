@@ -34,7 +34,8 @@ export function reportCopied(
 export function withoutSender({host, context}: Scheduled): Readiness {
   const writer = lastRunOf(host, context)?.node;
   if (writer === host.node) return copyReadiness({writer, isWhole: true, lacks: {}}, 'flowing');
-  const detail = writer === undefined ? 'it has not run yet' : `${writer} sends no copy here`;
+  const detail =
+    writer === undefined ? 'it has not run yet' : `${writer} does not replicate to this node`;
   return {word: 'n/a', detail};
 }
 
@@ -75,9 +76,10 @@ export function neverWholeText(
 ): string {
   const {name} = context.service;
   return (
-    `${what} on ${host.node} has never had a whole copy from ${from}. To keep all data, let ` +
-    `${name} run on ${from}, and type there: ha sync update ${name} --rid ${resource.rid}. To go ` +
-    `on without that data: ha start ${name} --node ${host.node} --force`
+    `${what} on ${host.node} has never received a complete copy from ${from}. To keep all ` +
+    `data, let ${name} run on ${from}, and run there: ` +
+    `ha sync update ${name} --rid ${resource.rid}. To continue without that data, run: ` +
+    `ha start ${name} --node ${host.node} --force`
   );
 }
 

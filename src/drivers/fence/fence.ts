@@ -124,7 +124,10 @@ async function tryOnce(fence: FenceConfig, ports: TryPorts, isJustOn: boolean): 
     if (early !== null) return early;
   }
   if (!(await isPermitted(fence, untilMs, ports))) {
-    return {off: false, detail: 'no off was sent, because the node was not found silent again'};
+    return {
+      off: false,
+      detail: 'the node was not powered off, because a second check did not find it unreachable',
+    };
   }
   ports.sent = fence;
   const needless = new AbortController();
@@ -218,7 +221,9 @@ async function lookFirst(fence: FenceConfig, device: Device, ports: TryPorts): P
   const doubt =
     `the fence device has never reported ${node} as on, ` +
     'so the device might control a different machine';
-  const way = `Make sure that ${node} is off, then type: ha confirm-dead ${node} --i-have-checked`;
+  const way =
+    `Make sure that ${node} is powered off, then run: ` +
+    `ha confirm-dead ${node} --i-have-checked`;
   return {off: false, detail: `${text}: off. But ${doubt}. ${way}`};
 }
 
@@ -240,7 +245,7 @@ async function isPermitted(
  * device is watched for the time of one try.
  */
 async function awaitStrayOff(fence: FenceConfig, ports: FencePorts): Promise<Try> {
-  if (!hasStatus(fence)) return {off: false, detail: 'it has no status'};
+  if (!hasStatus(fence)) return {off: false, detail: 'it cannot report the power status'};
   const untilMs = performance.now() + fence.timeoutMs;
   const device = await reach(fence, ports);
   if (typeof device === 'string') return {off: false, detail: device};

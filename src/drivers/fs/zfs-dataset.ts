@@ -61,13 +61,13 @@ export function judgeDataset(
   if (own !== mountPoint) {
     const command = commandLine(['zfs', 'set', `mountpoint=${mountPoint}`, device]);
     return (
-      `${device} has the mountpoint ${own}, but the service needs ${mountPoint}. ` +
-      `To change it, type: ${command}`
+      `${device} has the mountpoint ${own}, but the service needs ${mountPoint}. To change ` +
+      `it, run: ${command}`
     );
   }
   if (properties.get('canmount') === 'off') {
     const command = commandLine(['zfs', 'set', 'canmount=noauto', device]);
-    return `${device} has canmount=off, so it is never mounted. To change this, type: ${command}`;
+    return `${device} has canmount=off, so it is never mounted. To change this, run: ${command}`;
   }
   return {isLegacy: false};
 }

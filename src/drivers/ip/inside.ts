@@ -61,7 +61,7 @@ export async function hasAddress(pid: number, address: IpAddress): Promise<boole
       : localAddresses(text).has(address.text);
   } catch (error) {
     const why = (error as NodeJS.ErrnoException).code ?? String(error);
-    return `the addresses of the container can not be read: ${why}`;
+    return `the addresses of the container cannot be read: ${why}`;
   }
 }
 

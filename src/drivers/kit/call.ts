@@ -298,7 +298,7 @@ function pick<From extends object, Key extends keyof From>(
 }
 
 function unwritten(program: string, durationMs: number): RunResult {
-  const why = 'the action can not be recorded in the state directory';
+  const why = 'the action cannot be recorded in the state directory';
   const fault = `${quotedOutput(program, 1_000)}: not run, because ${why}`;
   return {
     kind: 'spawn-failed',

@@ -47,7 +47,7 @@ export async function endProcesses(ending: Ending): Promise<Untimed> {
     left = found.value;
     const {spentMs} = deadline;
     if (context.signal.aborted || (isKilled && deadline.isOver)) {
-      const detail = `${processesText(left)} did not end within ${formatDuration(spentMs)}`;
+      const detail = `${processesText(left)} did not exit within ${formatDuration(spentMs)}`;
       return failed(detail, 'timed-out');
     }
     isKilled = spentMs >= killMs;

@@ -50,10 +50,10 @@ export class Runs {
 
     if (ended === null || ended.lingering === true) {
       const detail =
-        'the running task or transfer can not be killed: ' +
+        'the running task or transfer cannot be killed: ' +
         (ended?.detail ?? 'it hangs in the kernel');
       return {...unsure(detail), lingering: true};
     }
-    return done(`the current run was ended: ${ended.detail}`, 'cancelled');
+    return done(`the current run was terminated: ${ended.detail}`, 'cancelled');
   }
 }

@@ -51,7 +51,7 @@ export async function storedVariables(
   return {
     environment: Object.fromEntries(variables),
     hidden,
-    fault: fault === null ? null : `an environment variable can not be read: ${fault}`,
+    fault: fault === null ? null : `an environment variable cannot be read: ${fault}`,
   };
 }
 

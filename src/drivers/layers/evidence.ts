@@ -28,7 +28,7 @@ interface Order {
 const wrapperEndMs = 5_000;
 
 const unproven = true;
-const putBack = 'Put the file back, or correct the section and type: ha apply';
+const putBack = 'Put the file back, or correct the section and run: ha apply';
 
 export class Evidence {
   readonly #host: DriverHost;

@@ -98,7 +98,7 @@ async function compareSoon(act: Act): Promise<Verdict> {
 async function compare(act: Act): Promise<Verdict> {
   const {host, resource, context} = act;
   const own = await readId(act);
-  if (typeof own === 'string') return {kind: 'unknown', why: `its UUID can not be read: ${own}`};
+  if (typeof own === 'string') return {kind: 'unknown', why: `its UUID cannot be read: ${own}`};
   const {name, nodes} = context.service;
   const state = host.environment?.['HA_STATE'];
   const path = state === undefined ? null : `${state}/own-storage/${name}.${resource.rid}`;
@@ -118,7 +118,7 @@ async function compare(act: Act): Promise<Verdict> {
   if (path !== null && text !== record) {
     await mkdir(dirname(path), {recursive: true, mode: 0o700})
       .then(() => replaceDurably(path, text))
-      .catch((error: unknown) => context.log(`${path} can not be written: ${String(error)}`));
+      .catch((error: unknown) => context.log(`${path} cannot be written: ${String(error)}`));
   }
   const first = (kind: Verdict['kind']): Verdict | undefined =>
     judged.find(({verdict}) => verdict.kind === kind)?.verdict;
@@ -142,7 +142,7 @@ function judgeNode(
   if (wasOwn || theirs === unused || theirs.startsWith(`${id.split(':')[0]}:`)) {
     return {kind: 'own'};
   }
-  const lack = ids === null ? 'does not answer' : `can not read the UUID of its ${rid}`;
+  const lack = ids === null ? 'does not answer' : `cannot read the UUID of its ${rid}`;
   const why =
     `${node} might have the same storage: it ${lack}. ` +
     'If you are sure that each node has its own, write tags = local';

@@ -37,7 +37,7 @@ export async function askUrl(
   const question = {...target.value, send, expect};
   const addresses = await addressesOf(question.host, deadline.atMost(deadline.leftMs / 2), signal);
   const late = `no answer within ${formatDuration(deadline.limitMs)}`;
-  let reply: Reply = {kind: 'unasked', detail: 'its name can not be resolved'};
+  let reply: Reply = {kind: 'unasked', detail: 'its name cannot be resolved'};
   for (const address of addresses) {
     const socket = connect({host: address, port: question.port});
     let isConnected = false;

@@ -24,7 +24,7 @@ export async function endRemains(remains: Remains, graceMs: number): Promise<str
   let wasEmpty = false;
   for (let look = 0; look < looksMax; look += 1) {
     const found = await find(remains);
-    if (found === null) return 'the process table can not be read';
+    if (found === null) return 'the process table cannot be read';
     // One look can miss a process that is being forked, or whose program is being loaded.
     if (found.length === 0 && wasEmpty) {
       for (const record of remains.records) record.ended();

@@ -53,7 +53,7 @@ export function inWorker<Own extends Job, Argument>(
     // A cancelled job starts no program, and says so in its own words.
     if (signal.aborted) return here(job, argument);
     if (fault !== null || side.worker === null) {
-      return refused(`${name} can not be started: ${fault ?? 'it has ended'}`, 'not-run');
+      return refused(`${name} cannot be started: ${fault ?? 'it has ended'}`, 'not-run');
     }
     const {end, remains} = await new WorkerRun(side.worker, job).carryOut(what);
     if (remains.marks.length > 0) side.left.set(remains, keyOf(job));

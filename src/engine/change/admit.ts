@@ -112,8 +112,8 @@ function unprovenNode(files: ClusterConfig, engine: Engine): readonly [string, s
     const line =
       `the new configuration removes ${name} (${state}) from the cluster, but ${name} may ` +
       'still run services';
-    const way = `If it is off, type: ha confirm-dead ${name} --i-have-checked`;
-    return [line, isAlive(peer) ? `First type on ${name}: ha daemon stop` : way];
+    const way = `If it is off, run: ha confirm-dead ${name} --i-have-checked`;
+    return [line, isAlive(peer) ? `First run on ${name}: ha daemon stop` : way];
   }
   return null;
 }

@@ -181,10 +181,7 @@ export function whyDependentNeedsInstance(
   for (const one of dependentsOn(engine, service, engine.node)) {
     const {state, config} = one;
     if (state === 'STOPPING' || isMoving(engine, one)) continue;
-    const mustStay = cause(
-      'node-drained',
-      `${config.name} needs it on this node, and can not move`,
-    );
+    const mustStay = cause('node-drained', `${config.name} needs it on this node, and cannot move`);
     if (state !== 'STARTED') return mustStay;
     // A dependent clone is no obstacle if there is a successor. Otherwise it has to leave first.
     if (config.flex !== undefined) {

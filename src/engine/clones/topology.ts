@@ -24,7 +24,7 @@ export function topologyBarrier(
     if (nodes.length < 2) continue;
     return [
       `${name} would become a failover service, but may still run on ${nodes.join(', ')}`,
-      `First set flex_min and flex_target to 1, or type: ha stop ${name}`,
+      `First set flex_min and flex_target to 1, or run: ha stop ${name}`,
     ];
   }
   return null;

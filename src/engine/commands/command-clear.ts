@@ -51,8 +51,8 @@ export function onClear(
     requestProbe(engine, service);
     const command = `ha clear ${name} --confirm-stopped`;
     const hint =
-      `${name} failed to stop on ${engine.node}, and might still run there. ` +
-      `If you have checked that it does not, type: ${command}`;
+      `${name} failed to stop on ${engine.node}, and might still run there. If you have ` +
+      `checked that it does not, run: ${command}`;
     reply(engine, asked.id, answer(exitCodes.unsafe, hint));
     return;
   }
@@ -125,7 +125,9 @@ export function handleDeclareIfSuspended(
   const {name} = service.config;
   const what = `${name} is suspended on ${engine.node}`;
   if (command.verb === 'declare' && command.running) {
-    const text = `${what}, and goes on by itself if no other node has run it: ha explain ${name}`;
+    const text =
+      `${what}. It resumes automatically if no other node has run it in the meantime. For ` +
+      `details, run: ha explain ${name}`;
     reply(engine, id, answer(exitCodes.unsafe, text));
     return true;
   }

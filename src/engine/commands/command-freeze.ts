@@ -113,7 +113,11 @@ function refusalOf(engine: Engine, command: Command): Answer | null {
   );
   if (outdatedPeer !== undefined) return answer(exitCodes.unsafe, tooOldText(outdatedPeer.name));
   if ('freeze' in command && !makeRoom(engine)) {
-    return answer(exitCodes.busy, `${standingOrdersMax} orders stand already: lift some first`);
+    return answer(
+      exitCodes.busy,
+      `${standingOrdersMax} stop, freeze or drain commands are already in effect, which is ` +
+        'the limit. Undo some of them first',
+    );
   }
   return command.verb === 'drain' ? drainRefusal(engine) : null;
 }
@@ -168,7 +172,10 @@ function onDrain(
 function replyForOtherNode({peers}: Engine, node: NodeName, text: string): Answer {
   const {state} = peers.get(node)!;
   if (state === 'left' || state === 'dead') return answer(exitCodes.done, text);
-  return answer(exitCodes.running, `${text}, but services may still run there. See: ha status`);
+  return answer(
+    exitCodes.running,
+    `${text}, but services may still run there. To check, run: ha status`,
+  );
 }
 
 /** Handles `ha freeze` and `ha unfreeze` for the cluster, a node or a service. */
@@ -250,7 +257,7 @@ function freezeStart(
   if (state !== 'STOPPED' && state !== 'START_READY' && state !== 'START_FAILED') {
     const {name} = service.config;
     const isFrozen = state === 'FROZEN_STOP';
-    const lift = isFrozen ? `; to end the freeze: ha unfreeze ${name}` : '';
+    const lift = isFrozen ? `. To end the freeze, run: ha unfreeze ${name}` : '';
     const exit = isFrozen ? exitCodes.frozen : exitCodes.failed;
     reply(engine, asked.id, answer(exit, `${name} is ${state} here${lift}`));
     return;

@@ -80,7 +80,7 @@ function startRefusal(engine: Engine, service: ServiceRuntime): Answer | null {
   if (refused === null) return null;
   const allowingCommand =
     refused.exit === exitCodes.frozen ? commandToAllowStart(engine, service) : null;
-  const hint = allowingCommand === null ? '' : `; to allow starts again: ${allowingCommand}`;
+  const hint = allowingCommand === null ? '' : `. To allow starts again, run: ${allowingCommand}`;
   return answer(refused.exit, `${service.config.name}: ${refused.cause.detail}${hint}`);
 }
 

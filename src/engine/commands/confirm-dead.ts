@@ -64,7 +64,8 @@ export function confirmDead(
     ? `. This node cannot record on the heartbeat disk or the witness that ${node}'s replica ` +
       `is falling behind, so boot ${node} only while this node is running`
     : '';
-  const text = `${node} counts as dead until it is heard again${caution}${bootOrder}`;
+  const text =
+    `${node} is treated as powered off until it sends a ` + `heartbeat again${caution}${bootOrder}`;
   // If the command has `on`, the reply waits until all reachable nodes have the order.
   if (on === undefined) reply(engine, asked.id, answer(exitCodes.done, text));
   else awaitNodes(engine, asked, answer(exitCodes.done, text), {dead: node});
@@ -156,11 +157,14 @@ export function onConfirmationLifted(engine: Engine, {id, node}: StandingOrder):
 function refusalOf(engine: Engine, peer: PeerRuntime, by: string): string | null {
   if (isAlive(peer)) {
     return (
-      `${peer.name} has sent a heartbeat recently. ` +
-      'If it is off, wait until ha status shows it as silent, then repeat this command'
+      `${peer.name} has sent a heartbeat recently. If it is powered off, wait until ha ` +
+      'status shows that its heartbeats have stopped, then repeat this command'
     );
   }
   const sign = signOfLife({...peerEvidence(engine, peer), confirmedDead: {by}});
   if (sign === null) return null;
-  return `${sign.detail}, so it may be alive. If it is off, wait a moment and repeat this command`;
+  return (
+    `${sign.detail}, so it may still be running. If it is powered off, wait a moment and ` +
+    'repeat this command'
+  );
 }

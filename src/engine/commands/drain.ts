@@ -77,7 +77,7 @@ export function drainServices(engine: Engine, asked: DrainRequest, {acceptsLoss}
     if (moving.includes(service)) continue;
     const mayRun = state === 'UNKNOWN' && ranHere(engine, service);
     if (['FROZEN_START', 'STARTING', 'STOP_FAILED'].includes(state) || mayRun) {
-      staying.push(`${config.name} stays: it is ${state} here`);
+      staying.push(`${config.name} was not moved, because it is ${state} on this node`);
     }
     if (state !== 'STARTED') continue;
     if (config.flex !== undefined) {
@@ -95,7 +95,7 @@ export function drainServices(engine: Engine, asked: DrainRequest, {acceptsLoss}
     const lost = needsConsent ? lossesOf(engine, service, config.nodes[target]!) : [];
     if (lost.length > 0) {
       losses.push(...lost);
-      const way = `To accept that: ha switch ${config.name} --yes`;
+      const way = `To accept that, run: ha switch ${config.name} --yes`;
       staying.push(`${config.name} stays: ${lost.join('; ')}. ${way}`);
     } else if (typeof target === 'number') {
       const along = moveAway(engine, service, {to: config.nodes[target]!, why, order: null});
@@ -103,7 +103,7 @@ export function drainServices(engine: Engine, asked: DrainRequest, {acceptsLoss}
     } else if (followsLeavingClone(engine, service)) moving.push(service);
     else {
       const stays = `${config.name} stays${parentWarning(service)}: ${target.text}`;
-      staying.push(`${stays}. To stop it instead: ha stop ${config.name}`);
+      staying.push(`${stays}. To stop it instead, run: ha stop ${config.name}`);
     }
   }
   // The reply is sent by `deadlineMs` at the latest. `awaitsArrivalUntilMs` limits the wait for
@@ -161,7 +161,7 @@ function whyNotMoved(engine: Engine, service: ServiceRuntime): string {
     return `${config.name} stays: ${whyInstanceStays(engine, service)}`;
   const lack = isClone ? 'has too few instances' : 'runs nowhere';
   const what = state === 'STOPPED' ? lack : `is ${state} here`;
-  return `${config.name} ${what}. To see why: ha explain ${config.name}`;
+  return `${config.name} ${what}. To see why, run: ha explain ${config.name}`;
 }
 
 /**
@@ -198,7 +198,7 @@ function replyIfFinished(engine: Engine, drain: Drain): boolean {
     places.some(({runner}) => runner === null) && nowMs < drain.awaitsArrivalUntilMs;
   if (isMoving || awaitsArrival) {
     if (nowMs < drain.deadlineMs) return false;
-    const text = `${head}, but some services are still moving. To see the progress: ha status`;
+    const text = `${head}, but some services are still moving. To see the progress, run: ha status`;
     reply(engine, drain.id, answer(exitCodes.running, text));
     return true;
   }

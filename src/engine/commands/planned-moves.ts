@@ -86,7 +86,7 @@ function withdrawSwitches(engine: Engine, {service}: Switch): void {
   );
   if (replaced === undefined) return;
   engine.preparing = engine.preparing!.filter((one) => one !== replaced);
-  const text = `a later switch of ${service} replaces this command`;
+  const text = `a later switchover of ${service} has replaced this command`;
   if (replaced.id !== null) reply(engine, replaced.id, answer(exitCodes.busy, text));
   updateReadinessRequests(engine);
 }
@@ -185,7 +185,7 @@ function resumeCommand(
   isPaused: boolean,
 ): void {
   const service = engine.byName.get(command.service);
-  const missing = answer(exitCodes.noSuch, `no service is called ${command.service} now`);
+  const missing = answer(exitCodes.noSuch, `the service ${command.service} no longer exists`);
   if (service === undefined) reply(engine, asked.id, missing);
   else if (command.verb === 'switch') switchNow(engine, service, command, asked);
   else

@@ -201,7 +201,7 @@ function whatMoveWaitsFor(engine: Engine, service: ServiceRuntime, move: Prepara
     };
   }
   const waitForReason = {
-    text: `${name} waits for the reason`,
+    text: `${name} waits for the other node's readiness report`,
     noProgressMsMax: reasonMsMax,
     isShown: false,
   };
@@ -224,7 +224,7 @@ function whatMoveWaitsFor(engine: Engine, service: ServiceRuntime, move: Prepara
     // Wait for a replica that is catching up, or for the reason of a refusal, unless a later
     // candidate is ready.
     if (found === null || found.word === 'behind') {
-      const detail = found?.detail ?? 'its copy is catching up';
+      const detail = found?.detail ?? 'its replica is catching up';
       fallbackWait = {
         text: `${name} waits for ${peer.name}: ${detail}`,
         noProgressMsMax: stalledMsMax,
@@ -251,8 +251,8 @@ export function shutdownRefusal(
     );
     if (reasons.length === 0 || reasons.includes(null)) continue;
     const text =
-      `the daemon was not stopped, because no node can take ${service.config.name}: ` +
-      `${reasons.join('; ')}. To stop it anyway: ha daemon stop --force`;
+      `the daemon was not stopped, because no node can take over ${service.config.name}: ` +
+      `${reasons.join('; ')}. To stop it anyway, run: ha daemon stop --force`;
     return answer(exitCodes.unsafe, text);
   }
   const losses = servicesToMove(engine, move).flatMap((service) =>

@@ -165,7 +165,7 @@ function journalPeerOrder(engine: Engine, {before, now}: OrderChange, from: stri
     : now === null
       ? ' was lifted'
       : ` was lifted on ${now.except?.join(', ')}`;
-  const why = cause('operator-order', `${what} ordered by ${info.by}${fate}, as ${from} reports`);
+  const why = cause('operator-order', `${what} requested by ${info.by}${fate}, as ${from} reports`);
   // A new order is recorded like the command that issued it, and anything else as news from a peer.
   const command = isNew ? commandOf(order) : null;
   const data = {order: {kind, node: node ?? null, ...info, version}, from, isLifted: !isNew};

@@ -42,13 +42,16 @@ export function redirect(engine: Engine, service: ServiceRuntime, asked: Command
 export function busy(engine: Engine, service: ServiceRuntime): ReturnType<typeof answer> {
   const {name} = service.config;
   if (service.lease.suspension !== null && service.plan === null) {
-    return answer(exitCodes.failed, `${name} is suspended here. To see why: ha explain ${name}`);
+    return answer(
+      exitCodes.failed,
+      `${name} is suspended on this node. To see why, run: ha explain ${name}`,
+    );
   }
   // Suggest `ha unfreeze`, except after a failed stop, where it would not help.
   if (service.plan === null && service.freeze !== null && service.state !== 'STOP_FAILED') {
     return answer(
       exitCodes.frozen,
-      `${name} is ${service.state} here. To end the freeze: ha unfreeze ${name}`,
+      `${name} is ${service.state} on this node. To end the freeze, run: ha unfreeze ${name}`,
     );
   }
   const under = service.plan === null ? '' : `, and a ${service.plan.kind} is running`;
@@ -57,7 +60,7 @@ export function busy(engine: Engine, service: ServiceRuntime): ReturnType<typeof
   // service a second time, but waits until the current start is done.
   const isStarting = service.plan?.kind === 'start' && !service.plan.aborted;
   const way = isStarting
-    ? `; to wait until it is done: ha start ${name} --node ${engine.node}`
+    ? `. To wait until it finishes, run: ha start ${name} --node ${engine.node}`
     : '';
   return answer(exit, `${name} is ${service.state} here${under}${way}`);
 }

@@ -71,8 +71,10 @@ function replyIfDue(engine: Engine, awaited: Awaited): Answer | null {
   );
   const text = [
     ended.text,
-    ...late.map(({name}) => `${name} is alive, but has not confirmed the order yet`),
-    ...absent.map(({name}) => `${name} is not heard now, and learns the order when it is back`),
+    ...late.map(({name}) => `${name} is reachable, but has not acknowledged the command yet`),
+    ...absent.map(
+      ({name}) => `${name} is unreachable, and will receive the command when it returns`,
+    ),
   ].join('\n');
   const isUnconfirmed = ended.exit === exitCodes.done && late.length > 0;
   return answer(isUnconfirmed ? exitCodes.running : ended.exit, text);
@@ -93,7 +95,7 @@ function stopReply(
   // `here` is the outcome of the stop on this node, or null if there is none yet.
   const here = stopOutcome(service, {service: name, startedMs: awaited.startedMs});
   if (here === null && orders.length === 0) {
-    return answer(exitCodes.failed, `the order to stop ${name} was lifted meanwhile`);
+    return answer(exitCodes.failed, `the command to stop ${name} was cancelled in the meantime`);
   }
   if (here !== null && here.exit !== exitCodes.done) return here;
   // Look for a node on which the service is not down yet, among those that have the order.
@@ -111,6 +113,7 @@ function stopReply(
   // stop it. Keep waiting unless that has happened, the stop has failed, or the order was lifted.
   const isStuck = notDown.state === 'FROZEN_START' && ageMs > stopOrderWaitMs + patienceMs(engine);
   if (notDown.state !== 'STOP_FAILED' && !isStuck && orders.length > 0) return null;
-  const text = `${name} is ${notDown.state} on ${notDown.node}. To see why: ha explain ${name}`;
+  const text =
+    `${name} is ${notDown.state} on ${notDown.node}. To see ` + `why, run: ha explain ${name}`;
   return answer(isStuck ? exitCodes.unsafe : exitCodes.failed, text);
 }

@@ -101,7 +101,9 @@ export function runsTooOldRelease(node: NodeView): boolean {
 /** Returns a message that says why a node fails `isUpAndStaying`. */
 export function absenceMessage({name, state, keeping, leaving}: NodeView): string {
   if (keeping || leaving || state === 'left') return `the daemon of ${name} was stopped`;
-  return state === 'joining' ? `${name} was not heard yet` : `${name} is ${state}`;
+  return state === 'joining'
+    ? `no heartbeat has been received from ${name} yet`
+    : `${name} is ${state}`;
 }
 
 /**
@@ -135,7 +137,7 @@ export function patchRefusal(scene: PatchClusterStatus): PatchStopReason | null 
   const drained = scene.nodes.find((node) => node.drained);
   if (drained !== undefined) {
     const {name} = drained;
-    return {reason: 'drain', text: `${name} is drained. Type first: ha undrain ${name}`};
+    return {reason: 'drain', text: `${name} is drained. First run: ha undrain ${name}`};
   }
   // Each running service must survive a drain: it needs another node to move to, or must be a clone
   // that can spare an instance.
@@ -146,8 +148,9 @@ export function patchRefusal(scene: PatchClusterStatus): PatchStopReason | null 
     const {name, flex} = service;
     const text =
       flex === undefined || service.orchestrate !== 'ha'
-        ? `no other node can take ${name} from ${runner}. Type first: ha stop ${name}`
-        : `a drain would leave ${name} below flex_min = ${flex.min}. Lower it, and set flex_target`;
+        ? `no other node can take over ${name} from ${runner}. First run: ha stop ${name}`
+        : `a drain would leave ${name} below flex_min = ${flex.min}. Lower flex_min, and set ` +
+          'flex_target';
     return {reason: 'drain', text};
   }
   return reasonToStopPatch(scene, patchOrder(scene));
@@ -191,7 +194,9 @@ function whyInstanceUnready(
   {node, state, readiness}: InstanceView,
 ): string | null {
   if (state === 'STOPPED' && readiness?.word === 'ready') return null;
-  const why = readiness?.why?.detail ?? (state === 'STOPPED' ? 'it has not said so' : state);
+  const why =
+    readiness?.why?.detail ??
+    (state === 'STOPPED' ? 'it has not reported that it is ready' : state);
   return `${node} is not ready for ${name}: ${why}`;
 }
 
@@ -260,7 +265,7 @@ export function whyNotBack(
     const lacksInstances =
       service.orchestrate === 'ha' && nodesRunning(service).length < (service.flex?.target ?? 0);
     if (lacksInstances) return `${service.name} has not started on ${node} again`;
-    const stale = isChecked(service.name) ? null : `${service.name} was not checked again yet`;
+    const stale = isChecked(service.name) ? null : `${service.name} has not been checked again yet`;
     return whyInstanceUnready(service, own) ?? stale;
   };
   return whyStillDrained(scene) ?? whyNotSettled(scene) ?? firstOf(services, whyServiceNotBack);

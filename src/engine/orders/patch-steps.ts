@@ -81,7 +81,7 @@ export function nextPatchDecision(patch: Patch, inputs: PatchInputs): PatchDecis
   const limitMs =
     patch.step === 'run' && inputs.job.state !== 'none' ? runMs(patch) : readyMs(patch);
   if (decision.type !== 'wait' || inputs.ageMs <= limitMs) return decision;
-  const text = `${decision.why || 'the step has not ended'} (after ${formatDuration(limitMs)})`;
+  const text = `${decision.why || 'the step has not finished'} (after ${formatDuration(limitMs)})`;
   return haltPatch(patch, {reason: 'late', text});
 }
 
@@ -122,7 +122,7 @@ function watchPatchingNode(patch: Patch, {scene, ageMs}: PatchInputs): PatchDeci
   const ownMs = patch.step === 'run' ? runMs(patch) : readyMs(patch);
   // Allow more time than the node allows itself, so that it can report its own timeout first.
   if (ageMs <= ownMs + killGraceMs) return wait('');
-  return stopWithoutNewVersion({reason: 'late', text: `${name} does not tell how far it is`});
+  return stopWithoutNewVersion({reason: 'late', text: `${name} does not report its progress`});
 }
 
 /** Returns the next decision of the node whose turn it is. */
@@ -234,8 +234,9 @@ export function resume(
   const {step, attempt} = patch;
   const next = {...patch, version: patch.version + 1, stop: null};
   if (action === 'skip') {
-    if (step !== 'run') return 'only the command can be skipped, and the patch is not at it';
-    if (own.job.state === 'running') return `the command still runs on ${holderOf(patch)}`;
+    if (step !== 'run')
+      return 'only the patch command can be skipped, and the patch stopped at a different step';
+    if (own.job.state === 'running') return `the command is still running on ${holderOf(patch)}`;
     return {...next, ...afterCommand(patch, own)};
   }
   if (step === 'reboot') return {...next, life: own.life};

@@ -60,7 +60,7 @@ export function whyUnfit(
   if (unready !== null) return unready;
   if (!isAble(engine, service, peer)) return `${node} could not start it now`;
   const reach = reachOn(engine, service, node);
-  if (reach === 'unreachable') return `clients can not reach ${node}`;
+  if (reach === 'unreachable') return `clients cannot reach ${node}`;
   // Do not leave a node that clients are known to reach for one of which that is unknown.
   if (reach !== 'reachable' && service.reach.reported === 'reachable') {
     return `${node} has not reported whether clients can reach it`;

@@ -106,7 +106,7 @@ export function whyParentForbidsNode({parents}: Placement, to: NodeName): string
   const bound = parents.find((text) => (parentOf(text).node ?? to) !== to);
   return bound === undefined
     ? null
-    : `the service can not move to ${to}, because its "parents" entry ${bound} ties it to ` +
+    : `the service cannot move to ${to}, because its "parents" entry ${bound} ties it to ` +
         'a different node';
 }
 

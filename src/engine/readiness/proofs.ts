@@ -268,7 +268,7 @@ export function arbiterChecks(engine: Engine): readonly AgedCheck[] {
   const {id: about, ttlMs} = config.arbiter;
   const found = {about, remedy: 'ha witness check', ageMs: nowMs - (answeredMs ?? bornMs)};
   if (fault !== null && (fault.kind !== 'unreachable' || found.ageMs > ttlMs / 2)) {
-    return [{...found, word: 'not-ready', detail: `the witness can not be used: ${fault.detail}`}];
+    return [{...found, word: 'not-ready', detail: `the witness cannot be used: ${fault.detail}`}];
   }
   if (!holdsWitnessLease(engine))
     return [{...found, word: 'unknown', detail: 'it has no lease on the witness yet'}];

@@ -75,7 +75,7 @@ export function orderPart(
   if (verb === 'restart' && !runsHere(service) && !onlyStandby) {
     return refused(
       exitCodes.failed,
-      `can not restart individual resources of ${service.config.name} while the service is ` +
+      `cannot restart individual resources of ${service.config.name} while the service is ` +
         `${service.state} on this node`,
     );
   }
@@ -196,7 +196,7 @@ function firstStart(service: ServiceRuntime, rids: readonly ResourceId[]): PartO
   if (state !== 'STOPPED' && state !== 'START_FAILED') {
     return refused(
       exitCodes.failed,
-      `can not start individual resources of ${config.name} while the service is ${state} on ` +
+      `cannot start individual resources of ${config.name} while the service is ${state} on ` +
         'this node',
     );
   }
@@ -248,7 +248,7 @@ function doneText(engine: Engine, service: ServiceRuntime, {rids, kind}: SidePla
   const state = `${name} is ${service.state} on ${engine.node}`;
   if (kind === 'start') return `${list} started; ${state}`;
   const left = rids.filter((rid) => service.stoppedByOperator.has(rid));
-  const again = ` and will stay down until you type: ha start ${name} --rid ${left.join(',')}`;
+  const again = ` and will stay down until you run: ha start ${name} --rid ${left.join(',')}`;
   return `${list} stopped${left.length === 0 ? '' : again}; ${state}`;
 }
 

@@ -140,5 +140,5 @@ function isTakenByRival(engine: Engine, {service, refusal}: StartRequest): boole
 }
 
 const foundRunningText =
-  'this daemon found the service already running, and can not rule out that it also runs on ' +
+  'this daemon found the service already running, and cannot rule out that it also runs on ' +
   'another node';

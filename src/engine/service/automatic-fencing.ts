@@ -216,7 +216,7 @@ function whyFenceUnreachable(engine: Engine, {service, peer, reading}: FencingCa
     return `is silent and might start ${name}, which already runs here`;
   const waits = isWaitingFor(engine, service, ['fencing', 'fence-failed', 'fenced-recently']);
   return waits
-    ? `is silent, and ${name} can not start here until ${peer.name} is known to be off`
+    ? `is silent, and ${name} cannot start here until ${peer.name} is known to be off`
     : null;
 }
 
@@ -234,7 +234,7 @@ function whyFenceNeverSeen(
   if (engine.config.takeover === 'manual' || peer.keepingUntilMs !== null) return null;
   if (!isWaitingFor(engine, service, [found.reason])) return null;
   return (
-    `has not been heard since this daemon started, and ${name} can not start here until ` +
+    `has not been heard since this daemon started, and ${name} cannot start here until ` +
     `${peer.name} is known to be off`
   );
 }

@@ -289,6 +289,6 @@ function restartAfterFailedSwitch(
   if (waiting === null || transientWaitReasons.includes(waiting.reason)) return null;
   withdrawStart(engine, service);
   const target = command.target ?? 'another node';
-  const text = `${command.service} did not start on ${target}, and can not be restarted here`;
+  const text = `${command.service} did not start on ${target}, and cannot be restarted here`;
   return answer(exitCodes.failed, `${text}: ${waiting.detail}`);
 }

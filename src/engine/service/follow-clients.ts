@@ -88,7 +88,7 @@ function move(engine: Engine, service: ServiceRuntime, target: number): void {
   const {reach, config} = service;
   const to = config.nodes[target]!;
   const lastedMs = Math.round(engine.nowMs - (reach.sinceMs ?? engine.nowMs));
-  const here = `clients can not reach the service here: ${reach.detail}`;
+  const here = `clients cannot reach the service here: ${reach.detail}`;
   const why = cause(
     'clients-elsewhere',
     `${here}; moving the service to ${to}, where clients can reach it`,
@@ -140,5 +140,5 @@ function betterNode(engine: Engine, service: ServiceRuntime): number | string {
 function reachText(node: NodeName, word: 'unknown' | 'unreachable' | 'left'): string {
   return word === 'unknown'
     ? `${node} has not reported whether clients can reach it`
-    : `clients can not reach ${node} either`;
+    : `clients cannot reach ${node} either`;
 }

@@ -96,7 +96,7 @@ export function chooseTarget(
 ): number | ReturnType<typeof answer> {
   const {nodes, name} = service.config;
   if (service.config.removed === true) {
-    return answer(exitCodes.failed, `${name}: ${removed.cause.detail}. Type: ha stop ${name}`);
+    return answer(exitCodes.failed, `${name}: ${removed.cause.detail}. Run: ha stop ${name}`);
   }
   if (to === engine.node) return answer(exitCodes.done, `${name} runs on ${to} already`);
   if (to !== null && !nodes.includes(to)) {
@@ -299,7 +299,7 @@ function whyNoCandidate(service: ServiceRuntime, peer: PeerRuntime): string {
   const {name} = service.config;
   if (handTo !== 0) return `${peer.name} has just moved ${name} here: try again in a moment`;
   const why = unable
-    ? ` and can not be started now. To see why: ha explain ${name} --node ${peer.name}`
+    ? ` and cannot be started now. To see why: ha explain ${name} --node ${peer.name}`
     : '';
   return `${peer.name} is ${peer.state}${mode}, ${name} is ${plainStates(state)} there${why}`;
 }

@@ -121,8 +121,8 @@ function noteLingering(engine: Engine, service: ServiceRuntime, now: LeftoverRun
 function lingeringText(service: ServiceRuntime, {kind, detail}: LeftoverRuntime): string {
   const command = `ha clear ${service.config.name} --confirm-stopped`;
   return (
-    `a ${kind} action of the previous daemon may still be running (${detail}); ` +
-    `when that action has ended, type: ${command}`
+    `a ${kind} action of the previous daemon may still be running (${detail}); when that ` +
+    `action has ended, run: ${command}`
   );
 }
 

@@ -106,7 +106,7 @@ function reasonForAgreedStart(engine: Engine, service: ServiceRuntime): Cause {
   }
   const names = alive.map(({name}) => name).join(', ');
   if (!alive.some((peer) => isCandidate(engine, service, peer))) {
-    return cause('no-other-candidate', `${names} can not run the service`);
+    return cause('no-other-candidate', `${names} cannot run the service`);
   }
   return cause('acknowledged', `${names} acknowledged that this node will start the service`);
 }

@@ -209,7 +209,7 @@ export function findNameConflict(
     if (from !== undefined && engine.byName.has(name)) {
       return [
         `a removed service ${name} still runs on ${engine.node}`,
-        `First type: ha stop ${name}`,
+        `First run: ha stop ${name}`,
       ];
     }
     const other = engine.byOldName.get(name);
@@ -224,7 +224,7 @@ export function findNameConflict(
     );
     return [
       line,
-      `Choose another name, or first type: ha ${differs ? 'stop' : 'restart'} ${holder}`,
+      `Choose another name, or first run: ha ${differs ? 'stop' : 'restart'} ${holder}`,
     ];
   }
   return null;

@@ -52,7 +52,7 @@ export function stateFromProbe(
   // From here on the service cannot be checked, so its history decides.
   if (service.lastAction === null) {
     const detail =
-      'the service can not be checked; it counts as stopped, because it was never started here';
+      'the service cannot be checked; it counts as stopped, because it was never started here';
     return {state: 'down', cause: cause('never-started', detail)};
   }
   if (service.bootId !== engine.bootId) {
@@ -60,18 +60,18 @@ export function stateFromProbe(
       state: 'down',
       cause: cause(
         'unverified-reboot',
-        'the service can not be checked; it counts as stopped, because this node was rebooted ' +
+        'the service cannot be checked; it counts as stopped, because this node was rebooted ' +
           'after the service was last started or stopped',
       ),
     };
   }
   if (service.failed === 'stop') {
-    const detail = 'the service can not be checked, and its last stop failed';
+    const detail = 'the service cannot be checked, and its last stop failed';
     return {state: 'unknown', cause: cause('stop-failed', detail)};
   }
   const started = service.lastAction === 'started';
   const detail =
-    `the service can not be checked; it counts as ${started ? 'running' : 'stopped'}, because ` +
+    `the service cannot be checked; it counts as ${started ? 'running' : 'stopped'}, because ` +
     `the last action was ${started ? 'a start' : 'a stop'} and this node has not rebooted since`;
   return {state: started ? 'up' : 'down', cause: cause('unverified-boot', detail)};
 }

@@ -244,7 +244,7 @@ export function* look(actor: Actor, probeMs: number, signal: AbortSignal): Work<
   const {runtime, driver, resource} = actor;
   function* probe(own: AbortSignal): Work<ProbeOutcome> {
     if (isLingering(actor)) {
-      const detail = 'one of its processes hangs in the kernel and can not be killed';
+      const detail = 'one of its processes hangs in the kernel and cannot be killed';
       return {...failed(detail), lingering: true};
     }
     return yield* driver.probe(resource, contextOf(actor, {deadlineMs: probeMs, signal: own}));

@@ -138,7 +138,7 @@ export class Undo {
     const outcome = yield* stopTwice(actor, limits, signal);
     this.#isUnconfirmed ||= outcome.kind === 'unknown' && outcome.seen?.state === 'down';
     this.#start.reports.close(step, index, {action: 'undo', outcome});
-    if (touch?.lingering === true) return 'its start left a process that can not be killed';
+    if (touch?.lingering === true) return 'its start left a process that cannot be killed';
     if (outcome.kind !== 'done') return outcome.detail;
     if (touch === undefined || touch.certain) return '';
     return yield* this.#certainlyDown(actor, step, signal);

@@ -36,16 +36,16 @@ const distinctBytesMin = 12;
 
 /** The remedy of each error. docs/reference/errors.md prints them too. */
 export const keyErrors: Readonly<Record<KeyErrorCode, string>> = {
-  HA_KEY_MISSING: 'Type "ha init" on one node and copy secret.key to the others.',
+  HA_KEY_MISSING: 'Run "ha init" on one node and copy secret.key to the others.',
   HA_KEY_UNREADABLE: 'Check the owner and the mode of secret.key, and its file system.',
   HA_KEY_KIND: 'Make secret.key a regular file. Links, directories and pipes are not allowed.',
-  HA_KEY_MODE: 'Type "chmod 600 secret.key". If other users may have read the key, make a new one.',
+  HA_KEY_MODE: 'Run "chmod 600 secret.key". If other users may have read the key, make a new one.',
   HA_KEY_OWNER:
     'Allow only root to change secret.key. If other users may have read the key, make a new one.',
   HA_KEY_FORMAT:
     'Copy secret.key again from another node. Or write one or two lines, each with a key id and ' +
     '64 hexadecimal digits, as "ha init" does.',
-  HA_KEY_WEAK: 'Move secret.key away, type "ha init", and copy the new file to the other nodes.',
+  HA_KEY_WEAK: 'Move secret.key away, run "ha init", and copy the new file to the other nodes.',
 };
 
 /** A new random key. */
@@ -76,7 +76,7 @@ export async function readKeyFile(path: string): Promise<Result<readonly Cluster
   try {
     return await readOpenFile(handle, path);
   } catch (error) {
-    return failure('HA_KEY_UNREADABLE', `${path} can not be read: ${messageOf(error)}`);
+    return failure('HA_KEY_UNREADABLE', `${path} cannot be read: ${messageOf(error)}`);
   } finally {
     await handle.close();
   }
@@ -123,7 +123,7 @@ async function readOpenFile(
   }
   const writer = await foreignWriter(path);
   if (writer !== null) {
-    const hint = `Type "${remedyOf(writer)}"; if others may have read the key, make a new one.`;
+    const hint = `Run "${remedyOf(writer)}"; if others may have read the key, make a new one.`;
     return err({code: 'HA_KEY_OWNER', message: writerMessage(path, writer), hint});
   }
   if (stat.size > fileBytesMax) {
@@ -160,7 +160,7 @@ function openFailure(path: string, error: unknown): Result<never> {
   if (code === 'ELOOP' || code === 'EMLINK') {
     return failure('HA_KEY_KIND', `${path} is a symbolic link, but must be a regular file`);
   }
-  return failure('HA_KEY_UNREADABLE', `${path} can not be read: ${messageOf(error)}`);
+  return failure('HA_KEY_UNREADABLE', `${path} cannot be read: ${messageOf(error)}`);
 }
 
 function failure(code: KeyErrorCode, message: string): Result<never> {

@@ -225,7 +225,7 @@ export class UdpLink {
     if (this.#closed) return;
     const {sendTo} = this.#end;
     const failed = sendTo.length > 0 && this.#sendErrors.every((errorCode) => errorCode !== null);
-    const sendFault = failed ? `can not send heartbeats: ${this.#sendErrors[0]}` : null;
+    const sendFault = failed ? `cannot send heartbeats: ${this.#sendErrors[0]}` : null;
     const listenFault = this.#listenFaults.find((fault) => fault !== null) ?? null;
     const fault = this.#watchFault ?? listenFault ?? sendFault;
     if (fault === this.#fault) return;

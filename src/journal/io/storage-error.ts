@@ -23,5 +23,5 @@ const hints: Readonly<Record<string, readonly [code: ErrorCode, hint: string]>> 
 export function storageError(doing: string, path: string, cause: unknown): HaError {
   const errno = cause instanceof Error && 'code' in cause ? String(cause.code) : 'unknown';
   const [code, hint] = hints[errno] ?? ['HA_STORAGE_IO', 'Check the state directory.'];
-  return {code, message: `can not ${doing} ${path}: ${messageOf(cause)}`, hint};
+  return {code, message: `cannot ${doing} ${path}: ${messageOf(cause)}`, hint};
 }

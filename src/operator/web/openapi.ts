@@ -91,7 +91,7 @@ const reading: Json = {
       query(
         'node',
         'string',
-        'The node whose events are returned. Can not be combined with text/event-stream',
+        'The node whose events are returned. Cannot be combined with text/event-stream',
       ),
     ],
   ),

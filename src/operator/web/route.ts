@@ -131,7 +131,7 @@ function eventsRoute(query: URLSearchParams, {accept, lastEvent}: Asked): Route 
   // When a browser connects again, it sends the sequence number of the last event that it received.
   const since = numberIn(/^\d+$/.test(lastEvent) ? lastEvent : query.get('since'), 0);
   if (since === null) return bad('"since" must be the sequence number of an event');
-  if (isStream && node !== null) return bad('"node" can not be combined with text/event-stream');
+  if (isStream && node !== null) return bad('"node" cannot be combined with text/event-stream');
   const question = {kind: 'events', service, node, since, limit} as const;
   return isStream ? {kind: 'stream', question} : {kind: 'ask', question};
 }

@@ -327,7 +327,7 @@ const reviveMs = 15_000;
 function hints(paths: DemoPaths, url: string): readonly string[] {
   const [first, second] = demoNodes;
   return [
-    `Now try it yourself. To control ${first}, open another terminal and type:`,
+    `Now try it yourself. To control ${first}, open another terminal and run:`,
     `  . ${paths.of(first).environment}`,
     'Then try these commands (they also work on node2):',
     '  ha status                        is everything in order?',

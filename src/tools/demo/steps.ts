@@ -102,7 +102,7 @@ export const story: readonly Step[] = [
   {
     title: 'proof: node2 waits until the disk lease has expired',
     why:
-      'A node that can not renew its lease on the disk stops its services. When the lease of ' +
+      'A node that cannot renew its lease on the disk stops its services. When the lease of ' +
       'node1 has expired, the service no longer runs on node1, even if that node is only cut off.',
     act: null,
     expected: [waitedFor('node2', 'disk-wait', 'the disk lease of node1')],

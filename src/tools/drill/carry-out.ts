@@ -148,7 +148,7 @@ async function watch(poller: Poller, {plan, afterMs, signal}: Setting): Promise<
 function byHand(option: string, node: NodeName): string {
   if (option !== 'panic') return `now cut the power of ${node}, by hand`;
   const {panic} = habitsOf(platform);
-  return `now end the kernel of ${node}, which loses what it has not written. Type there: ${panic}`;
+  return `now end the kernel of ${node}, which loses what it has not written. Run there: ${panic}`;
 }
 
 /** False if the node still answers after `powerMsMax`. */

@@ -33,11 +33,11 @@ export function planDrill(
   if (fault === undefined) return err('no fault was given: add one, such as --cut hb#1=30s');
   if (second !== undefined) return err('a drill causes one fault at a time: give only one');
   const {option, id, node, forMs, atMs} = fault;
-  if (atMs > 0) return err('a drill can not schedule a fault for later: remove @TIME');
+  if (atMs > 0) return err('a drill cannot schedule a fault for later: remove @TIME');
   const isByHand = option === 'power-off' || option === 'panic';
   const isOfNode = option === 'kill' || option === 'pause' || isByHand;
   if (isOfNode && id === local) {
-    return err(`${local} can not observe its own failure: run this drill from another node`);
+    return err(`${local} cannot observe its own failure: run this drill from another node`);
   }
   if (isByHand) {
     return ok({fault: {...fault, forMs: null}, orders: [], dark: id as NodeName, forMs: 0});
@@ -48,7 +48,7 @@ export function planDrill(
   }
   if (option !== 'cut' && option !== 'deafen' && option !== 'disk-fail' && option !== 'pause') {
     return err(
-      `a drill can not cause this fault; it can only be simulated: ha simulate --${option} ${id}`,
+      `a drill cannot cause this fault; it can only be simulated: ha simulate --${option} ${id}`,
     );
   }
   if (forMs === null || forMs > drillMsMax) {

@@ -37,8 +37,8 @@ export interface DrillReport {
 export const isPassed = ({entries, stopped}: DrillReport): boolean =>
   stopped === null && entries.some(({result}) => result === 'as forecast');
 
-const advice = 'Type "ha status", then "ha explain SVC". Repeat the drill when the cause is known.';
-const afterwards = 'Type "ha status" to see whether the cluster is healthy.';
+const advice = 'Run "ha status", then "ha explain SVC". Repeat the drill when the cause is known.';
+const afterwards = 'Run "ha status" to see whether the cluster is healthy.';
 const limits =
   'This drill did not test a power loss or a panic, because somebody must cause them by hand. ' +
   'To test them: "ha drill --power-off NODE" and "ha drill --panic NODE".';

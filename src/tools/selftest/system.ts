@@ -31,7 +31,7 @@ export const systemTrials: readonly (Trial & {readonly part?: string})[] = [
   {
     name: 'lock',
     part: 'machine',
-    expected: 'of two locks on a temporary folder, only the first is granted',
+    expected: 'of two locks on a temporary directory, only the first is granted',
     attempt: () =>
       inFolder(async (folder) => {
         const locks = [await system.machine.lock(folder), await system.machine.lock(folder)];
@@ -151,7 +151,7 @@ export const systemTrials: readonly (Trial & {readonly part?: string})[] = [
   {
     name: 'pools of the kernel',
     part: 'zfs',
-    expected: 'a folder that can be listed',
+    expected: 'a directory that can be listed',
     async attempt() {
       const {poolStates} = system.zfs;
       if (poolStates === null) return ['not-tried', 'only zpool lists them here'];
@@ -196,12 +196,12 @@ export const systemTrials: readonly (Trial & {readonly part?: string})[] = [
     name: 'access lists',
     part: 'listedWriters',
     expected: 'nothing',
-    attempt: async () => ['not-tried', 'Node can not make a file that has one'],
+    attempt: async () => ['not-tried', 'Node cannot make a file that has one'],
   },
   {
     name: 'resource agents',
     part: 'ocfRoot',
-    expected: 'a folder that can be listed',
+    expected: 'a directory that can be listed',
     async attempt() {
       const folder = `${system.ocfRoot}/resource.d`;
       if (!existsSync(folder)) return ['not-tried', `there is no ${folder}`];

@@ -195,7 +195,7 @@ export class SimShell {
       case 'reply': {
         const error = {
           code: 'HA_STORAGE_IO',
-          message: 'can not write to the state directory',
+          message: 'cannot write to the state directory',
         } as const;
         this.#ports.onReply(effect.id, unrecordedAnswer(effect, error));
         return;

@@ -28,7 +28,7 @@ const playMsMax = 86_400_000;
 export async function playFaults(invocation: Invocation): Promise<number> {
   const {world, flags, command, operands} = invocation;
   if (operands[0] !== undefined) {
-    return misuse(world, command, 'a scenario FILE can not be combined with fault options');
+    return misuse(world, command, 'a scenario FILE cannot be combined with fault options');
   }
   const loaded = await usableConfig(invocation);
   if (typeof loaded === 'number') return loaded;

@@ -63,7 +63,7 @@ describe('an action of OpenSVC', () => {
     expect(readFileSync(path, 'utf8')).toMatch(/^\[DEFAULT\]\nnodes = node1 node2\n\n?\[app#1\]/);
     const again = await create('app#1.start=/bin/false');
     expect(again.exit).toBe(exitCodes.failed);
-    expect(again.stderr).toContain('web.conf exists already');
+    expect(again.stderr).toContain('web.conf already exists');
     const outside = await place.ha(['config', 'create', '../web', '--kw', 'app#1.start=/b']);
     expect(outside.exit).toBe(exitCodes.usage);
   });

@@ -22,6 +22,7 @@ export const namedByKeys = {
   '`[disk#N]` with `type = crypt` key_file': 'secret',
   '`[share#N]` with `type = iscsi` chap_file': 'secret',
   '`[app#N]` with `type = postgresql` password_file': 'secret',
+  '`[app#N]` with `type = postgresql` pooler_password_file': 'secret',
   '`[app#N]` with `type = postgresql` settings_file': 'foreign',
   '`[app#N]` with `type = postgresql` hba_file': 'foreign',
   '`[app#N]` with `type = postgresql` ident_file': 'foreign',
@@ -111,6 +112,8 @@ const databaseText = (at: (key: Key) => string): string => `[app#2]
 type = postgresql
 data = /var/lib/postgresql/15/main
 password_file = ${at('`[app#N]` with `type = postgresql` password_file')}
+poolers = 192.0.2.9
+pooler_password_file = ${at('`[app#N]` with `type = postgresql` pooler_password_file')}
 settings_file = ${at('`[app#N]` with `type = postgresql` settings_file')}
 hba_file = ${at('`[app#N]` with `type = postgresql` hba_file')}
 ident_file = ${at('`[app#N]` with `type = postgresql` ident_file')}

@@ -53,7 +53,7 @@ describe.each(readNames)('one finding, where this can be changed by others: %s',
     // An open folder is told of where it is met first.
     const {code} = decidingKinds[at === site.conf ? 'directory' : kind];
     const who = way.who.replaceAll(/[()]/g, String.raw`\$&`);
-    const text = expect.stringMatching(`${who}.* Type "${way.command} ${at}"`) as string;
+    const text = expect.stringMatching(`${who}.* Run "${way.command} ${at}"`) as string;
     expect(said).toEqual([{code, severity: configCodes[code].severity, text}]);
   });
 });

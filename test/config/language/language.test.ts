@@ -49,12 +49,12 @@ describe('a reference', () => {
 
   it.each([
     ['{nodes[3]}', 'value: the index in {nodes[3]} is out of range: the length of nodes is 3'],
-    ['{env.lst}', 'value: can not resolve the reference {env.lst}'],
-    ['{nodemgr}', 'value: can not resolve the reference {nodemgr}'],
-    ['{node.prkey}', 'value: can not resolve the reference {node.prkey}'],
-    ['{fs#1.exposed_devs[0]}', 'value: can not resolve the reference {fs#1.exposed_devs}'],
-    ['{{nodename}}', 'value: can not resolve the reference {node1}'],
-    ['{a{nodename}}', 'value: can not resolve the reference {anode1}'],
+    ['{env.lst}', 'value: cannot resolve the reference {env.lst}'],
+    ['{nodemgr}', 'value: cannot resolve the reference {nodemgr}'],
+    ['{node.prkey}', 'value: cannot resolve the reference {node.prkey}'],
+    ['{fs#1.exposed_devs[0]}', 'value: cannot resolve the reference {fs#1.exposed_devs}'],
+    ['{{nodename}}', 'value: cannot resolve the reference {node1}'],
+    ['{a{nodename}}', 'value: cannot resolve the reference {anode1}'],
   ])('%s that leads to nothing is told', (raw, message) => {
     expect(valueOf(raw)).toBe(`12 HA_CONF_REFERENCE: ${message}`);
   });

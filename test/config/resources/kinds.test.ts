@@ -337,21 +337,21 @@ describe('[container#N]', () => {
   it.each([
     [
       '[fs#1]\ntype = flag\n',
-      'fs#1 can not run inside a container: resources of type fs.flag work only on the host',
+      'fs#1 cannot run inside a container: resources of type fs.flag work only on the host',
     ],
     [
       '[fs#1]\ntype = btrfs\ndev = /dev/sdb\nmnt = /srv\n',
-      'fs#1 can not run inside a container: btrfs and ZFS must be mounted on the host. ' +
+      'fs#1 cannot run inside a container: btrfs and ZFS must be mounted on the host. ' +
         'To use the mount in the container, add a second [fs#N] ' +
         'with type = bind, or use lxc.mount.entry',
     ],
     [
       '[systemd#1]\nunit = a\nstandby = yes\n',
-      'systemd#1 can not run inside a container: it is a standby resource',
+      'systemd#1 cannot run inside a container: it is a standby resource',
     ],
     [
       '[app#1]\nstart = /a\nuser = www\n',
-      'app#1 can not run inside a container: ha can not look up the group of the user inside ' +
+      'app#1 cannot run inside a container: ha cannot look up the group of the user inside ' +
         'the container. Set the key "group" too',
     ],
     [
@@ -403,7 +403,7 @@ describe('[container#N] of an image', () => {
       '"run_args" contains "--restart=always", but only ha may restart',
     ],
     ['run_args = --restart=no --restart=always', 'contains "--restart=always", but only ha'],
-    ['command = a | b', 'command can not be split into words'],
+    ['command = a | b', 'command cannot be split into words'],
     ['image@node1 = -v', '"image" must be the name of an image, but is "-v"'],
   ])('refuses %j', (line, expected) => {
     expect(said(`${image}${line}\n`).join('\n')).toContain(expected);

@@ -42,7 +42,10 @@ describe('[sync#N] with rsync', () => {
 
   test.each([
     ['dst = /\nsrc = /srv\ntarget = nodes\n', '"dst" must be an absolute path'],
-    ['dst = /srv\nsrc = /srv\ntarget = nodes\n', 'dst = /srv must be at least two folders deep'],
+    [
+      'dst = /srv\nsrc = /srv\ntarget = nodes\n',
+      'dst = /srv must be at least two directories deep',
+    ],
     ['dst = /srv/a\ndstfs = /data\nsrc = /srv\ntarget = nodes\n', 'must be a path below dstfs'],
     ['dst = /srv/ab\ndstfs = /srv/a\nsrc = /srv\ntarget = nodes\n', 'must be a path below dstfs'],
     ['dst = /srv/a\nsrc = /srv\ntagret = nodes\n', '[sync#1] lacks the key "target"'],

@@ -214,7 +214,7 @@ describe('ha apply', {timeout: 120_000}, () => {
     const before = two.read('idle.conf')!;
     two.write('idle.conf', `${before}# mine\n`);
     await two.daemon.up();
-    await two.daemon.says('is not taken');
+    await two.daemon.says('was not fetched');
     expect(await one.alarms('FILES_DIFFER')).toEqual(naming('idle.conf', 'node2'));
     expect([two.read('idle.conf'), two.read('app.d/run')]).toEqual([
       `${before}# mine\n`,

@@ -31,7 +31,7 @@ test.each([
   [`${ip(7)}disable = yes\n`, false],
   ['[task#1]\ncommand = /bin/true\n', false],
 ])('a start is announced only for what a check can miss (%#)', (section, isAnnounced) => {
-  expect(said(app, app + section).includes('is started on node1')).toBe(isAnnounced);
+  expect(said(app, app + section).includes('be started on node1')).toBe(isAnnounced);
 });
 
 test.each(['check_failures = 3', 'on_fail = move', 'check_url = tcp://127.0.0.1:80'])(

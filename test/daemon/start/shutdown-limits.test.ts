@@ -15,13 +15,13 @@ test.each<[string, number, [string, string], string | null]>([
     'rc.shutdown ends too early',
     100,
     ['90\n', '120\n'],
-    'they might need 1m40s. To raise the limit, type: sysrc rcshutdown_timeout=100',
+    'they might need 1m40s. To raise the limit, run: sysrc rcshutdown_timeout=100',
   ],
   [
     'both end too early',
     600,
     ['90\n', '120\n'],
-    '1m30s for the services to stop, but they might need 10m. To raise the limit, type: ' +
+    '1m30s for the services to stop, but they might need 10m. To raise the limit, run: ' +
       'sysrc rcshutdown_timeout=600; ' +
       'sysctl kern.init_shutdown_timeout=660; ' +
       'echo kern.init_shutdown_timeout=660 >>/etc/sysctl.conf',

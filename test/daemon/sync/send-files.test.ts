@@ -14,12 +14,12 @@ test.each([
   [
     'nodes',
     'nodes = node1\ndrpnodes = node2',
-    'skips the nodes in "drpnodes". To copy to them, type: ha sync drp web',
+    'skips the nodes in "drpnodes". To copy to them, run: ha sync drp web',
   ],
   [
     'drp',
     'nodes = node1 node2',
-    'skips the nodes in "nodes". To copy to them, type: ha sync nodes web',
+    'skips the nodes in "nodes". To copy to them, run: ha sync nodes web',
   ],
   ['nodes', 'nodes = node1', 'no other node to copy the files to'],
 ] as const)('the order %s for a service with %j names the right one', async (verb, nodes, text) => {

@@ -65,7 +65,7 @@ describe.skipIf(!hasBtrfs)('a copy of btrfs', {timeout: 240_000}, () => {
     const gone = {gone: ['node1'], proof: 'P4'};
     const refused = await drive('node2', 2, start, gone);
     expect(refused).toMatchObject({kind: 'failed', untouched: true});
-    expect(refused.detail).toEqual(naming(/^data:srv\/web /, 'a copy', 'missing', 'To keep'));
+    expect(refused.detail).toEqual(naming(/^data:srv\/web /, 'a replica', 'missing', 'To keep'));
     expect(await drive('node2', 2, start, {...gone, forced: true})).toMatchObject({kind: 'done'});
     expect(await read('node2')).toBe('one\n');
     // What node1 wrote last is still there, and is not used without an order.

@@ -156,8 +156,8 @@ describe('a start', () => {
   });
 
   test.each([
-    ['P2', 'only a weaker proof'],
-    [null, 'no proof'],
+    ['P2', 'only a weaker guarantee'],
+    [null, 'there is none'],
   ] as const)('on the secondary with %s takes nothing from the other node', async (proof, text) => {
     const desk = new Desk();
     const outcome = await desk.start({}, proof);

@@ -104,9 +104,9 @@ describe.skipIf(!hasBtrfs || !existsSync('/usr/bin/rsync'))('snap', {timeout: 12
     ['mount -t tmpfs none TOP/web/data', /it is on none \(tmpfs\), .* Move it to btrfs/],
     ['mkdir TOP/web/data/m; mount -t tmpfs none TOP/web/data/m', /data\/m is mounted below/],
     ['btrfs -q subvolume create TOP/web/data/s', /web\/data\/s is a nested subvolume/],
-    ['mount --bind TOP/web/data TOP/web/data', /only a subfolder of a btrfs subvolume/],
+    ['mount --bind TOP/web/data TOP/web/data', /only a subdirectory of a btrfs subvolume/],
     ['mount --make-rprivate /', /mount --make-rshared/],
-    ['rm -r TOP/web/data', /data\/ can not be read: ENOENT/],
+    ['rm -r TOP/web/data', /data\/ cannot be read: ENOENT/],
   ])('copies and deletes nothing after: %s', async (command, reason) => {
     await folder.file('dst/kept', '');
     const [answer] = await drive({setup: [command.replaceAll('TOP', top)]}, 'copy sync#1');

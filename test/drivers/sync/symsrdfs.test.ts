@@ -101,7 +101,7 @@ describe('a start', () => {
   test('takes nothing from the other node without proof', async () => {
     const outcome = await second.start(resource, context({proof: 'P2'}));
     expect(outcome).toMatchObject({kind: 'failed', untouched: true});
-    expect(outcome.detail).toContain('weaker proof');
+    expect(outcome.detail).toContain('weaker guarantee');
     expect(await sent()).toEqual([]);
   });
 

@@ -187,7 +187,7 @@ describe('a copy between two hosts with OpenZFS', {timeout: 90_000}, () => {
     expect(await loss()).toBeNull();
     rig.source().properties['ha:copy'] = 'web/sync#1';
     rig.source().snapshots.push(snapshot(1_800, 'x'));
-    expect(await loss()).toEqual(naming(/^tank\/a /, 'a copy', '30 min', 'missing'));
+    expect(await loss()).toEqual(naming(/^tank\/a /, 'a replica', '30 min', 'missing'));
     rig.source().snapshots.push(snapshot(1_200, 'x'.repeat(2_048)), snapshot(600, ''));
     expect(await loss()).toMatch(/in the last 10 min \(an estimated 1\.0 KiB\) is missing/);
   });

@@ -51,7 +51,7 @@ describe('a replica of plain data below an encrypted dataset', {timeout: 90_000}
     expect(await rig.copy()).toMatchObject(quiet);
     rig.pair.node2.find('dr/site').encrypted = true;
     rig.source().data = 'two';
-    const detail = naming('in clear', 'rename dr/site/a dr/site/a.old');
+    const detail = naming('unencrypted', 'rename dr/site/a dr/site/a.old');
     expect(await rig.copy()).toMatchObject({kind: 'done', detail});
     expect(rig.target().data).toBe('two');
   });
@@ -71,7 +71,7 @@ describe('an encrypted dataset', {timeout: 90_000}, () => {
     node1.datasets.set('tank/a/new', emptyDataset({encrypted: true, inheritsKey: true}));
     node1.datasets.set('tank/a/own', emptyDataset({encrypted: true}));
     node1.datasets.set('tank/a/own/open', emptyDataset());
-    const detail = naming('own/open', 'in clear');
+    const detail = naming('own/open', 'unencrypted');
     expect(await rig.copy()).toMatchObject({kind: 'done', detail});
     expect(rig.target()).toMatchObject({data: 'secret', encrypted: false});
     expect(node2.find('dr/site/a/new').encrypted).toBe(false);

@@ -77,7 +77,7 @@ describe.skipIf(!hasZfs || !hasSshd)('a service on copies', {timeout: 300_000}, 
     await node2.run('sh', '-c', `zfs receive -u tank/web <${folder.path}/stream`);
     const [refused] = await start(node2, 1);
     expect(refused).toMatchObject({kind: 'failed', untouched: true});
-    expect(refused!.detail).toEqual(naming(/^tank\/web /, 'a copy as'));
+    expect(refused!.detail).toEqual(naming(/^tank\/web /, 'a replica as'));
     await node2.run('zfs', 'destroy', '-r', 'tank/web');
     await node1.run('zfs', 'destroy', 'tank/web@daily');
   });
@@ -139,7 +139,9 @@ describe.skipIf(!hasZfs || !hasSshd)('a service on copies', {timeout: 300_000}, 
     // It dies now: nothing is handed over.
     const [refused] = await start(node2, 6);
     expect(refused).toMatchObject({kind: 'failed', untouched: true});
-    expect(refused!.detail).toEqual(naming(/^tank\/web /, 'a copy as', / --node node2 --force$/));
+    expect(refused!.detail).toEqual(
+      naming(/^tank\/web /, 'a replica as', / --node node2 --force$/),
+    );
     expect(kinds(await start(node2, 7, {forced: true}))).toEqual(['done', 'done']);
     expect(await read(node2)).toBe('one\ntwo\nthree\n');
     await write(node2, 'four');

@@ -161,9 +161,7 @@ describe.skipIf(!hasZfs)('a pool of ZFS that two hosts see', {timeout: 120_000},
       'probe disk#1',
     );
     expect(taken?.kind).toBe('done');
-    expect(taken?.lines.join('\n')).toEqual(
-      naming(/forcing .* tank: node2 .* proof that node2 is off/),
-    );
+    expect(taken?.lines.join('\n')).toEqual(naming(/forcing .* tank: node2 .* powered off/));
     expect(up).toMatchObject({state: 'up'});
     const [stopped] = await node1.drive(conf, {}, 'stop disk#1');
     expect(stopped?.kind).toBe('done');

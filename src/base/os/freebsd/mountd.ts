@@ -38,10 +38,10 @@ export async function readDaemons(query: Query, root = ''): Promise<Daemons | st
     (error: unknown) => error as NodeJS.ErrnoException,
   );
   if (typeof written !== 'string' && written.code !== 'ENOENT') {
-    return `${pidFile} can not be read: ${written.code}`;
+    return `${pidFile} cannot be read: ${written.code}`;
   }
   const {stdout, fault} = await query(['ps', '-axww', '-o', 'pid=', '-o', 'command=']);
-  if (fault !== '') return `the processes can not be listed: ${fault}`;
+  if (fault !== '') return `the processes cannot be listed: ${fault}`;
   const rows = stdout.split('\n').map((line) => line.trim().split(/\s+/));
   // usr.sbin/nfsd/nfsd.c gives this title to the process that has the threads.
   const hasNfsd = rows.some(([, name, title]) => name === 'nfsd:' && title === 'server');
@@ -93,11 +93,11 @@ export const mountd: Mountd = {
     if (typeof daemons === 'string') return undefined;
     if (daemons.fault !== null) {
       const note = 'With zfs_enable leave out /etc/exports in the flags. Remove nfsv4_server_only.';
-      return {fault: daemons.fault, hint: `Type: ${mountdRemedy}. ${note}`};
+      return {fault: daemons.fault, hint: `Run: ${mountdRemedy}. ${note}`};
     }
     const {fault} = await query(listCommand);
     if (fault === '') return undefined;
-    const hint = 'Type: service rpcbind onerestart; service mountd restart';
+    const hint = 'Run: service rpcbind onerestart; service mountd restart';
     return {fault: `showmount gets no answer from mountd: ${fault}`, hint};
   },
   listCommand,

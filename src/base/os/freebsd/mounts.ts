@@ -62,7 +62,7 @@ async function mounts(query: Query): Promise<readonly Mount[] | string> {
   const {stdout, fault} = await query(['mount', '-p']);
   return fault === ''
     ? parseMountTable(stdout)
-    : `the mount table can not be read: mount -p: ${fault}`;
+    : `the mount table cannot be read: mount -p: ${fault}`;
 }
 
 /**

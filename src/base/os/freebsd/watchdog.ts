@@ -48,7 +48,7 @@ export async function arm(
   ask: Ask,
 ): Promise<WatchdogDevice> {
   const [programs, identity] = await Promise.all([ask(['ps', '-axo', 'comm']), identityOf(ask)]);
-  if (programs === null) throw new Error('ps can not tell whether watchdogd runs');
+  if (programs === null) throw new Error('ps cannot tell whether watchdogd runs');
   // Any number of programs may feed this device. Another one would keep it from resetting the node.
   if (/^watchdogd\s*$/m.test(programs)) throw new Error('watchdogd feeds it: stop watchdogd');
   // The header allows a fifth more or less. Intel's timer may run out twice before it resets.

@@ -7,8 +7,8 @@ export const lacks: readonly Lack[] = [
   ...onlyOnLinux,
   {
     types: ['share.nfs'],
-    reason: 'ha exports folders only on Linux and FreeBSD',
-    hint: 'Set the ZFS property sharenfs, or export the folder in an [app#N] section.',
+    reason: 'ha exports directories only on Linux and FreeBSD',
+    hint: 'Set the ZFS property sharenfs, or export the directory in an [app#N] section.',
   },
   {types: ['ip.carp'], reason: 'it has no CARP', hint: 'Use a plain [ip#N] section.'},
   {types: ['disk.hast'], reason: 'it has no HAST', hint: 'Copy a ZFS dataset with [sync#N].'},

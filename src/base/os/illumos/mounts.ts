@@ -16,7 +16,7 @@ export const storage: Storage = {
   mounts: () =>
     readFile('/etc/mnttab', 'utf8').then(
       parseMnttab,
-      (error: unknown) => `the mount table can not be read: ${String(error)}`,
+      (error: unknown) => `the mount table cannot be read: ${String(error)}`,
     ),
   // Only the pids are on standard output (usr/src/cmd/fuser/fuser.c).
   async holders(mountPoint, _, query) {

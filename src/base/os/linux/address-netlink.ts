@@ -154,7 +154,7 @@ export class AddressNetlink implements KernelAddresses {
       // Both kinds begin with an error number. An acknowledgement is an error with the number 0.
       const error = message.readInt32LE(sizes.header);
       if (error < 0) return getSystemErrorName(error);
-      return isWhole ? bodies : 'the list has changed meanwhile';
+      return isWhole ? bodies : 'the list changed while it was being read';
     }
     return 'no answer';
   }

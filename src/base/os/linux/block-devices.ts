@@ -29,7 +29,7 @@ export async function mappedDevices(): Promise<readonly MappedDevice[] | string>
     return devices;
   } catch (error) {
     const {code} = error as NodeJS.ErrnoException;
-    return `the list of block devices can not be read: ${code ?? String(error)}`;
+    return `the list of block devices cannot be read: ${code ?? String(error)}`;
   }
 }
 
@@ -45,6 +45,6 @@ export async function raidReport(root: string): Promise<{readonly text: string} 
     const {code} = error as NodeJS.ErrnoException;
     // If the kernel does not support software RAID, there are no arrays.
     if (code === 'ENOENT') return {text: ''};
-    return `/proc/mdstat can not be read: ${code ?? String(error)}`;
+    return `/proc/mdstat cannot be read: ${code ?? String(error)}`;
   }
 }

@@ -104,7 +104,7 @@ async function end(addresses: readonly IpAddress[]): Promise<string | null> {
       // Only a failure is answered.
       for (let part = await netlink.read(); part.length > 0; part = await netlink.read()) {
         const errno = readPart(part).errno ?? 0;
-        if (!alreadyGone.includes(errno)) return `the kernel ends no sockets (errno ${errno})`;
+        if (!alreadyGone.includes(errno)) return `the kernel cannot close sockets (errno ${errno})`;
       }
     }
     return null;
@@ -170,7 +170,7 @@ async function send(
     if (address.family === 6) place.writeUInt32LE(calls.indexOf(device), 24);
     place.set(address.bytes, at);
     if (calls.bind(fd, place, place.length) !== 0) {
-      return {count: 0, fault: `${address.text} can not send (errno ${calls.errno()})`};
+      return {count: 0, fault: `${address.text} cannot send (errno ${calls.errno()})`};
     }
     let [count, errno] = [0, 0];
     const filtered: number[] = [];

@@ -38,7 +38,7 @@ export const linux: OperatingSystem = {
     {
       types: ['fs'],
       when: {key: 'type', field: 'fsType', values: ['ufs']},
-      reason: 'it can not check UFS, or safely write to it',
+      reason: 'it cannot check UFS, or safely write to it',
     },
   ],
   storage,

@@ -35,7 +35,7 @@ async function firstIn(
     ids.reduce((rest, id) => rest.replaceAll(id, ''), groups);
   const pids = (await namesIn('/proc')).filter((name) => /^\d+$/.test(name));
   if (pids.length === 0)
-    return "the container's processes might still be running: /proc can not be read";
+    return "the container's processes might still be running: /proc cannot be read";
   for (const pid of pids) {
     for (const thread of await namesIn(`/proc/${pid}/task`)) {
       const groups = await groupsOf(`/proc/${pid}/task/${thread}`);

@@ -39,7 +39,7 @@ export async function mountsOf(process: string): Promise<readonly Mount[] | stri
     return parseMountInfo(await readFile(`/proc/${process}/mountinfo`, 'utf8'));
   } catch (error) {
     const {code} = error as NodeJS.ErrnoException;
-    return `the mount table can not be read: ${code ?? String(error)}`;
+    return `the mount table cannot be read: ${code ?? String(error)}`;
   }
 }
 

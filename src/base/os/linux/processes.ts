@@ -64,7 +64,7 @@ function exeOf(pid: number): string {
 function pidsAmong(names: readonly string[]): readonly number[] {
   const pids = names.filter((name) => /^\d+$/.test(name)).map(Number);
   if (pids.includes(process.pid)) return pids;
-  throw new Error('/proc does not list our own process, so it can not be used to find others');
+  throw new Error('/proc does not list our own process, so it cannot be used to find others');
 }
 
 function variablesAtOnce(one: ProcessFacts): readonly string[] {

@@ -30,7 +30,7 @@ export async function rebootDenial(): Promise<string | null> {
       if (error === null) resolve(null);
       else if (error.code === deniedCode || error.signal === 'SIGSYS') {
         resolve('the system denies the daemon the call reboot(2)');
-      } else resolve(`a trial of the call reboot(2) has ended with ${error.signal ?? error.code}`);
+      } else resolve(`a test of the reboot(2) call ended with ${error.signal ?? error.code}`);
     });
   });
 }

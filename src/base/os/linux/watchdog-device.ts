@@ -113,7 +113,7 @@ async function setSeconds({handle, kernel}: OpenDevice, seconds: number): Promis
 
 function sane(seconds: number): number {
   if (Number.isSafeInteger(seconds) && seconds > 0) return seconds;
-  throw new Error("the watchdog's timeout can not be read back");
+  throw new Error("the watchdog's timeout cannot be read back");
 }
 
 async function openFifo(path: string, timeoutMs: number): Promise<WatchdogDevice> {

@@ -49,7 +49,7 @@ export const onlyOnLinux: readonly Lack[] = [
   },
   {
     types: ['app.postgresql'],
-    reason: 'ha keeps copies of PostgreSQL only on Linux',
+    reason: 'ha supports PostgreSQL replication only on Linux',
     hint: 'Put the database on a shared or replicated disk, and start it in an [app#N] section.',
   },
   {

@@ -79,7 +79,7 @@ async function foresee(act: AppAct, action: 'start' | 'stop'): Promise<readonly 
   const point = await missingMount(launchers, context);
   if (point === null) return [`# ${read.fault}`];
   return [
-    `# ${describe(resource, action).join('')}: the scripts can not be listed until ${point} ` +
+    `# ${describe(resource, action).join('')}: the scripts cannot be listed until ${point} ` +
       'is mounted',
   ];
 }
@@ -115,7 +115,7 @@ async function callOnce(
   if (stored.fault !== null) {
     if (action === 'start') return refused(stored.fault);
     act.context.log(
-      `running the stop command, although some of its variables can not be read: ${stored.fault}`,
+      `running the stop command, although some of its variables cannot be read: ${stored.fault}`,
     );
   }
   const result = await call({...act, action, argv, ...ownPart(act, before.value, stored)});
@@ -177,7 +177,7 @@ async function withAdded(act: AppAct, seen: ProbeOutcome): Promise<ProbeOutcome>
   const added = read?.ok ? read.launchers.start.filter((name) => !called?.includes(name)) : [];
   if (added.length === 0) return seen;
   const how = `ha start ${act.context.service.name}`;
-  const detail = `${seen.detail}; not called yet: ${added.join(', ')} (type: ${how})`;
+  const detail = `${seen.detail}; not called yet: ${added.join(', ')} (run: ${how})`;
   return {...seen, unfinished: true, detail};
 }
 

@@ -136,7 +136,7 @@ function appType(overrides: Partial<ResourceBase>): ResourceKind<AppResource> {
         );
       const isHalf = runAs.user !== null && runAs.group === null;
       return isHalf
-        ? 'ha can not look up the group of the user inside the container. Set the key "group" too'
+        ? 'ha cannot look up the group of the user inside the container. Set the key "group" too'
         : null;
     },
     needs: (resource, files) => ({
@@ -247,7 +247,7 @@ function readLaunchers(
 ): AppResource | null {
   if (options.folder === null) {
     const name = `[${values.name}]`;
-    const folder = `or the folder ${options.folderPath}`;
+    const folder = `or the directory ${options.folderPath}`;
     const message = `${name} needs the key "script" or "start", ${folder}`;
     options.report('HA_CONF_NO_START', values.place, message);
     return null;
@@ -380,7 +380,7 @@ function noteUnchecked(resource: AppResource, options: ReadOptions): void {
       ? resource.check !== null
       : names === null || names.some((name) => name.startsWith('C'));
   if (checked || resource.checkUrl !== undefined) return;
-  const message = `${resource.rid} has no "check", so ha can not tell whether it runs`;
+  const message = `${resource.rid} has no "check", so ha cannot tell whether it runs`;
   options.report('HA_CONF_NO_CHECK', resource.place, message);
 }
 

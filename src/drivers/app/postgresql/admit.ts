@@ -60,7 +60,7 @@ export async function admit(server: Server, isStart = false): Promise<Admitted> 
     if (primary instanceof PgFailure)
       throw new PgFailure(
         awaitsFirstPrimary(server) ? 'awaits-primary' : 'absent',
-        `${data} has no database, and none can be fetched: ${primary.message}`,
+        `${data} has no database, and none can be cloned: ${primary.message}`,
       );
     if (primary.major === major) return {data: 'none', leader};
     throw new PgFailure(
@@ -74,7 +74,7 @@ export async function admit(server: Server, isStart = false): Promise<Admitted> 
     if (isUpgraded && !(await isUnmanagedPrimary(server))) return {data: 'outgrown', leader};
     throw new PgFailure(
       'mismatch',
-      `${data} is of PostgreSQL ${stored}, but ${programs} has ${major}: correct the paths`,
+      `${data} belongs to PostgreSQL ${stored}, but ${programs} has ${major}. Correct the paths`,
     );
   }
   const control = await readControl(server);
@@ -82,7 +82,7 @@ export async function admit(server: Server, isStart = false): Promise<Admitted> 
   const mayFetch = !(primary instanceof PgFailure) && primary.major === major;
   if (mayFetch && (await isUnusedData(server, control))) return {data: 'unused', leader};
   const isNew = await isUnmanagedPrimary(server);
-  const remedy = 'if it is not needed, move it away, and a copy is fetched';
+  const remedy = 'if it is not needed, move it away, and ha clones a new standby';
   // The data must belong to the same database as the primary. Without a primary, data that ha has
   // never managed must be shown to be the service's real database.
   if (!(primary instanceof PgFailure)) {
@@ -94,7 +94,7 @@ export async function admit(server: Server, isStart = false): Promise<Admitted> 
     if (isStart) await requireHandover(server);
   }
   if (leader === null && (await awaitsRecovery(server))) {
-    const why = 'ha would replay past its target: finish that recovery first, or remove the file';
+    const why = 'ha would replay past its target. Finish that recovery first, or remove the file';
     throw new PgFailure('mismatch', `${data} has recovery.signal, and ${why}`);
   }
   const full = await whyDiskUnwritable(server, segmentBytes);
@@ -113,7 +113,7 @@ export async function remotePrimaryStatus(server: Server): Promise<PgStatus> {
   if (remotePrimary === null) throw new PgFailure('absent', 'no other node is the primary');
   const look = await server.look(remotePrimary);
   if (!look.writes)
-    throw new PgFailure('busy', `PostgreSQL on ${remotePrimary} does not write yet`);
+    throw new PgFailure('busy', `PostgreSQL on ${remotePrimary} does not accept writes yet`);
   return look;
 }
 
@@ -139,11 +139,14 @@ async function storedMajor(server: Server): Promise<number | null> {
   if (found === null) return null;
   const [own, above, names] = found;
   if (own.isSymbolicLink() || own.dev !== above.dev) {
-    const why = 'is a link or a mount point, so a new copy could not take its place';
-    throw new PgFailure('unsupported', `${data} ${why}: keep the data in a folder below it`);
+    const why = 'is a link or a mount point, so a newly cloned standby could not replace it';
+    throw new PgFailure('unsupported', `${data} ${why}. Keep the data in a directory below it`);
   }
   if (names.length === 0) return null;
   const major = Number.parseInt((await dataFile(server, 'PG_VERSION')) ?? '', 10);
   if (major > 0) return major;
-  throw new PgFailure('mismatch', `${data} is neither empty nor a data directory: correct "data"`);
+  throw new PgFailure(
+    'mismatch',
+    `${data} is neither empty nor a data directory. Correct the key "data"`,
+  );
 }

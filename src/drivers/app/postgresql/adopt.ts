@@ -122,8 +122,8 @@ export async function requireAuthoritativeData(
     const why = `${node} can become a standby only after ${expected} has started as the primary`;
     throw new PgFailure('awaits-primary', why);
   }
-  const force = `if it is the original: ha start ${name} --node ${node} --force`;
-  const remedy = `${force}; if it is not needed, move it away, and a copy is fetched`;
+  const force = `if it is the original, run: ha start ${name} --node ${node} --force`;
+  const remedy = `${force}; if it is not needed, move it away, and ha clones a new standby`;
   const what = `${resource.data} is not known to be this database`;
   throw new PgFailure('no-proof', `${what} (${objection.detail}); ${remedy}`);
 }
@@ -178,7 +178,9 @@ export async function dropFormerSettings(server: Server): Promise<void> {
   const edits = found.map(({line}) => `${line}s/^/# /`).join(';');
   const script = 'umask 077 && sed "$2" "$1" >"$1.new" && sync "$1.new" && mv "$1.new" "$1"';
   await server.run(['sh', '-c', script, 'sh', `${data}/${autoFile}`, edits]);
-  server.context.log(`ha sets ${names.join(', ')}: now comments in ${data}/${autoFile}`);
+  server.context.log(
+    `ha manages ${names.join(', ')}, so those lines were commented out in ${data}/${autoFile}`,
+  );
 }
 
 /** Returns true if this standby comes from an earlier setup, and has not caught up yet. */
@@ -196,6 +198,6 @@ export async function endAdoption(server: Server): Promise<void> {
   if (/^\w+$/.test(slot)) await server.sql(server.remotePrimary!, [drop]);
   await server.run(['rm', '-f', `${server.resource.data}/${adoptedFile}`]);
   server.context.log(
-    `this copy has caught up${slot === '' ? '' : `; its slot ${slot} is dropped`}`,
+    `this standby has caught up${slot === '' ? '' : `; its slot ${slot} is dropped`}`,
   );
 }

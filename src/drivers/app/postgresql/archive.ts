@@ -59,7 +59,9 @@ export async function maintainArchive(
   await mark(server, here, step.setAside, 'done');
   run.backlog = step.backlog;
   for (const name of step.givenUp)
-    server.context.log(`the archive accepts other files, but not ${name}: it seems to have it`);
+    server.context.log(
+      `the archive accepts other files, but not ${name}, probably because it already has that file`,
+    );
   // Complete a WAL segment to test whether the archive accepts other files. `pg_switch_wal()` does
   // nothing unless a record has been written since the last switch.
   if (step.needsProof)

@@ -18,7 +18,10 @@ export async function restoreBackup(server: Server, folder: string): Promise<boo
   memory.isBackupUnproven = true;
   const fault = await restore(server, resource.fetchCommand, folder).catch(asPgFailure);
   if (!(fault instanceof PgFailure)) return true;
-  context.log(`the copy comes from the primary, because fetch_command gave none: ${fault.message}`);
+  context.log(
+    'the standby is cloned from the primary, because fetch_command did not provide a backup: ' +
+      `${fault.message}`,
+  );
   await server.run(['rm', '-rf', folder], {action: 'start'});
   return false;
 }
@@ -38,6 +41,6 @@ async function restore(server: Server, command: readonly string[], folder: strin
   const ends = [...history, {timeline, end: position}];
   const {end = 0} = ends.find((one) => one.timeline === own.timeline) ?? {};
   if (own.system !== system || own.checkpoint >= end)
-    throw new PgFailure('mismatch', 'the backup is no earlier state of the primary');
+    throw new PgFailure('mismatch', 'the backup is not an earlier state of the primary');
   await server.run(['rm', '-f', `${folder}/recovery.signal`]);
 }

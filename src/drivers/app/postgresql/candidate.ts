@@ -55,7 +55,10 @@ export async function candidateOf(server: Server, here: Postmaster | null): Prom
 /** Returns the candidate, or throws if the local replica has not reached a consistent state. */
 function requireConsistent(candidate: Candidate): Candidate {
   if (isQueriedStatus(candidate.own) || candidate.own.isSettled) return candidate;
-  throw new PgFailure('outdated', 'this copy is not consistent yet: it needs WAL from a primary');
+  throw new PgFailure(
+    'outdated',
+    'this standby is not consistent yet, and needs WAL from a primary',
+  );
 }
 
 /** Returns the local status, after waiting briefly for the replay of the local WAL to finish. */

@@ -103,7 +103,7 @@ export function createPostgresqlDriver(host: DriverHost): PostgresqlDriver {
     ],
     probe: (act) => poolers.probe(serverOf(act), probePart),
     async ready(act) {
-      if (act.resource.part === 'primary') return unmeasured('the check of the standby covers it');
+      if (act.resource.part === 'primary') return unmeasured("the standby's check covers it");
       const server = serverOf(act);
       const found = await withOrigin(server, readiness).catch(asPgFailure);
       if (!(found instanceof PgFailure)) return withLoginRejection(server, found);
@@ -185,7 +185,9 @@ async function probePart(server: Server): Promise<ProbeOutcome> {
   const seen = await probeOrReuse(server, partOf(server.resource).probe).catch(asPgFailure);
   if (seen instanceof PgFailure) return answer('unknown', seen.message, seen.code);
   const isUnused = seen.detail === foreignText && (await isUnusedServer(server).catch(asPgFailure));
-  return isUnused === true ? answer('down', 'only the empty database of a package runs') : seen;
+  return isUnused === true
+    ? answer('down', "only the package's empty default database is running")
+    : seen;
 }
 
 /** Starts either resource. After a promotion, the poolers are resumed in the background. */
@@ -396,7 +398,7 @@ function commitsWait({memory: {run}, others}: Server, own: PgStatus): {commitsWa
     (node) =>
       own.names.includes(`"${node}"`) && (standbyOf(own, node)?.position ?? 0) < own.position,
   );
-  return {commitsWait: `no confirmation comes from ${slow.join(', ') || 'a standby'}`};
+  return {commitsWait: `commits are not being acknowledged by ${slow.join(', ') || 'a standby'}`};
 }
 
 /**
@@ -427,7 +429,11 @@ function probationWarning({memory, others}: Server): {warning: string} | null {
     const pace = run.paces?.get(node);
     if (pace?.wellSinceMs == null || !isOnProbation(pace, nowMs)) continue;
     const when = `when it has kept up for ${formatDuration(probationLengthMs(pace, nowMs))}`;
-    return {warning: `the standby on ${node} comes and goes, so commits wait for it again ${when}`};
+    return {
+      warning:
+        `the standby on ${node} keeps disconnecting, so commits will ` +
+        `wait for it again only ${when}`,
+    };
   }
   return null;
 }

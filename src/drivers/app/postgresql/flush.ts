@@ -84,7 +84,7 @@ export async function startTestWriteIfDue(
     .catch(asPgFailure)
     .then((end) => {
       run.testWriteFault =
-        end instanceof PgFailure ? `a trial write has failed: ${end.message}` : null;
+        end instanceof PgFailure ? `a test write has failed: ${end.message}` : null;
       run.testWrite = null;
       restartClock();
     });

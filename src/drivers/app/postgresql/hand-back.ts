@@ -44,7 +44,7 @@ const inherited = ['port', 'listen_addresses', 'max_wal_senders', 'max_replicati
 export async function handBack(server: Server, isDry: boolean): Promise<HandedBack> {
   const {data} = server.resource;
   const role = await roleOf(server);
-  if (role === 'none') return {role, text: `${data} has nothing that ha has used`};
+  if (role === 'none') return {role, text: `${data} has never been used by ha`};
   if (isDry)
     return {role, text: `${data} would start as ${role === 'primary' ? 'the' : 'a'} ${role}`};
   // The stop reaches the standbys later than the primary, so the server may still be running.
@@ -87,8 +87,8 @@ async function roleOf(server: Server): Promise<'primary' | 'standby' | 'none'> {
   if (lastRun === null) return mark?.epoch === 0 ? 'primary' : 'standby';
   if (lastRun.node !== node) return 'standby';
   if (mark !== null) return 'primary';
-  const why = `${node} wrote last, but has a standby's data now`;
-  throw new PgFailure('no-proof', `${why}: first type ha start ${context.service.name}`);
+  const why = `${node} had the last writes, but now has a standby's data`;
+  throw new PgFailure('no-proof', `${why}. First run: ha start ${context.service.name}`);
 }
 
 /**

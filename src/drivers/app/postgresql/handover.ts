@@ -151,7 +151,7 @@ export async function whyManagedElsewhere(
   const {name} = server.context.service.current ?? server.context.service;
   return (
     `ha only watches, because ${silent} does not report whether patroni still runs there. ` +
-    `Start its daemon, or if that node is off, run ha start ${name} --force.`
+    `Start its daemon, or if that node is powered off, run ha start ${name} --force.`
   );
 }
 

@@ -73,8 +73,8 @@ export async function listeningFault(
     (isClosedToStandbys ? 'the network' : undefined);
   if (missed === undefined) return null;
   return (
-    `PostgreSQL does not listen on ${missed}: set listen_addresses = '*', ` +
-    `and type "ha restart ${server.context.service.name}"`
+    `PostgreSQL does not listen on ${missed}. Set listen_addresses = '*', and run ` +
+    `"ha restart ${server.context.service.name}"`
   );
 }
 

@@ -34,7 +34,7 @@ const loginMs = 2_500;
 const fullText =
   'PostgreSQL has no connection left for ordinary users; close idle sessions, or raise ' +
   'max_connections';
-const noForkText = 'PostgreSQL can start no process for a new client: see its log';
+const noForkText = 'PostgreSQL cannot start a process for a new client; see its log';
 
 /**
  * Returns why a new client is not served, if a restart would not help, and otherwise null. Throws

@@ -96,7 +96,7 @@ export async function makeRoom(
     // Otherwise they belong to somebody else, and must not be deleted.
     const folders = used.includes(location) ? [] : await foldersIn(location, major);
     if (folders.length > 0 && !placed.includes(location)) {
-      const why = 'is in the place of a tablespace, but belongs to no copy here';
+      const why = "is in a tablespace's location, but does not belong to any data directory here";
       throw new PgFailure('mismatch', `${folders[0]} ${why}: move it away`);
     }
     leftovers.push(`${location}/ha.new`, ...folders);

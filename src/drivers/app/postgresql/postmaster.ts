@@ -136,7 +136,7 @@ export async function survivorsOf({memory}: Server): Promise<string | null> {
   const living = await Promise.all(memory.killed.map(isAlive));
   memory.killed = memory.killed.filter((_, at) => living[at]);
   if (memory.killed.length === 0) return null;
-  return `PostgreSQL (process ${memory.killed.join(', ')}) hangs on its disk, and does not end`;
+  return `PostgreSQL (process ${memory.killed.join(', ')}) hangs on its disk, and does not exit`;
 }
 
 /**
@@ -172,7 +172,7 @@ async function terminate(server: Server, pid: number, archivingMs?: number): Pro
     );
     if (await isOver()) return;
   }
-  throw new PgFailure('timed-out', `PostgreSQL (process ${pid}) does not end`);
+  throw new PgFailure('timed-out', `PostgreSQL (process ${pid}) does not exit`);
 }
 
 /**

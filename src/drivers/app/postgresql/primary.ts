@@ -69,7 +69,7 @@ import {watchPrimary} from './watch.ts';
 const briefWaitMs = 1_000;
 /** The time limit of a checkpoint that runs in the background. */
 const checkpointMs = 3_600_000;
-const downAsStandby = answer('down', 'this copy is a standby');
+const downAsStandby = answer('down', 'this server is a standby');
 
 /** Reports whether the local server is a working primary, and adjusts its synchronous standbys. */
 export async function probePrimary(server: Server): Promise<ProbeOutcome> {
@@ -89,20 +89,20 @@ export async function probePrimary(server: Server): Promise<ProbeOutcome> {
   if (own instanceof PgFailure || !own.writes) {
     if (await seemsStandby(server)) return downAsStandby;
     if (own instanceof PgFailure) return probeWithoutStatus(background, here, own);
-    return {...answer('unknown', 'its promotion has not ended', 'busy'), broken: true};
+    return {...answer('unknown', 'its promotion has not finished', 'busy'), broken: true};
   }
   if (!here.isOurs || own.mark === null) {
     // ha did not promote this server, so its commits cannot be assumed to wait for a standby.
     await updateMarker(server, own, {isAlone: true});
     return {
-      ...answer('up', 'this copy writes, but ha has not promoted it'),
+      ...answer('up', 'this server accepts writes, but ha has not promoted it'),
       quorum: noSyncStandbys,
     };
   }
   // From here on the server is a primary that ha has promoted. `full` is why its disk cannot be
   // written, and `stall` describes a test write that is slow or has failed. Both are normally null.
   const full = await whyDiskUnwritable(server, own.segmentBytes);
-  if (!mayManageReplication(server)) return answer('up', 'this copy writes');
+  if (!mayManageReplication(server)) return answer('up', 'this server accepts writes');
   const stall = trackFlushStall(server, own);
   // `run.told` is the quorum that was last reported to the engine.
   const hasSyncStandby = (): boolean => (run.told?.acks ?? 0) > 0;
@@ -166,7 +166,7 @@ async function probeWithoutStatus(
   if (trouble.state === states.notNow && unavailabilityOf(server) === 'long')
     return cannotCommit(server, trouble.message);
   if (!isRefusal(trouble.state) || (await hasFile(server, 'standby.signal'))) throw trouble;
-  const writes = answer('up', 'this copy writes, but does not admit ha', 'degraded');
+  const writes = answer('up', 'this server accepts writes, but does not let ha log in', 'degraded');
   if (!here.isOurs || !mayManageReplication(server)) return writes;
   await exclusively(server, async () =>
     adjustSyncStandbys(server, here, await estimateStatus(server)),
@@ -284,13 +284,15 @@ async function manageReplication(
   if (setting !== null && others.length > 0) {
     throw new PgFailure(
       'mismatch',
-      `${setting} is not as ha needs it: reset it, and reload PostgreSQL`,
+      `${setting} does not have the value that ha needs. Reset it, and reload PostgreSQL`,
     );
   }
   const {copies, acks} = awaited;
   const some = acks < copies.length ? `${acks} of ` : '';
   if (acks > 0) return `each commit goes to ${some}${copies.join(', ')}`;
-  return strictFallback === null ? 'this copy writes alone' : 'commits wait for any standby';
+  return strictFallback === null
+    ? 'this server commits without a synchronous standby'
+    : 'commits wait for any standby';
 }
 
 /** Returns the quorum that commits should wait for, leaving out stuck and flapping standbys. */

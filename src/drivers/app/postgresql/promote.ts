@@ -154,7 +154,7 @@ async function endRecovery(server: Server, first: Postmaster, own: PgReplicaStat
     here = await launch(server);
   }
   if (!(await requestPromotion(server, here))) {
-    server.context.log('restore_command hangs, so the promotion goes on without the archive');
+    server.context.log('restore_command hangs, so the promotion continues without the archive');
     await halt(server);
     here = await launch(server, [withoutArchive]);
     await requestPromotion(server, here);
@@ -180,14 +180,14 @@ async function requestPromotion(server: Server, here: Postmaster): Promise<boole
     if ((await findPostmaster(server)) === null)
       throw new PgFailure(
         'exited',
-        `PostgreSQL has ended in its promotion; see ${resource.logFile}`,
+        `PostgreSQL exited during its promotion; see ${resource.logFile}`,
       );
     if (!(await isRecovering())) return acceptsWrites(server, here);
     if (performance.now() - sinceMs < normalPromotionMs) return false;
     await server.sql(here, [endReaders, endSlotSync]).catch(asPgFailure);
     return (hangs = isStuck((await recoveryOf(here)).restorer));
   });
-  if (!isFinished) throw new PgFailure('timed-out', 'the promotion does not end');
+  if (!isFinished) throw new PgFailure('timed-out', 'the promotion does not finish');
   memory.isPromoting = hangs;
   return !hangs;
 }

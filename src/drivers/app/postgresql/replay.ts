@@ -26,8 +26,8 @@ const delayedBytesMax = 256 * 2 ** 20;
 
 /** The advice for the operator, for each cause that can block replay. */
 const heldBy = {
-  reader: 'a query there holds that up: end it, or lower max_standby_streaming_delay',
-  delay: 'recovery_min_apply_delay holds that up: lower it, or list the node in drpnodes',
+  reader: 'a query there blocks the replay. Cancel it, or lower max_standby_streaming_delay',
+  delay: 'recovery_min_apply_delay delays the replay. Lower it, or list the node in drpnodes',
 };
 
 interface Replay {
@@ -74,6 +74,6 @@ export async function slowReplay(server: Server, here: Postmaster): Promise<Read
       ? heldBy[last.awaits]
       : Number.isFinite(needsMs)
         ? `a takeover would wait ${formatAge(needsMs)} for that`
-        : 'that makes no progress';
+        : 'the replay makes no progress';
   return {word: 'behind', detail: `it has ${formatBytes(bytes, 1_000)} to replay, and ${why}`};
 }

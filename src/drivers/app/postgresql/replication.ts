@@ -89,7 +89,7 @@ export async function limitSlots(server: Server, here: Target, own: PgStatus): P
     .map(slotOf)
     .filter((name) => (own.slots[name] ?? Infinity) + own.segmentBytes < oldest);
   if (names.length === 0) return;
-  server.context.log(`dropping ${names.join(', ')}: it keeps more WAL than slot_limit`);
+  server.context.log(`dropping ${names.join(', ')}, because it retains more WAL than slot_limit`);
   await server.sql(here, [
     `select pg_terminate_backend(active_pid), pg_sleep(0.1) from pg_replication_slots
       where slot_name = any(${listOf(names)}) and active`,

@@ -222,7 +222,7 @@ export class Session {
       if (name !== 'data') return emit(name, ...values);
       try {
         this.#bytes += (values[0] as Buffer).length;
-        if (this.#bytes > answerBytesMax) throw new Error('its answer is too long');
+        if (this.#bytes > answerBytesMax) throw new Error('its response is too long');
         return emit(name, ...values);
       } catch (error) {
         stream.destroy(refusal(states.notUnderstood, (error as Error).message));
@@ -251,7 +251,7 @@ export async function reach(
   try {
     if ((await Deadline.in(reachMs).race(once(socket, 'connect'), null, signal)) !== null)
       return socket;
-    throw new Error(`${host} takes no connection`);
+    throw new Error(`${host} does not accept connections`);
   } catch (error) {
     socket.destroy();
     throw error instanceof AggregateError ? error.errors[0] : error;

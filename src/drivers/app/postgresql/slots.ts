@@ -106,10 +106,10 @@ export async function lostSlots(
   const more = lost.length > namesMax ? ` and ${lost.length - namesMax} more` : '';
   const why =
     major < 17
-      ? 'PostgreSQL copies slots only from version 17 on'
+      ? 'PostgreSQL synchronizes slots only in version 17 and later'
       : lost.every(({failsOver}) => failsOver)
-        ? 'a copy counts once the consumer has read on'
+        ? 'a synchronized slot becomes usable once its consumer has advanced'
         : 'only a slot with "failover" is copied';
   const what = `the logical slot${lost.length > 1 ? 's' : ''} ${names.join(', ')}${more}`;
-  return `${what}, whose consumers must begin anew (${why})`;
+  return `${what}, whose consumers must start over (${why})`;
 }

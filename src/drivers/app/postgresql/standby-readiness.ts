@@ -97,8 +97,8 @@ export async function readiness(server: Server): Promise<Readiness> {
   const measured = {...score, ...(own.isSettled && {reach})};
   if (obstacle !== null) return {...notReady(obstacle.detail), bars: true, ...measured};
   const found = mayGetMoreWal
-    ? unknown('its copy may still get WAL')
-    : ready('no copy that counts is further');
+    ? unknown('its standby may still receive WAL')
+    : ready('no eligible standby is further ahead');
   // There is no primary to compare with now, so the last warning of `clientObstacle` is repeated,
   // unless this data was itself the primary (`own.mark`). Another standby may be able to serve more
   // of the clients.
@@ -173,7 +173,7 @@ async function readinessWithPrimary(server: Server, here: Postmaster): Promise<R
     return unknown(whyUncompared(server, primary));
   }
   const mismatch = identityMismatch(own, primary, leader);
-  if (mismatch !== null) return notReady(`its copy ${mismatch}`);
+  if (mismatch !== null) return notReady(`its standby ${mismatch}`);
   const repair = replicaRepairFor(own, primary);
   if (repair !== null) return notReady(repair.why);
   const isInSync = await recordLagAndCheckSync(server, own, primary);
@@ -193,14 +193,24 @@ async function readinessWithPrimary(server: Server, here: Postmaster): Promise<R
   }
   if (bytes > 0) return copyReadiness(copy, 'flowing');
   if (!isInSync)
-    return {word: 'behind', detail: `commits on ${leader} do not wait for its copy yet`, copy};
+    return {
+      word: 'behind',
+      detail: `its standby is not synchronous yet, so commits on ${leader} do not wait for it`,
+      copy,
+    };
   const clientFault = await clientObstacle(server, here).catch(asPgFailure);
   if (clientFault instanceof PgFailure)
-    return {...unknown(`it is not known whom it would serve: ${clientFault.message}`), copy};
+    return {
+      ...unknown(`it is not known which clients it would accept: ${clientFault.message}`),
+      copy,
+    };
   if (clientFault !== null) return {...clientFault, copy};
   const found = server.allowsSyncWith(leader)
     ? copyReadiness(copy, 'flowing')
-    : {...ready(`its copy follows ${leader}, whose commits do not wait for it`), copy};
+    : {
+        ...ready(`its standby follows ${leader} asynchronously, so commits do not wait for it`),
+        copy,
+      };
   const loses = await Promise.all([
     lostSlots(server, here, primary),
     interruptedConsumers(server, here, primary),
@@ -213,7 +223,7 @@ async function readinessWithPrimary(server: Server, here: Postmaster): Promise<R
 /** Explains why the primary's status could not be queried, with a remedy for a wrong password. */
 function whyUncompared({remotePrimary, resource}: Server, {state, message}: PgFailure): string {
   if (state !== states.wrongPassword)
-    return `its copy can not be compared with that of ${remotePrimary}: ${message}`;
+    return `its standby cannot be compared with the primary on ${remotePrimary}: ${message}`;
   const {replicationUser, passwordFile} = resource;
   const remedy = `Make ${passwordFile} the same on both nodes`;
   return `${remotePrimary} refuses the password of ${replicationUser}. ${remedy}`;

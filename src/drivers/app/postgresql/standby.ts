@@ -119,7 +119,7 @@ function repairIfStuck(
   if (own.isPaused || !own.hasAsked || position >= primary.position) run.stuck = null;
   else if (run.stuck?.position !== position) run.stuck = {position, sinceMs: performance.now()};
   if (!run.stuck || performance.now() - run.stuck.sinceMs < stuckMs) return null;
-  return {method: 'fetch', why: 'this copy reaches the primary, but does not catch up'};
+  return {method: 'fetch', why: 'this standby is connected to the primary, but does not catch up'};
 }
 
 /**

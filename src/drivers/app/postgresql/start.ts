@@ -58,7 +58,7 @@ export async function startInstance(server: Server): Promise<string> {
   const {memory} = server;
   // The origin is read again, because the data directory may have been replaced.
   const [found] = await Promise.all([findPostmaster(server), readOrigin(server, true)]);
-  if (found?.isOurs === true) return 'PostgreSQL runs already';
+  if (found?.isOurs === true) return 'PostgreSQL is already running';
   const manager = await whyManagedElsewhere(server);
   if (manager !== null) throw new PgFailure('busy', manager);
   if (found !== null && !(await isUnusedServer(server))) throw new PgFailure('busy', foreignText);
@@ -102,7 +102,7 @@ export async function startInstance(server: Server): Promise<string> {
 
 /** The error for a server that something other than ha has started. */
 export const foreignText =
-  'PostgreSQL runs, but ha has not started it: stop it, and disable its unit';
+  'PostgreSQL is running, but ha did not start it. Stop it, and disable its unit';
 /** The status of a former primary that is left shut down until its promotion. */
 export const restingText = 'PostgreSQL is shut down, and will start as the primary';
 
@@ -170,9 +170,9 @@ async function repairReplica(
   if (method === 'rewind') {
     await awaitCheckpoint(server);
     const left = await rewind(server, leader).catch(asPgFailure);
-    if (left === null) return `this copy was rewound, and follows ${leader}`;
+    if (left === null) return `this server was rewound, and follows ${leader}`;
     server.context.log(
-      `the rewind has not helped: ${left instanceof PgFailure ? left.message : left.why}`,
+      `the rewind did not help: ${left instanceof PgFailure ? left.message : left.why}`,
     );
   }
   return cloneStandby(server, leader, method === 'keep' ? `kept-${dateNow()}` : 'old');
@@ -292,8 +292,8 @@ async function cloneStandby(server: Server, leader: string, aside: string): Prom
   } else if (await hasFile(server, '.')) await server.run(['rmdir', data], logged);
   await moveIntoRealLocations(server, major);
   await activateDataDirectory(server, fresh, leader);
-  const former = hasOld ? `; the former one is in ${data}.${aside}` : '';
-  return `a copy was fetched from ${leader}${former}`;
+  const former = hasOld ? `; the previous data directory is in ${data}.${aside}` : '';
+  return `the standby was cloned from ${leader}${former}`;
 }
 
 /** Renames a rewound or cloned directory to the data directory, and starts it as a standby. */

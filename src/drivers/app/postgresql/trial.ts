@@ -32,8 +32,8 @@ export async function faultsOf(
   const {carried = {}, user, replicationUser: role} = server.resource;
   const missing = carriedKinds.filter((kind) => carried[kind] && texts[kind] === undefined);
   if (missing.length > 0) {
-    const remedy = 'ha apply carries it if it is in the configuration directory, and not empty';
-    return missing.map((kind) => `${carried[kind]} can not be read; ${remedy}`);
+    const remedy = 'ha apply copies it if it is in the configuration directory and is not empty';
+    return missing.map((kind) => `${carried[kind]} cannot be read; ${remedy}`);
   }
   const faults = await inScratch(server, texts, async (folder) => {
     const [loading, read] = [
@@ -129,7 +129,7 @@ async function parseInScratchCluster(server: Server, folder: string): Promise<Re
     input: `${query.replaceAll('\n', ' ')}\n`,
   });
   const [, hex] = /answer = "([0-9a-f]+)"/.exec(output) ?? [];
-  if (hex === undefined) throw new PgFailure('unreadable', 'the answer of PostgreSQL is empty');
+  if (hex === undefined) throw new PgFailure('unreadable', "PostgreSQL's response is empty");
   return JSON.parse(Buffer.from(hex, 'hex').toString()) as Read;
 }
 

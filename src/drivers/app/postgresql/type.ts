@@ -153,7 +153,9 @@ export const postgresqlKind: ResourceKind<PostgresqlResource> = defineType({
     // it.
     if (!/^(?:\/[\w+@-][\w.+@-]*){2,}$/.test(data)) {
       const fault = mustBe('data', 'a plain path of two or more parts', settings.data);
-      const hint = 'New copies are made beside it, so it needs a folder of its own: /srv/db/data.';
+      const hint =
+        'New standbys are cloned beside it, so it needs a directory of its own, such as ' +
+        '/srv/db/data.';
       return refuse('data', {...fault, hint});
     }
     const layout = layoutOf(data);
@@ -163,7 +165,7 @@ export const postgresqlKind: ResourceKind<PostgresqlResource> = defineType({
       return refuse('data', {message, hint: 'Write programs = /usr/lib/postgresql/15/bin.'});
     }
     if (settings.replicationUser === settings.user) {
-      const message = 'the superuser can not be "replication_user": ha would replace its password';
+      const message = 'the superuser cannot be "replication_user": ha would replace its password';
       return refuse('replication_user', {message, hint: 'Remove the key.'});
     }
     const addresses = new Map(nodes.map((node) => [node, values.on(node).get('address') ?? node]));

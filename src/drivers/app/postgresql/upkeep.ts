@@ -83,7 +83,7 @@ function abandonedSlotWarning(
     idle.find(({from}) => own.position - (from ?? Infinity) > resource.slotLimit) ?? {};
   if (name === undefined) return null;
   const drop = `select pg_drop_replication_slot('${name}')`;
-  return `the unused slot ${name} keeps more WAL than slot_limit; to drop it there: ${drop}`;
+  return `the unused slot ${name} retains more WAL than slot_limit. To drop it, run there: ${drop}`;
 }
 
 /**

@@ -255,7 +255,7 @@ async function enter(act: ProgramAct, pid: number): Promise<string | null> {
   const fault = await inTime(what, () => act.leaders.keep(name, leader));
   return fault === null
     ? null
-    : `the program was not started, because its pid can not be recorded: ${fault}`;
+    : `the program was not started, because its pid cannot be recorded: ${fault}`;
 }
 
 async function moveInto(group: string | null, pid: number, {context}: ProgramAct): Promise<void> {
@@ -290,7 +290,7 @@ async function finish(act: ProgramAct): Promise<Untimed> {
   // account may fail while the network is down.
   const endWithout = (fault: string): Promise<Untimed> => {
     context.log(
-      `the stop command ${command[0]} can not be run, so ha sends SIGTERM instead: ${fault}`,
+      `the stop command ${command[0]} cannot be run, so ha sends SIGTERM instead: ${fault}`,
     );
     return bySignals();
   };

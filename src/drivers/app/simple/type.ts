@@ -75,8 +75,8 @@ export const simpleAppKind: ResourceKind<SimpleAppResource> = defineType({
     const client = clientInCommand(start);
     if (client !== null && (others.stop === null || others.check === null)) {
       const message =
-        `[${values.name}] starts "${client.name}", which is only a client: ` +
-        'if it dies or must be killed, ha can not tell whether the work has ended';
+        `[${values.name}] starts "${client.name}", which is only a client: if it dies or ` +
+        'must be killed, ha cannot tell whether the workload has stopped';
       options.report('HA_CONF_CLIENT', values.placeOf('start'), message);
     }
     return {start, ...others, retcodes, kill, runAs, ...stored};

@@ -159,7 +159,7 @@ async function hold(act: UnitAct): Promise<void> {
   if (fault === null) await reloadUnits(act, 'start');
   else
     act.context.log(
-      `the systemd drop-in file for ${act.resource.unit} can not be written: ${fault}. ` +
+      `the systemd drop-in file for ${act.resource.unit} cannot be written: ${fault}. ` +
         'Without that file, systemd might stop the unit during a shutdown of this node, ' +
         'while the service still needs it',
     );
@@ -242,7 +242,7 @@ async function show(act: UnitAct): Promise<Shown> {
   }
   const said = sentence(`systemctl show ${resource.unit}`, result);
   return isGood
-    ? {unit: null, code: 'unreadable', fault: `${said}: the output can not be parsed`}
+    ? {unit: null, code: 'unreadable', fault: `${said}: the output cannot be parsed`}
     : {unit: null, code: codeOf(result), fault: said};
 }
 

@@ -107,7 +107,7 @@ export function loadFault(unit: Unit): string | null {
     case 'not-found':
       return `${unit.name}: no such unit`;
     case 'masked':
-      return `${unit.name}: the unit is masked. To unmask it, type: systemctl unmask ${unit.name}`;
+      return `${unit.name}: the unit is masked. To unmask it, run: systemctl unmask ${unit.name}`;
     case 'error':
     case 'bad-setting':
       return (

@@ -113,7 +113,7 @@ async function pin(
     return exitCodes.failed;
   }
   world.stderr.write(
-    `${printable(path)}: the host key is saved; to use it, type: ha daemon reload\n`,
+    `${printable(path)}: the host key is saved; to use it, run: ha daemon reload\n`,
   );
   const {access} = config;
   return access.method === 'ssh' ? {...config, access: {...access, hostKey: line}} : config;

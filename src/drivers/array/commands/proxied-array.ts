@@ -32,7 +32,7 @@ export async function checkProxied(
   const asked = groupsOn(services, name);
   if (asked.length === 0) {
     const text =
-      `${name} can not be checked from this node, because no service here uses this array. ` +
+      `${name} cannot be checked from this node, because no service here uses this array. ` +
       "The array's proxy accepts a request only if it is made for a service";
     world.stderr.write(`ha: ${text}\n`);
     return exitCodes.failed;

@@ -36,7 +36,7 @@ export function copyAdvice(array: ArrayConfig, path: string, directory: string):
   const key = array.access.method === 'ssh' ? 'key' : 'pwf';
   const copy = `${directory}/array-${array.name}.${key}`;
   const command = commandLine(['install', '-m', '600', path, copy]);
-  return `Type "${command}" on each node, and write ${key} = ${copy}.`;
+  return `Run "${command}" on each node, and write ${key} = ${copy}.`;
 }
 
 /** The programs that this host needs to access the array. */
@@ -58,18 +58,18 @@ export function checkArrayHost(
     for (const path of [...secrets, ...arrayCertificate(array)]) {
       const fact = facts.credentials?.get(path);
       if (fact === null) {
-        const message = `${path} is missing or can not be read`;
+        const message = `${path} is missing or cannot be read`;
         report('HA_CONF_ARRAY_FILE', array.place, message);
       } else if (fact !== undefined && secrets.includes(path) && (fact.mode & 0o077) !== 0) {
         const found = (fact.mode & 0o777).toString(8).padStart(4, '0');
         const message = `${path} must have mode 0600, but has ${found}`;
-        report('HA_CONF_ARRAY_SECRET', array.place, message, `Type "chmod 600 ${path}".`);
+        report('HA_CONF_ARRAY_SECRET', array.place, message, `Run "chmod 600 ${path}".`);
       }
     }
     for (const program of arrayProgram(array)) {
       const fault = facts.programs?.get(program) ?? '';
       if (fault === '') continue;
-      const message = `the command-line client for array ${array.name} can not run: ${fault}`;
+      const message = `the command-line client for array ${array.name} cannot run: ${fault}`;
       report('HA_CONF_ARRAY_PROGRAM', array.place, message);
     }
   }

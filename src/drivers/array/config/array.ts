@@ -224,7 +224,7 @@ function hostKeyOf(name: string, values: ArraySection, report: Report): string |
     if (values.has('hostkey')) return null;
     const message =
       '"hostkey" is missing: ha sends no command to the array until its SSH host key is configured';
-    report('HA_CONF_ARRAY_HOST_KEY', values.place, message, `Type "ha array check ${name}".`);
+    report('HA_CONF_ARRAY_HOST_KEY', values.place, message, `Run "ha array check ${name}".`);
     return null;
   }
   const words = text.trim().split(/\s+/).slice(0, 2).join(' ');

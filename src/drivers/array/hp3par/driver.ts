@@ -163,7 +163,7 @@ async function bring(
  */
 export function lacksProof({proof}: ActContext, line: string): string | null {
   if (proof !== undefined && proofRank(proof) >= proofRank(proofNeeded.data)) return null;
-  const has = proof === undefined ? 'there is no proof' : 'this start has only a weaker proof';
-  const needs = 'this command needs proof that the other node is off or was reset';
+  const has = proof === undefined ? 'there is none' : 'this start has only a weaker guarantee';
+  const needs = 'this command needs confirmation that the other node is powered off or was reset';
   return `"${line}" was not run: ${needs}, but ${has}`;
 }

@@ -62,7 +62,7 @@ export class LogFile {
     try {
       this.#stream = this.#open();
     } catch (error) {
-      this.#tell(`the log can not be reopened, so the old file is still used: ${String(error)}`);
+      this.#tell(`the log cannot be reopened, so the old file is still used: ${String(error)}`);
       return;
     }
     old.end();
@@ -96,7 +96,7 @@ export class LogFile {
       // The rename failed, so keep writing to the current file. Reset the byte count, so that the
       // rotation is retried after another `#bytesMax` bytes rather than at every line.
       this.#bytes = 0;
-      this.#tell(`the log can not be rotated: ${String(error)}`);
+      this.#tell(`the log cannot be rotated: ${String(error)}`);
       this.#isTurning = false;
       return;
     }

@@ -51,16 +51,16 @@ async function logFault(user: string | null, path: string): Promise<string | nul
   const folder = dirname(path);
   if (!(await holds(null, '-d', folder))) {
     const make = ['install', '-d', ...(user === null ? [] : ['-o', user]), folder];
-    return `the folder of the logs is missing. To create it, type: ${commandLine(make)}`;
+    return `the directory of the logs is missing. To create it, run: ${commandLine(make)}`;
   }
   const target = (await holds(null, '-e', path)) ? path : folder;
   return (await holds(user, '-w', target)) ? null : lacking(user, 'write to', target);
 }
 
 function lacking(user: string | null, what: string, path: string): string {
-  if (user === null) return `this user can not ${what} ${path}`;
+  if (user === null) return `this user cannot ${what} ${path}`;
   const chown = commandLine(['chown', user, path]);
-  return `${user} can not ${what} ${path}. If only the proxy uses it, type: ${chown}`;
+  return `${user} cannot ${what} ${path}. If only the proxy uses it, run: ${chown}`;
 }
 
 /** Whether `test OPTION PATH` holds for that user. Throws if this can not be tried. */

@@ -113,7 +113,7 @@ function judge(status: number, text: string): Attempt {
   const said = reply === null ? `HTTP ${status}` : `${reply.stderr} (HTTP ${status})`;
   if (status >= 400 && status < 500) return {kind: 'unsent', why: `the proxy: ${said}`};
   if (status !== ok) return {kind: 'unknown', why: `the proxy: ${said}`};
-  if (reply === null) return {kind: 'unknown', why: "the proxy's reply can not be parsed"};
+  if (reply === null) return {kind: 'unknown', why: "the proxy's reply cannot be parsed"};
   return {kind: 'answered', ...reply};
 }
 

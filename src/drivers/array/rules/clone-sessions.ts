@@ -67,7 +67,7 @@ export function readSessions(
   wallMs: (text: string) => number | null,
 ): Result<readonly CloneSession[], string> {
   const read = readXml(text);
-  if (!read.ok) return err(`the output can not be parsed: ${read.error}`);
+  if (!read.ok) return err(`the output cannot be parsed: ${read.error}`);
   const devices = within(read.value, 'Symmetrix', 'Device');
   const sessions: CloneSession[] = [];
   for (const {source, target} of pairs) {

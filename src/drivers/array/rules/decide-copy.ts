@@ -84,7 +84,7 @@ function swap(sight: CopySight, order: CopyOrder, known: Known): CopyDecision {
   const hasTurned = order.ran.includes('reverse');
   if (known.role === 'Secondary-Rev') {
     const text =
-      `can not swap ${here.group}: its role is Secondary-Rev, ` +
+      `cannot swap ${here.group}: its role is Secondary-Rev, ` +
       'but a swap needs the role Secondary';
     return decide('refused', 'wrong-role', text);
   }
@@ -116,7 +116,7 @@ function update(order: CopyOrder, {group, role, status}: Known): CopyDecision {
   if (order.ran.includes('sync')) return decide('done', 'reached', `${here.group} is updated`);
   if (!isWritable(role)) {
     const text =
-      'can not update the replica from this array: ' +
+      'cannot update the replica from this array: ' +
       `the role of ${here.group} is ${role}, not Primary`;
     return decide(scheduled ? 'done' : 'refused', 'wrong-role', text);
   }
@@ -161,7 +161,7 @@ function resume(sight: CopySight, order: CopyOrder, {group, role, status}: Known
           recoverLine(order.service, here)
         : '';
     const text =
-      'can not start replication from this array: ' +
+      'cannot start replication from this array: ' +
       `the role of ${here.group} is ${role}, not Primary${hint}`;
     return decide('refused', 'wrong-role', text);
   }
@@ -179,7 +179,7 @@ function resume(sight: CopySight, order: CopyOrder, {group, role, status}: Known
   return decide(
     'refused',
     'split',
-    `the array ${here.array} can not reach the array ${group.target}`,
+    `the array ${here.array} cannot reach the array ${group.target}`,
   );
 }
 
@@ -194,7 +194,7 @@ function revert(sight: CopySight, order: CopyOrder, {group, role}: Known): CopyD
   }
   if (role !== 'Primary-Rev') {
     const text =
-      `can not revert ${here.group}: its role is ${role}, ` +
+      `cannot revert ${here.group}: its role is ${role}, ` +
       'but a revert needs the role Primary-Rev';
     return decide('refused', 'wrong-role', text);
   }

@@ -103,9 +103,12 @@ export function lossText(group: CopyGroup, nowMs: number): string {
   const last = volumes.kind === 'none' ? group.lastSync : volumes;
   if (last.kind === 'at') {
     const age = formatAge(nowMs - last.ms);
-    return `the local copy lacks the data written after ${last.text} (${age} ago)`;
+    return `the local replica lacks the data written after ${last.text} (${age} ago)`;
   }
   if (group.mode.known !== 'Periodic')
-    return 'the local copy lacks the data written since replication stopped';
-  return 'the array does not report the last sync time, so the local copy might be far out of date';
+    return 'the local replica lacks the data written since replication stopped';
+  return (
+    'the array does not report the last sync time, so the local replica might be far out of ' +
+    'date'
+  );
 }

@@ -74,11 +74,11 @@ function primary({remote, link}: CopySight, order: CopyOrder, known: Known): Cop
   const reason = wasPromoted ? 'promoted-elsewhere' : 'roles-conflict';
   const force = wasPromoted ? '' : ' --force';
   const there =
-    `To use the data on ${group.target}, type: ha start ${service} --node ` +
-    `${nodeOf(group, order)}${force}`;
+    `To use the data on ${group.target}, run: ` +
+    `ha start ${service} --node ${nodeOf(group, order)}${force}`;
   const ways =
     `${there}. To use the data on ${here.array} and lose what was written on ` +
-    `${group.target}, type: ${forcedStart(order)}`;
+    `${group.target}, run: ${forcedStart(order)}`;
   const other = order.others.find(({array}) => array === group.target);
   const back =
     wasPromoted && link === 'joined' && other !== undefined
@@ -223,7 +223,7 @@ function failover(order: CopyOrder, {group, role, status}: Known): CopyDecision 
   }
   if (!order.forced && !order.autoTakeover) {
     const text =
-      `the array ${order.here.array} can not reach the array ${group.target}, so an ` +
+      `the array ${order.here.array} cannot reach the array ${group.target}, so an ` +
       `operator must confirm the failover: ${loss}`;
     return decide(
       'refused',
@@ -238,6 +238,6 @@ function failover(order: CopyOrder, {group, role, status}: Known): CopyDecision 
     return decide('wait', 'changing', text);
   }
   const kind = role === 'Secondary-Rev' ? 'promote' : 'failover';
-  const text = `the array ${order.here.array} can not reach the array ${group.target}; ${loss}`;
+  const text = `the array ${order.here.array} cannot reach the array ${group.target}; ${loss}`;
   return run(kind, {at: 'local', group: group.name}, {reason: 'failover', text});
 }

@@ -20,7 +20,7 @@ export function decideReturn(sight: CopySight, order: CopyOrder, known: Known): 
   if (role !== 'Primary-Rev') {
     if (partner.role === 'Primary-Rev') {
       const there = `ha sync ${intent} ${service} --node ${partner.at.node}`;
-      return decide('refused', 'wrong-role', `${text}. Type: ${there}`);
+      return decide('refused', 'wrong-role', `${text}. Run: ${there}`);
     }
     const isNatural = [role, partner.role].toSorted().join() === 'Primary,Secondary';
     return isNatural ? decide('done', 'reached', text) : decide('refused', 'roles-conflict', text);
@@ -54,7 +54,7 @@ export function refuseFailsafe({here, service, others}: CopyOrder, {group}: Know
       : `To keep the data of ${other.array}: ${recoverLine(service, other)}. `;
   const text =
     `${here.group} on ${here.array} is Failsafe: the array blocks its volumes, because ` +
-    `${group.target} may have been promoted. ${back}If that data is not wanted, type on ` +
+    `${group.target} may have been promoted. ${back}If that data is not wanted, run on ` +
     `${here.array}: setrcopygroup override ${here.group}`;
   return decide('refused', 'failsafe', text);
 }

@@ -112,13 +112,13 @@ function startSecond(known: Known, order: SrdfOrder): SrdfDecision {
     if (known.writable === null)
       return refuse(
         `R2 on this node, and the pair state is ${state}; ` +
-          'ha can not tell whether the local devices are writable, ' +
+          'ha cannot tell whether the local devices are writable, ' +
           'because they are not all in the same state, or ha does not recognize their state',
       );
     if (order.forced) return run(known, 'failover', true);
     return refuse(
-      `R2 on this node, and the pair state is ${state}; ` +
-        `the local copy lacks the data written since replication stopped. ${way}`,
+      `R2 on this node, and the pair state is ${state}; the local replica lacks the data ` +
+        `written since replication stopped. ${way}`,
     );
   }
   return refuse(

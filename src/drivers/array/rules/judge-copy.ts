@@ -74,7 +74,7 @@ function volumeLines(
  */
 function ageText(last: ArrayTime, expected: CopyExpectation, nowMs: number): string | null {
   if (expected.delayMs === null || last.kind === 'none') return null;
-  if (last.kind === 'unreadable') return `last sync time can not be read (${last.text})`;
+  if (last.kind === 'unreadable') return `last sync time cannot be read (${last.text})`;
   const isOld = last.ms < nowMs - expected.delayMs;
   return isOld ? `last sync too old (${last.text.slice(0, 16)})` : null;
 }

@@ -43,8 +43,8 @@ export function wordOf({state}: Pick<SrdfSight, 'state'>): string {
 /** Parses the output of `symdg list ld` (`group`) and of `symrdf query` (`pairs`). */
 export function readSrdf(group: string, pairs: string): Result<SrdfSight, string> {
   const [about, query] = [readXml(group), readXml(pairs)];
-  if (!about.ok) return err(`symdg list ld: the output can not be parsed: ${about.error}`);
-  if (!query.ok) return err(`symrdf query: the output can not be parsed: ${query.error}`);
+  if (!about.ok) return err(`symdg list ld: the output cannot be parsed: ${about.error}`);
+  if (!query.ok) return err(`symrdf query: the output cannot be parsed: ${query.error}`);
   const found = within(query.value, 'DG', 'RDF_Pair');
   if (found.length === 0) return err('symrdf query: the group contains no SRDF device pairs');
   const one = (key: string): string => {

@@ -36,7 +36,7 @@ export async function askArray(
   const array = config.arrays.find(({name}) => name === here.array);
   if (array === undefined) return ['not-tried', `there is no [array#${here.array}]`];
   if (array.access.method === 'ssh' && array.access.hostKey === null) {
-    return ['not-tried', `its host key is not saved yet. Type: ha array check ${array.name}`];
+    return ['not-tried', `its host key is not saved yet. Run: ha array check ${array.name}`];
   }
   const client = noting(createArrayClient(array, {service: service.name}), calls);
   // A proxy allows only the question for one group.

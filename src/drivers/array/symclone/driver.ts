@@ -152,7 +152,7 @@ async function activate(act: Act<SymcloneResource>, dryRun: boolean): Promise<Un
   const idle = first.filter((one) => stageOf(one) !== 'active');
   const lost = idle.filter((one) => stageOf(one) !== 'ready');
   if (lost.length > 0)
-    return refused(`the clones can not be activated: ${statesOf(lost)}`, 'absent');
+    return refused(`the clones cannot be activated: ${statesOf(lost)}`, 'absent');
   if (idle.length === 0) {
     return {
       code: 'nothing-to-do',

@@ -175,7 +175,7 @@ function symidOf(values: SymcloneValues, options: ReadOptions): string | null {
     'HA_CONF_BAD_VALUE',
     values.placeOf('symid'),
     message,
-    'Type "symcfg list" to see the array IDs.',
+    'Run "symcfg list" to see the array IDs.',
   );
   return null;
 }

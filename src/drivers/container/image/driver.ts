@@ -259,11 +259,11 @@ async function lookBehind(act: ImageAct, id: string): Promise<string | null> {
   const {engine, options} = act.resource;
   if (/--cgroups[= ]disabled/.test(options.join(' '))) {
     return (
-      "the container's processes might still be running: ha can not check, because cgroups are " +
+      "the container's processes might still be running: ha cannot check, because cgroups are " +
       'disabled'
     );
   }
-  return fullId.test(id) ? leftOf(id) : `${engine} does not tell the container's id`;
+  return fullId.test(id) ? leftOf(id) : `${engine} does not report the container's id`;
 }
 
 /** The engine does not know that the guard has frozen a container, and says that it runs. */
@@ -334,8 +334,8 @@ async function imageReady(act: ImageAct): Promise<Readiness> {
 
 function remedy({resource: {engine, name}}: ImageAct): string {
   return (
-    `to apply the new options, stop the container and type "${engine} rm ${name}"; ` +
-    'the next start creates it again'
+    `to apply the new options, stop the container and run "${engine} rm ${name}"; the next ` +
+    'start creates it again'
   );
 }
 
@@ -380,7 +380,7 @@ export function sharedNamespaces(
   for (const [option, rid] of shared) {
     const other = service.resources.find((one) => one.rid === rid);
     if (other?.type !== 'container.image')
-      return `can not share a namespace with ${rid}, which is not a docker or podman container`;
+      return `cannot share a namespace with ${rid}, which is not a docker or podman container`;
     namespaces.push(`${option}=container:${other.name}`);
   }
   return namespaces;

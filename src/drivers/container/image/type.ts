@@ -278,7 +278,7 @@ function wordsOf(
   if (written === null) return values.has(keyName) ? null : [];
   const words = splitWords(written);
   if (words.ok) return keyName === 'environment' ? plainOf(words.value) : words.value;
-  const message = `${keyName} can not be split into words: ${quote(written)}`;
+  const message = `${keyName} cannot be split into words: ${quote(written)}`;
   report(
     'HA_CONF_BAD_VALUE',
     values.placeOf(keyName),

@@ -56,6 +56,6 @@ export function absentText({host, resource: {rid, src}, context: {service}}: Btr
   const order = `ha sync update ${service.name} --rid ${rid}`;
   return (
     `${what}. To get a replica, start ${service.name} on the node where it ran last, then ` +
-    `type: ${order}`
+    `run: ${order}`
   );
 }

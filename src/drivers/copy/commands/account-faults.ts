@@ -42,7 +42,7 @@ export async function accountFaults(
     const seen = exists ? dataset : dataset.slice(0, dataset.lastIndexOf('/'));
     const {kind, code, stdout, stderr} = await ask(['zfs', 'allow', seen]);
     if (kind !== 'exited' || code !== 0) {
-      return `${dataset}: can not check the permissions: "zfs allow" failed: ${stderr.trim()}`;
+      return `${dataset}: cannot check the permissions: "zfs allow" failed: ${stderr.trim()}`;
     }
     const fault = rightsFault(readGrants(stdout, user), {dataset, exists});
     return fault === null ? null : `${dataset}: ${fault}`;

@@ -93,7 +93,7 @@ function accessOf(target: Clause, all: readonly Clause[], tell: Tell): ServedDis
       'this CHAP user is ignored, because ha supports only one CHAP user per disk',
     );
   if (proof?.words[0] === 'chap-mutual') {
-    tell(proof.line, 'mutual CHAP is not supported: switch it off in the clients');
+    tell(proof.line, 'mutual CHAP is not supported: disable it in the clients');
   }
   const file = `/etc/ha/chap.${target.words[1]!.replace(/^.*:/, '')}`;
   return {
@@ -126,7 +126,7 @@ function diskOf(clause: Clause, all: readonly Clause[], tell: Tell): ServedDisk 
   if (naa === undefined) {
     tell(
       disk.line,
-      'this disk has no "option naa", so ha can not keep its identifier, ' +
+      'this disk has no "option naa", so ha cannot keep its identifier, ' +
         'and clients will see it as a new disk',
     );
   }

@@ -25,7 +25,7 @@ export async function adopt({world}: Invocation, path: string): Promise<number> 
   try {
     text = await readFile(path, 'utf8');
   } catch (error) {
-    return complain(`the file can not be read: ${(error as NodeJS.ErrnoException).code}`);
+    return complain(`the file cannot be read: ${(error as NodeJS.ErrnoException).code}`);
   }
   if (text.length > bytesMax) return complain('the file is too long to be an iSCSI configuration');
   const disks = read(text, (line, said) => void complain(said, line));

@@ -31,7 +31,11 @@ export async function dr(invocation: Invocation): Promise<number> {
     return misuse(world, command, `expected one of ${actions.join(', ')}, found "${word}"`);
   }
   if (nodeFlag(invocation) !== null && !['test', 'failover', 'failback'].includes(action)) {
-    return misuse(world, command, `${action} works only on this machine, and takes no --node`);
+    return misuse(
+      world,
+      command,
+      `${action} works only on this machine, and does not accept --node`,
+    );
   }
   if (action === 'setup-user' || action === 'check-user') {
     return (await import('./setup-user.ts')).setupUser(invocation, action);

@@ -122,13 +122,13 @@ async function checkOne(partner: CopyPartner): Promise<Checked> {
   const isShell = /not found|no such (?:file|command)|unknown command/i.test(said.stderr);
   if (isShell) {
     const fault =
-      `this node's SSH key gives a full shell on ${node}, but should be limited ` +
-      `to "ha dr serve". To fix this, type "ha dr setup-user | sh" on ${node}`;
+      `this node's SSH key gives a full shell on ${node}, but should be limited to ` +
+      `"ha dr serve". To fix this, run "ha dr setup-user | sh" on ${node}`;
     return {...partner, faults: [fault]};
   }
   const words = {to: datasets[0]!, node, last: null, receiver: said.stderr, sender: ''};
   const {text} = faultOfTransfer(words);
   const isShut = /permission denied/i.test(said.stderr);
-  const remedy = `: type "ha dr setup-user | sh" on ${node} to allow ${copyUser} to log in`;
+  const remedy = `: run "ha dr setup-user | sh" on ${node} to allow ${copyUser} to log in`;
   return {...partner, faults: [isShut ? `${text}${remedy}` : text]};
 }

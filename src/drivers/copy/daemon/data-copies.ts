@@ -238,7 +238,7 @@ export class DataCopies {
     if (unready !== null) return end(exitCodes.unsafe, unready);
     if (request.op === 'copy-folder') {
       if (isFolderCopy(copy)) return this.#folders.answer(copy, sender, request.step);
-      return end(exitCodes.noSuch, `${rid} of ${name} has another type on the receiving node`);
+      return end(exitCodes.noSuch, `${rid} of ${name} has another run on the receiving node`);
     }
     const why = isFolderCopy(copy) ? await this.#folders.receiver.refuseOlder(copy, sender) : null;
     return why === null ? end(exitCodes.done, '') : end(exitCodes.unsafe, why);
@@ -413,7 +413,7 @@ export class DataCopies {
     const lines = await this.#ports.copierOf(resource).forecast?.(resource, node, context);
     const own = checked?.value ?? [];
     const more = [...own, ...(lines ?? [])].map((line) => `\n  ${line}`).join('');
-    const what = own.length === 0 ? 'would get a copy' : 'would get a copy only by force';
+    const what = own.length === 0 ? 'would get a copy' : 'would get a copy only with --force';
     return {exit: exitCodes.done, text: `${name}: ${what}${more}`};
   }
 

@@ -193,8 +193,9 @@ function isSafeEnd(
   const end = dst.replace(/\/+$/, '');
   if (end.split('/').length < 3 && dstfs === null) {
     const message =
-      `dst = ${dst} must be at least two folders deep, unless "dstfs" is set. This limit ` +
-      'protects system folders, because rsync deletes from dst any file that src does not have';
+      `dst = ${dst} must be at least two directories deep, unless "dstfs" is set. This ` +
+      'limit protects system directories, because rsync deletes from dst any file that src ' +
+      'does not have';
     report('HA_CONF_BAD_VALUE', place, message, 'Write dst = /srv/web.');
     return false;
   }

@@ -33,7 +33,7 @@ export async function findSource(job: PlaceJob, path: string): Promise<Source | 
   const mounts = await readMounts();
   if (typeof mounts === 'string') return mounts;
   const real = await looked(job, folderOf(path));
-  if (typeof real === 'string') return `${path} can not be read: ${real}`;
+  if (typeof real === 'string') return `${path} cannot be read: ${real}`;
   const found = await locate(job, mounts, real.folder);
   return typeof found === 'string' ? `${path}: ${found}` : {...found, path, folder: real.folder};
 }
@@ -82,7 +82,7 @@ export async function findSources(
     const {folder} = source;
     const [below] = mountsBelow(mounts, folder);
     if (below !== undefined) {
-      const hint = 'in "src", list only folders that have no mounts below them';
+      const hint = 'in "src", list only directories that have no mounts below them';
       return `${below} is mounted below ${folder}, and would not be in the snapshot: ${hint}`;
     }
     sources.push(source);
@@ -144,12 +144,12 @@ async function inSubvolume(
   let top = folder;
   for (;;) {
     const facts = await looked(job, lstat(top));
-    if (typeof facts === 'string') return `${top} can not be read: ${facts}`;
+    if (typeof facts === 'string') return `${top} cannot be read: ${facts}`;
     if (facts.ino === topInode) break;
     if (top === mount.mountPoint) {
       return (
-        `the mount at ${top} shows only a subfolder of a btrfs subvolume: mount the whole ` +
-        'subvolume'
+        `the mount at ${top} shows only a subdirectory of a btrfs subvolume: mount the ` +
+        'whole subvolume'
       );
     }
     top = dirname(top);
@@ -188,8 +188,8 @@ function volumeOf(job: PlaceJob, top: string, uuid: string): Volume {
       if (found.stdout === '') return null;
       const nested = join(top, relative(snapshot, found.stdout.trimEnd()));
       return (
-        `${nested} is a nested subvolume, and would be empty in the snapshot: in "src", list ` +
-        'only folders that contain no subvolume'
+        `${nested} is a nested subvolume, and would be empty in the snapshot: in "src", ` +
+        'list only directories that contain no subvolume'
       );
     },
   };

@@ -107,8 +107,9 @@ async function newerThere(job: CopyJob, place: Place, ends: Ends): Promise<strin
   if (typeof ours === 'string') return ours;
   if (ours.last === null || ours.last >= theirs.last) return null;
   return (
-    `the service has used ${dst} there later than ${src} here, so nothing was sent. To overwrite ` +
-    `the data of the node that does not run it, type "ha dr failback ${job.context.service.name}"`
+    `the service has used ${dst} there later than ${src} here, so nothing was sent. To ` +
+    'overwrite the data of the node that does not run it, run ' +
+    `"ha dr failback ${job.context.service.name}"`
   );
 }
 

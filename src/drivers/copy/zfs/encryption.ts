@@ -110,9 +110,9 @@ export async function warningsOf(route: Route, tree: Tree): Promise<readonly str
     ...said(
       clear.filter((path) => !isPlainOnPurpose(route, path)),
       (name) =>
-        `warning: ${name} is stored in clear, although its parent is encrypted. For a new, ` +
-        `encrypted copy, run "${commandLine(['zfs', 'rename', name, `${name}.old`])}" on ` +
-        `${node}, and destroy the old one after the next sync`,
+        `warning: ${name} is stored unencrypted, although its parent is encrypted. For a ` +
+        `new, encrypted copy, run "${commandLine(['zfs', 'rename', name, `${name}.old`])}" ` +
+        `on ${node}, and destroy the old one after the next sync`,
     ),
     ...said(
       clear.filter((path) => isPlainOnPurpose(route, path)),

@@ -94,7 +94,12 @@ async function ready(job: CopyJob): Promise<Readiness> {
   if (typeof standing === 'string') return unknown(standing);
   if (!standing.isCopy) {
     if (standing.last !== null) return scheduledReadiness(job, run, {kind: 'diverged'});
-    return scheduledReadiness(job, run, {kind: 'never-whole'}, `${src} is there, but is no copy`);
+    return scheduledReadiness(
+      job,
+      run,
+      {kind: 'never-whole'},
+      `${src} exists, but is not a replica`,
+    );
   }
   if (isPartial(job, tree, standing)) return scheduledReadiness(job, run, {kind: 'never-whole'});
   return scheduledReadiness(job, run, {kind: 'whole', asOfMs: asOf(tree), final: standing.last});
@@ -122,7 +127,7 @@ const isHalf = ({datasets}: Tree): boolean =>
   datasets[0]!.points.every(({kind}) => kind !== 'snapshot');
 
 const halfText = (dataset: string): string =>
-  `the first transfer to ${dataset} did not finish, so the service can not use this replica`;
+  `the first transfer to ${dataset} did not finish, so the service cannot use this replica`;
 
 /**
  * Returns the time of the latest snapshot. If that time differs between the datasets, returns the

@@ -34,8 +34,8 @@ export async function tryOut(job: CopyJob, {step, at, dryRun}: TrialOrder): Prom
   if (origin !== null && !origin.startsWith(`${root}@`)) {
     const aside = commandLine(['zfs', 'rename', trial, `${trial}.old`]);
     return refused(
-      `${trial} exists, but is not a test clone of ${root}. ` +
-        `ha needs this name for the test clone. To free the name, type: ${aside}`,
+      `${trial} exists, but is not a test clone of ${root}. ha needs this name for the test ` +
+        `clone. To free the name, run: ${aside}`,
     );
   }
   if (step === 'end') {
@@ -109,7 +109,7 @@ async function copyHere(job: CopyJob): Promise<{readonly root: string} | string 
   if (names.includes(dst)) return {root: dst};
   if (names.length < 2) return names[0] === undefined ? null : {root: names[0]};
   return (
-    `can not tell which dataset to test: the datasets ${names.join(', ')} are each marked ` +
+    `cannot tell which dataset to test: the datasets ${names.join(', ')} are each marked ` +
     `as a replica of ${mark}, and none of them has the configured name ${dst}`
   );
 }

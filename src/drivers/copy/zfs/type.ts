@@ -143,7 +143,7 @@ function datasetOf(
     'HA_CONF_BAD_VALUE',
     values.placeOf(keyName),
     message,
-    'Type "zfs list" to see the names. Example: tank/web.',
+    'Run "zfs list" to see the names. Example: tank/web.',
   );
   return null;
 }

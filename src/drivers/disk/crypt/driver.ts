@@ -89,7 +89,7 @@ async function start(act: Act<CryptResource>): Promise<Untimed> {
 /** What some exit codes of cryptsetup(8) mean. */
 const meanings: Readonly<Record<number, string>> = {
   2: 'the key is wrong for this device',
-  4: 'the device can not be read',
+  4: 'the device cannot be read',
   5: 'the device is open under another name, or in use',
 };
 
@@ -109,7 +109,7 @@ async function keyFault(path: string): Promise<string | null> {
       if (!found.isFile()) return `${path}: the key file is not a regular file`;
       return await accessFault(path, found.mode);
     } catch (error) {
-      return `${path}: the key can not be read: ${(error as NodeJS.ErrnoException).code}`;
+      return `${path}: the key cannot be read: ${(error as NodeJS.ErrnoException).code}`;
     }
   };
   const late = `${path} is not responding to stat`;

@@ -52,8 +52,8 @@ export function decidePromotion(reading: DrbdReading, facts: PromotionFacts): Pr
       kind: 'refuse',
       code: 'absent',
       why:
-        `DRBD does not report any volume for the resource ${name}. ` +
-        `To apply the DRBD configuration, type: drbdadm adjust ${name}`,
+        `DRBD does not report any volume for the resource ${name}. To apply the DRBD ` +
+        `configuration, run: drbdadm adjust ${name}`,
     };
   }
   const parts = [
@@ -96,10 +96,10 @@ function judgePeer(peer: DrbdPeer, facts: PromotionFacts): Promotion {
   if (connection === 'StandAlone') {
     const orders = `drbdadm disconnect ${name}; drbdadm connect --discard-my-data ${name}`;
     const what = 'by a command, or because of a split brain (see dmesg)';
-    const other = `Then type on the other node: drbdadm connect ${name}`;
+    const other = `Then run on the other node: drbdadm connect ${name}`;
     const choice = 'choose the node whose data you want to discard';
-    const ways = `${choice}. Only there, type: ${orders}. ${other}`;
-    const plain = `If somebody disconnected it by hand, type: drbdadm connect ${name}`;
+    const ways = `${choice}. Only there, run: ${orders}. ${other}`;
+    const plain = `If somebody disconnected it by hand, run: drbdadm connect ${name}`;
     const split = `If it was a split brain, ${ways}`;
     const why = `${name} was disconnected from ${node} ${what}. ${plain}. ${split}`;
     return {kind: 'refuse', code: 'diverged', why};
@@ -107,8 +107,8 @@ function judgePeer(peer: DrbdPeer, facts: PromotionFacts): Promotion {
   if (isProved && (isGone(peer) || (!isBehind && isMarked(peer)))) return ready;
   const why = isProved
     ? `${node} is not connected, and its replica might have newer data`
-    : `${node} is not connected, and there is no proof that it has stopped writing. Its ` +
-      'replica might have newer data';
+    : `${node} is not connected, and it is not known to have stopped writing. Its replica ` +
+      'might have newer data';
   const ways = 'Repair the connection, or start without that data: ha start SVC --force';
   return {kind: 'wait', code: isProved ? 'outdated' : 'no-proof', why: `${why}. ${ways}`};
 }
@@ -148,7 +148,7 @@ function judgeVolume(own: DrbdVolume, reading: DrbdReading, facts: PromotionFact
       code: 'no-proof',
       why:
         `${what} is only Consistent, not UpToDate: without a connection to the peer, DRBD ` +
-        'can not tell whether the data is current',
+        'cannot tell whether the data is current',
     };
   }
   if (disk === 'Outdated') {
@@ -166,11 +166,12 @@ function judgeVolume(own: DrbdVolume, reading: DrbdReading, facts: PromotionFact
   }
   if (disk === 'Inconsistent') {
     const first = `drbdadm primary --force ${name}`;
-    const why = `${what} is Inconsistent: the local copy is incomplete and can not become primary`;
+    const why =
+      `${what} is Inconsistent: the local replica is incomplete ` + 'and cannot become primary';
     return {
       kind: 'refuse',
       code: 'degraded',
-      why: `${why}; if the disks are new and have no data, type on one node: ${first}`,
+      why: `${why}; if the disks are new and have no data, run on one node: ${first}`,
     };
   }
   const hint =

@@ -252,7 +252,7 @@ async function setRoles(
 ): Promise<string | null> {
   const faults = await Promise.all(names.map((name) => setRole(act, role, name)));
   const told = faults.flatMap((fault, index) =>
-    fault === null ? [] : [`${names[index]} can not become ${role}: ${fault}`],
+    fault === null ? [] : [`${names[index]} cannot become ${role}: ${fault}`],
   );
   return told.length === 0 ? null : told.join('; ');
 }
@@ -335,7 +335,7 @@ export function hastReadiness(
   const vague = {writer: run?.node ?? null, isWhole: null, lacks: null};
   if (split !== null) return copyReadiness({...vague, isDiverged: true}, 'cut', {why: split});
   if (run === null || run.upMs === null) {
-    return {word: 'n/a', detail: 'hastd compares the copies only while a node is primary'};
+    return {word: 'n/a', detail: 'hastd compares the replicas only while a node is primary'};
   }
   if (paired.some(({status}) => status !== 'complete')) {
     return copyReadiness(vague, isDueToFollow(run) ? 'cut' : 'flowing', {why});

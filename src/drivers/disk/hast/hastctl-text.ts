@@ -133,8 +133,8 @@ export const hastctlTexts: Readonly<Record<number, string>> = {
   1: 'hastd does not know the resource: add it to hast.conf, and reload hastd',
   69: 'hastd does not answer on its control socket',
   70: 'hastd refused the command',
-  71: 'hastd is not running. To start it, type: service hastd onestart',
-  72: 'hast.conf can not be read',
+  71: 'hastd is not running. To start it, run: service hastd onestart',
+  72: 'hast.conf cannot be read',
   77: 'hastctl must be run as root',
   78: 'hast.conf has an error',
 };

@@ -94,7 +94,7 @@ async function deviceNames(host: DriverHost): Promise<ReadonlySet<string> | stri
   } catch (error) {
     const {code} = error as NodeJS.ErrnoException;
     if (code === 'ENOENT') return new Set();
-    return `${deviceFolder} can not be read: ${code ?? String(error)}`;
+    return `${deviceFolder} cannot be read: ${code ?? String(error)}`;
   }
 }
 

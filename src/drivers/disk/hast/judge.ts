@@ -76,10 +76,10 @@ export function damageOf(sights: readonly HastSight[]): string | null {
   const names = damaged.map(({name}) => name).join(' ');
   const records = damaged.flatMap(({record}) => record ?? []).join(' ');
   return (
-    `the local disk of ${names} has failed writes, so this copy lacks data. While the other node ` +
-    `is primary, type here: hastctl role init ${names}. Replace the disk, and type: hastctl ` +
-    `create ${names}. Then ha has everything copied` +
-    (records === '' ? '' : `. If the copy was already made anew: rm ${records}`)
+    `the local disk of ${names} has failed writes, so this replica lacks data. While the ` +
+    `other node is primary, run here: hastctl role init ${names}. Replace the disk, and ` +
+    `run: hastctl create ${names}. ha then starts a full resynchronization` +
+    (records === '' ? '' : `. If the replica has already been rebuilt, run: rm ${records}`)
   );
 }
 

@@ -35,10 +35,10 @@ export class SplitBrains {
       ['role init', 'create', 'role secondary'].map((verb) => `hastctl ${verb} ${name}`).join('; '),
     );
     const what =
-      `split brain: both copies of ${split.join(' and ')} were written while the nodes ` +
+      `split brain: both replicas of ${split.join(' and ')} were written while the nodes ` +
       'were disconnected';
     return (
-      `${what}. On the node whose data you want to discard, and only there, type: ` +
+      `${what}. On the node whose data you want to discard, and only there, run: ` +
       orders.join('; ')
     );
   }

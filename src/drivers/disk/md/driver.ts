@@ -149,8 +149,7 @@ async function start(act: ArrayAct): Promise<Untimed> {
   if (array?.isActive === true) return done(`${array.name} is already active`);
   if (array !== null) {
     return refused(
-      `${array.name} is assembled but inactive. To stop it, type: mdadm --stop ` +
-        `/dev/${array.name}`,
+      `${array.name} is assembled but inactive. To stop it, run: mdadm --stop /dev/${array.name}`,
       'mismatch',
     );
   }

@@ -70,7 +70,7 @@ function checkDevices({values, report}: Reading<typeof keys>): boolean {
   if (mapped === undefined) return paths.length > 0;
   const message =
     `the key "devs" contains the mapping ${quote(mapped)}, ` +
-    'but this version can not make a device available under a second path';
+    'but this version cannot make a device available under a second path';
   report('HA_CONF_NOT_SUPPORTED', values.placeOf('devs'), message);
   return false;
 }

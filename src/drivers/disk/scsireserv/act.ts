@@ -39,7 +39,7 @@ export function brokenBy(answer: Answer, what: string): Broken {
 async function look(lun: Lun, budget: Budget): Promise<LunSeen> {
   const read = await readLun(lun, budget);
   if (read.ok) return read.seen;
-  throw new Broken(unsure(`${lun.device}: the reservation keys can not be read: ${read.says}`));
+  throw new Broken(unsure(`${lun.device}: the reservation keys cannot be read: ${read.says}`));
 }
 
 /** All keys of this node on the disk, including those of earlier starts. */

@@ -172,7 +172,7 @@ export async function readLun(lun: Lun, budget: Budget): Promise<Seen> {
     silent.push(target);
   }
   const unsupported = last?.kind === 'unsupported';
-  const unclear = last?.kind === 'ok' ? 'the output can not be parsed: ' : '';
+  const unclear = last?.kind === 'ok' ? 'the output cannot be parsed: ' : '';
   return {
     ok: false,
     unsupported,

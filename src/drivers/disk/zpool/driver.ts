@@ -240,7 +240,7 @@ function poolReady(act: Act<ZpoolResource>, found: FoundDisks): Promise<Readines
 async function search(act: Act<ZpoolResource>): Promise<readonly string[] | Readiness> {
   const {resource} = act;
   const disks = await labelledDisks(resource, (argv) => call({...act, action: 'status', argv}));
-  if (disks === null) return unmeasured(`blkid and zdb do not tell where ${resource.name} is`);
+  if (disks === null) return unmeasured(`blkid and zdb do not report where ${resource.name} is`);
   return disks.length > 0 ? disks : notReady(`no disk of the pool ${resource.name} is there`);
 }
 
@@ -273,8 +273,7 @@ export function judgePool(facts: PoolFacts): ProbeOutcome {
   if (state === 'SUSPENDED') {
     return answer(
       'unknown',
-      `${text}: the pool can not be used. Reconnect its disks, then type: ` +
-        `zpool clear ${facts.name}`,
+      `${text}: the pool cannot be used. Reconnect its disks, then run: zpool clear ${facts.name}`,
     );
   }
   if (!working.has(state)) return answer('unknown', text);

@@ -38,7 +38,7 @@ export async function exportPool(act: PoolAct): Promise<Untimed> {
   const last = await exportOnce(act, 'forced');
   if (isFinal(last)) return last;
   const left = await heldBy(mounts);
-  return {...last, detail: `${name} can not be exported${left || held}: ${last.detail}`};
+  return {...last, detail: `${name} cannot be exported${left || held}: ${last.detail}`};
 }
 
 /** True if no further step is useful: the pool is exported, or the export's result is unknown. */

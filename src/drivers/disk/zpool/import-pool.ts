@@ -55,8 +55,8 @@ export async function importPool(act: PoolAct): Promise<Untimed> {
   if (why !== null) return refused(why);
   const {name} = act.resource;
   act.context.log(
-    `forcing the import of ${name}: ${fault.host} did not export the pool, but there is proof ` +
-      `that ${fault.host} is off, was reset or has shut down cleanly`,
+    `forcing the import of ${name}: ${fault.host} did not export the pool, but ` +
+      `${fault.host} is known to be powered off, reset or cleanly shut down`,
   );
   return endOf(act, await importOnce(act, 'forced'));
 }
@@ -130,22 +130,24 @@ function forbidden(act: PoolAct, fault: ImportFault & {kind: 'foreign'}): string
   const head = `${used} and was not exported`;
   const command = commandLine(importCommand(resource, 'forced'));
   if (!isNode(host, act)) {
-    const hint = `Export the pool on ${host}, or, if ${host} is off, type: ${command}`;
+    const hint = `Export the pool on ${host}, or, if ${host} is powered off, run: ${command}`;
     return `${head}. ${host} is not a node of this service. ${hint}`;
   }
   const {proof} = context;
   if (proof !== undefined && proofRank(proof) >= proofRank(proofNeeded.data)) return null;
   if (isSameHost(act.host.node, host)) {
     return (
-      `${head}. This host is also named ${host}, but has a different host id. ` +
-      `If no other host is named ${host}, type: ${command}`
+      `${head}. This host is also named ${host}, but has a different host id. If no other ` +
+      `host is named ${host}, run: ${command}`
     );
   }
-  const has = proof === undefined ? 'no proof' : 'only a weaker proof';
-  const lacks = `the import needs proof that ${host} is off or was reset, but there is ${has}`;
+  const has = proof === undefined ? 'none' : 'only a weaker guarantee';
+  const lacks =
+    `the import needs confirmation that ${host} is powered off or ` +
+    `was reset, but there is ${has}`;
   return (
-    `${head}; ${lacks}. Check that ${host} is off, then type: ha confirm-dead ${host} ` +
-    `--i-have-checked. Or import the pool by hand: ${command}`
+    `${head}; ${lacks}. Check that ${host} is powered off, then run: ` +
+    `ha confirm-dead ${host} --i-have-checked. Or import the pool by hand: ${command}`
   );
 }
 

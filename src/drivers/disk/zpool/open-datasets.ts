@@ -23,7 +23,7 @@ export async function loadKey(job: Caller, dataset: string): Promise<string | nu
   const result = await run(job, 'start', argv);
   if (succeeded(result) || (await loadKeyOfParent(job, root))) return null;
   const said = sentence(argv.join(' '), result);
-  return `the key of ${dataset} can not be loaded from its keylocation: ${said}`;
+  return `the key of ${dataset} cannot be loaded from its keylocation: ${said}`;
 }
 
 /**

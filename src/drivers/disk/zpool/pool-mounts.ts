@@ -119,9 +119,9 @@ function faultText(one: Unmounted, why: string | null): string {
   const cause = why ?? (isLocked(one) ? 'its key is not loaded' : null);
   const leave = commandLine(['zfs', 'set', 'canmount=noauto', one.name]);
   return (
-    `${one.name} is not mounted on ${one.mountPoint}${cause === null ? '' : ` (${cause})`}, so ` +
-    'the service would write to the disk below it. If the service does not need it, type this ' +
-    `while the pool is imported: ${leave}`
+    `${one.name} is not mounted on ${one.mountPoint}${cause === null ? '' : ` (${cause})`}, ` +
+    'so the service would write to the disk below it. If the service does not need it, run ' +
+    `this while the pool is imported: ${leave}`
   );
 }
 
@@ -151,7 +151,7 @@ async function mountOne(act: PoolAct, one: Unmounted): Promise<string | null> {
     const root = one.properties.get('encryptionroot') ?? one.name;
     const loaded = await output(act, 'start', ['zfs', 'load-key', root]);
     if (typeof loaded === 'string')
-      return `its key can not be loaded from its keylocation: ${loaded}`;
+      return `its key cannot be loaded from its keylocation: ${loaded}`;
   }
   const mounted = await output(act, 'start', ['zfs', 'mount', one.name]);
   return typeof mounted === 'string' ? mounted : null;

@@ -54,7 +54,7 @@ async function linkFault(act: Act<Folder>): Promise<string | null> {
   const argv = ['find', ...new Set(paths), '-prune', '-type', 'l'];
   const result = await call({...act, action: 'status', argv});
   const [link = ''] = result.stdout.split('\n');
-  if (link !== '') return `${link} must be a folder, but is a symbolic link`;
+  if (link !== '') return `${link} must be a directory, but is a symbolic link`;
   if (succeeded(result)) return null;
   return sentence('find', result);
 }
@@ -66,7 +66,7 @@ async function faultOf(act: Act<Folder>): Promise<string | null> {
   const found = await identify(path, statMs);
   if (found === 'hung') return `${path} is not responding to stat`;
   if (found === 'missing' || found.kind === 'folder') return null;
-  return `${path} exists, but is not a folder`;
+  return `${path} exists, but is not a directory`;
 }
 
 /**
@@ -79,7 +79,7 @@ async function faultInside(act: Act<Folder>): Promise<string | null> {
   const result = await call({...act, action: 'status', argv});
   if (succeeded(result)) return null;
   if (result.kind === 'exited' && result.code === 1) {
-    return `${path} exists, but is not a folder`;
+    return `${path} exists, but is not a directory`;
   }
   return sentence('test -d', result);
 }

@@ -82,7 +82,7 @@ async function probe(act: MountAct): Promise<ProbeOutcome> {
 function unsureText({device, mountPoint}: FsResource, by: Mount): string {
   return (
     `${by.source} is mounted on ${mountPoint}. The configured device ${device} does not exist ` +
-    `any more, so ha can not tell whether ${by.source} is the same disk`
+    `any more, so ha cannot tell whether ${by.source} is the same disk`
   );
 }
 
@@ -201,7 +201,7 @@ function deviceFault(resource: FsResource, identity: Identity | null): string | 
   }
   if (kind === undefined) return `${device}: no such device or file`;
   if (fsType === 'bind') {
-    return kind === 'folder' ? null : `${device} must be a folder for a bind mount`;
+    return kind === 'folder' ? null : `${device} must be a directory for a bind mount`;
   }
   const {diskKind, mountsImages} = system.storage;
   if (kind === diskKind || (kind === 'file' && mountsImages)) return null;
@@ -239,7 +239,7 @@ async function makeMountPoint(act: MountAct): Promise<string | null> {
     return null;
   } catch (error) {
     const {code} = error as NodeJS.ErrnoException;
-    return `${mountPoint}: the mount point can not be created: ${code ?? String(error)}`;
+    return `${mountPoint}: the mount point cannot be created: ${code ?? String(error)}`;
   }
 }
 

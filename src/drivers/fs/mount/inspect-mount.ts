@@ -123,7 +123,7 @@ async function heldHow(
   if (typeof now !== 'string' && !disks.some((one) => now.numbers.includes(one))) return null;
   return (
     'still in use, perhaps after a lazy unmount (umount -l). To list the processes that use ' +
-    `it, type: fuser -vm /dev/${used}`
+    `it, run: fuser -vm /dev/${used}`
   );
 }
 

@@ -101,7 +101,7 @@ export function occupiedFault(
   if (verdict.kind !== 'unsure' && verdict.kind !== 'in-use') return null;
   return (
     `${verdict.by.source} is already mounted on ${mountPoint}, ` +
-    `so ${device} can not be mounted there`
+    `so ${device} cannot be mounted there`
   );
 }
 
@@ -112,7 +112,7 @@ export async function hasPoint({mountPoint, statMs}: FsResource): Promise<boolea
   while (found === 'missing' && at !== '/') found = await identify((at = dirname(at)), statMs);
   if (found === 'hung') return `${mountPoint}: the file system at this path does not answer`;
   if (found === 'missing' || found.kind !== 'folder') {
-    return `${at} is not a folder, so the mount point can not be used`;
+    return `${at} is not a directory, so the mount point cannot be used`;
   }
   if (found.path === at) return at === mountPoint;
   // Symbolic links are refused, because the mount table lists only resolved paths. A probe would

@@ -135,7 +135,10 @@ async function weigh(claimed: string, question: ConflictQuestion): Promise<strin
 }
 
 export function proxyLine(hardware: string, {name}: Interface): string {
-  return `${hardware} answers on ${name} for every address, so its answer is no conflict`;
+  return (
+    `${hardware} answers on ${name} for every address, so its reply does not indicate a ` +
+    'conflict'
+  );
 }
 
 /**

@@ -311,7 +311,7 @@ class IpDriver {
     const state = address.family === 6 ? await untilSettled(address, context) : 'ok';
     if (state === 'tentative') {
       return failed(
-        `${address.text} can not be used: it is still tentative, ` +
+        `${address.text} cannot be used: it is still tentative, ` +
           'because duplicate address detection has not finished',
       );
     }

@@ -61,7 +61,7 @@ export async function removalOf(found: Held, log: (line: string) => void): Promi
     );
     return alone;
   } catch (error) {
-    log(`${file} can not be written: ${(error as NodeJS.ErrnoException).code ?? String(error)}`);
+    log(`${file} cannot be written: ${(error as NodeJS.ErrnoException).code ?? String(error)}`);
   }
   const back = [...(await addressLines(found)), ...(await routeLines(found))];
   log(

@@ -41,7 +41,7 @@ export function judgeCarp(
     adrift,
   });
   if (!isWhole(text, device)) {
-    return answer('unknown', `ifconfig ${device}: its output can not be parsed`);
+    return answer('unknown', `ifconfig ${device}: its output cannot be parsed`);
   }
   if (line === null) {
     return hasAddress

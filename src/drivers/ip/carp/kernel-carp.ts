@@ -86,7 +86,7 @@ async function groupReady(act: Act<CarpResource>): Promise<Readiness> {
 }
 
 const noPreemption =
-  'after a short loss of the link a passive node would keep the address. On all nodes type: ' +
+  'after a short loss of the link a passive node would keep the address. On all nodes run: ' +
   'sysctl net.inet.carp.preempt=1; echo net.inet.carp.preempt=1 >>/etc/sysctl.conf';
 
 async function probe(act: Act<CarpResource>): Promise<ProbeOutcome> {

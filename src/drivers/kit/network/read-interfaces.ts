@@ -41,7 +41,7 @@ export const readInterfaces = sharedRead(async (): Promise<InterfacesRead> => {
   if (!succeeded(result)) return sentence(program, {...result, limitMs: listMs});
   return (
     system.network.parseList(result.stdout) ??
-    `${listCommand.join(' ')}: its output can not be parsed`
+    `${listCommand.join(' ')}: its output cannot be parsed`
   );
 });
 

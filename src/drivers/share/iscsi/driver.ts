@@ -358,7 +358,7 @@ async function readSecret({chap}: IscsiShare): Promise<{readonly text: string} |
         'without spaces, quotes or backslashes'
       );
     } catch (error) {
-      return `${file} can not be read: ${(error as NodeJS.ErrnoException).code}`;
+      return `${file} cannot be read: ${(error as NodeJS.ErrnoException).code}`;
     }
   });
 }

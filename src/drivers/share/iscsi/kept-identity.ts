@@ -39,7 +39,7 @@ export async function readKept(act: Act<IscsiShare>, from?: string): Promise<Kep
   if (result.kind === 'exited' && isElsewhere) return null;
   const [, dataset, value] = /^([^\t]+)\t(.*)$/m.exec(result.stdout) ?? [];
   if (!succeeded(result) || dataset === undefined || value === undefined) {
-    return `the stored identity of ${asked} can not be read: ${sentence('zfs get', result)}`;
+    return `the stored identity of ${asked} cannot be read: ${sentence('zfs get', result)}`;
   }
   if (value === '-' || value === valueOf(resource)) return {dataset, value};
   const forget = `zfs inherit ${property} ${dataset}`;

@@ -40,7 +40,7 @@ export const lio: TargetServer<LioSeen> = {
       readTree(root, share),
     );
     if (seen === null)
-      throw new Error(`the iSCSI targets can not be listed: reading ${name} timed out`);
+      throw new Error(`the iSCSI targets cannot be listed: reading ${name} timed out`);
     return seen;
   },
   portal: async (_, {portals}) => portalOf(portals[0] ?? '0.0.0.0'),

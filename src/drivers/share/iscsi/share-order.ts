@@ -38,7 +38,7 @@ function run(act: Act<IscsiShare>, action: 'start' | 'stop' | 'status', command:
 }
 
 const hints: readonly (readonly [RegExp, string])[] = [
-  [/failed to send request hdr to tgt daemon/, 'if tgtd is not running, type: systemctl start tgt'],
+  [/failed to send request hdr to tgt daemon/, 'if tgtd is not running, run: systemctl start tgt'],
   [
     /failed to open '[^']*\/wwn\/company_id'/,
     'on this kernel, "naa" must begin with 6001405; other prefixes need Linux 5.14 or newer',

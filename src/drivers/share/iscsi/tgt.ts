@@ -28,7 +28,7 @@ const admin = (op: string, mode: string, ...words: readonly string[]): readonly 
 export const tgt: TargetServer<TgtSeen> = {
   lacks({lun, portals, clients}) {
     if (lun === 0) return 'a disk at lun 0: configure another lun';
-    if (portals.length > 0) return 'the key "portals": tgt can not set listen addresses per target';
+    if (portals.length > 0) return 'the key "portals": tgt cannot set listen addresses per target';
     // Refuse a `clients` list that mixes addresses and initiator names, because its meaning depends
     // on the tgt version. Some versions admit a client that matches either an address or a name.
     // Others require both.

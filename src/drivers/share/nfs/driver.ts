@@ -100,8 +100,8 @@ async function start(act: Act<NfsShare>): Promise<Untimed> {
   const {path} = act.resource;
   const found = await identify(path, statMs);
   if (found === 'hung') return refused(`${path} is not responding to stat`, 'unreachable');
-  if (found === 'missing') return refused(`${path}: no such folder`, 'absent');
-  if (found.kind !== 'folder') return refused(`${path} is not a folder`, 'mismatch');
+  if (found === 'missing') return refused(`${path}: no such directory`, 'absent');
+  if (found.kind !== 'folder') return refused(`${path} is not a directory`, 'mismatch');
   return callAll(act, {action: 'start', path: found.path});
 }
 

@@ -161,8 +161,8 @@ class Share {
     if (this.#fault !== null) return refused(this.#fault, 'mismatch');
     const found = await identify(path, statMs);
     if (found === 'hung') return refused(`${path} is not responding to stat`, 'unreachable');
-    if (found === 'missing') return refused(`${path}: no such folder`, 'absent');
-    if (found.kind !== 'folder') return refused(`${path} is not a folder`, 'mismatch');
+    if (found === 'missing') return refused(`${path}: no such directory`, 'absent');
+    if (found.kind !== 'folder') return refused(`${path} is not a directory`, 'mismatch');
     if (found.path !== path) {
       return refused(`mountd follows no symbolic link: write path = ${found.path}`, 'mismatch');
     }

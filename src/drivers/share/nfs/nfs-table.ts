@@ -54,7 +54,7 @@ async function readTable(host: DriverHost): Promise<readonly Export[] | string> 
     return parseEtab(await readFile(`${host.root ?? ''}${etab}`, 'utf8'));
   } catch (error) {
     const {code} = error as NodeJS.ErrnoException;
-    return code === 'ENOENT' ? [] : `${etab} can not be read: ${code ?? String(error)}`;
+    return code === 'ENOENT' ? [] : `${etab} cannot be read: ${code ?? String(error)}`;
   }
 }
 

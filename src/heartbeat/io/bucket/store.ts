@@ -143,7 +143,7 @@ export class Store {
     }
     return (this.#agent ??= this.#newAgent().catch((error: unknown) => {
       this.#agent = undefined;
-      throw new BucketFault(`ca_file can not be read: ${messageOf(error)}`);
+      throw new BucketFault(`ca_file cannot be read: ${messageOf(error)}`);
     }));
   }
 

@@ -113,7 +113,7 @@ function endOf({exit, text, data, parts: count}: End, parts: readonly string[]):
     return {exit: whole.exit, text: whole.text, data: whole.data};
   } catch (error) {
     const why = messageOf(error);
-    return {exit: 1, text: `the daemon's response can not be decompressed: ${why}`, data: null};
+    return {exit: 1, text: `the daemon's response cannot be decompressed: ${why}`, data: null};
   }
 }
 

@@ -41,7 +41,7 @@ export class Errands<Job> {
 
   /** A job must keep `withinMs` by itself. If it does not, the process hangs, and is ended. */
   run<Value>(job: Job, withinMs: number): Promise<Result<Value, string>> {
-    if (this.#isClosed) return Promise.resolve(err('the settings are no longer in force'));
+    if (this.#isClosed) return Promise.resolve(err('the settings are no longer active'));
     clearTimeout(this.#idle);
     this.#lastId += 1;
     const id = this.#lastId;

@@ -93,7 +93,7 @@ export function listenPeers(options: PeerServerOptions): Promise<Result<PeerServ
   return new Promise((resolve) => {
     const failed = (error: Error): void => {
       const where = `TCP port ${options.port}`;
-      const message = `can not listen for the other nodes on ${where}: ${error.message}`;
+      const message = `cannot listen for the other nodes on ${where}: ${error.message}`;
       resolve(err({code: 'HA_PEER_PORT', message}));
     };
     server.once('error', failed);

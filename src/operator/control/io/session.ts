@@ -237,7 +237,7 @@ export class Session {
     // client unpacks them and never shows the error text below. An older client ignores `part`
     // lines, so it shows this text.
     const text =
-      `the response has more than ${lineBytesMax} bytes, which this version of ha can not ` +
+      `the response has more than ${lineBytesMax} bytes, which this version of ha cannot ` +
       'read: use a newer version';
     const end = {id, kind: 'end', exit: exitCodes.failed, text, data: null} as const;
     this.#finish(id, JSON.stringify({...end, parts: parts.length}));

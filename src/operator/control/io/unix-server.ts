@@ -94,14 +94,14 @@ async function bind(server: Server, path: string): Promise<HaError | null> {
     const code = await tryListen(server, path);
     if (code === null) return null;
     if (code !== 'EADDRINUSE') {
-      return {code: 'HA_SOCKET', message: `can not listen on ${path}: ${code}`};
+      return {code: 'HA_SOCKET', message: `cannot listen on ${path}: ${code}`};
     }
     if (await answers(path)) return busy(path);
     if (!(await removeStale(path))) return busy(path);
   }
   return {
     code: 'HA_SOCKET',
-    message: `can not listen on ${path}: another process keeps recreating this socket file`,
+    message: `cannot listen on ${path}: another process keeps recreating this socket file`,
   };
 }
 

@@ -195,7 +195,7 @@ function whyNot({code = '', message}: NodeJS.ErrnoException, host: string, port:
   if (code === 'ECONNREFUSED')
     return `ha invite is not running on ${host}. Run "ha invite" on ${host} first.`;
   if (['ENOTFOUND', 'EAI_AGAIN'].includes(code)) {
-    return `can not resolve the name ${host}. Add it to /etc/hosts, or use the IP address.`;
+    return `cannot resolve the name ${host}. Add it to /etc/hosts, or use the IP address.`;
   }
   if (['ETIMEDOUT', 'EHOSTUNREACH', 'ENETUNREACH'].includes(code)) return noAnswer(host, port);
   if (code.includes('BAD_RECORD_MAC') || code.includes('DECRYPT')) {

@@ -22,7 +22,7 @@ export async function readAuthority(
   const path = `${conf}/${authorityFile}`;
   if ((await contentOf(path)) !== 'ENOENT') {
     const stored = await readIdentity({certificate: path, key: path});
-    const remedy = 'Copy the file from another node, or type: ha web certificate new';
+    const remedy = 'Copy the file from another node, or run: ha web certificate new';
     return stored.ok
       ? ok({...partsOf(stored.value), isStored: true})
       : err(`${stored.error}. ${remedy}`);
@@ -49,7 +49,7 @@ export async function tlsTexts(
   const authority = await readAuthority(place, ownNames);
   if (!authority.ok) return authority;
   const missing = uncovered(authority.value, ownNames).join(', ');
-  if (missing !== '') say?.(`the authority does not cover ${missing}. Type: ha web certificate`);
+  if (missing !== '') say?.(`the authority does not cover ${missing}. Run: ha web certificate`);
   return ok(ownIdentity(authority.value, [...ownNames, ...addresses()], Date.now()));
 }
 

@@ -33,7 +33,7 @@ export function importLines(report: Report): readonly Line[] {
     blank,
     ...findingLines(conf, findings),
     blank,
-    [isDry ? 'To write these files, type the command without --dry-run.' : nextStep(report)],
+    [isDry ? 'To write these files, run the command without --dry-run.' : nextStep(report)],
     ...(isDry || imported.afterwards === undefined ? [] : [[imported.afterwards]]),
   ];
 }
@@ -49,7 +49,7 @@ function textLines({cluster, shown}: Imported): readonly Line[] {
 
 function nextStep({conf, findings}: Report): string {
   const isRefused = findings.some(({severity}) => severity === 'error');
-  if (isRefused) return `Next: correct the errors in ${conf}, and type: ha check`;
+  if (isRefused) return `Next: correct the errors in ${conf}, and run: ha check`;
   return (
     `Next: run ha init to create ${conf}/secret.key, ` +
     `copy ${conf} to the other nodes, and run ha check`

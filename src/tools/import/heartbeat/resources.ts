@@ -75,7 +75,7 @@ export function serviceOf(
     if (broadcast !== null) {
       notes.missing(
         line,
-        `broadcast ${broadcast[1]}: an [ip#N] section can not set a broadcast address`,
+        `broadcast ${broadcast[1]}: an [ip#N] section cannot set a broadcast address`,
       );
     }
     const number = (numbers.get(family) ?? 0) + 1;

@@ -19,12 +19,12 @@ export async function readHeartbeat(options: SourceOptions): Promise<Result<Impo
   const [main, resources] = await Promise.all(
     ['ha.cf', 'haresources'].map((name) => readText(join(folder, name))),
   );
-  if (!main!.ok) return err(`can not read ${join(folder, 'ha.cf')}: ${main!.error}`);
+  if (!main!.ok) return err(`cannot read ${join(folder, 'ha.cf')}: ${main!.error}`);
   const notes = new Notes();
   const settings = linesOf('ha.cf', main!.value);
   if (!resources!.ok) {
     notes.changed(
-      `No service was imported, because haresources can not be read: ${resources!.error}`,
+      `No service was imported, because haresources cannot be read: ${resources!.error}`,
     );
   }
   const written = settings

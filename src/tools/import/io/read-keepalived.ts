@@ -25,7 +25,7 @@ export async function readKeepalived(options: SourceOptions): Promise<Result<Imp
   const {path, ownNode} = options;
   const reading: Reading = {root: dirname(path), notes, lines: [], files: 0};
   const fault = await readInto(reading, path, 0);
-  if (fault !== null) return err(`can not read ${path}: ${fault}`);
+  if (fault !== null) return err(`cannot read ${path}: ${fault}`);
   const viewOf = ({node, id}: Identity): NodeView => {
     const {lines, excess} = linesFor(reading.lines, id);
     const {statements, faults} = blocksOf(lines);
@@ -118,7 +118,7 @@ function identitiesOf(
     const ids = conditions.join(',');
     const text =
       `${path} has conditional lines (@NAME) for ${ids}, ` +
-      'but ha can not tell which nodes these names stand for';
+      'but ha cannot tell which nodes these names stand for';
     return err(`${text}\nList the matching nodes in the same order: --nodes NODE1,NODE2`);
   }
   if (known.length > 1) return ok(known.map((node) => ({node, id: shortName(node)})));

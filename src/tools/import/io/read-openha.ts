@@ -19,9 +19,9 @@ name = ha
 `;
 
 const always = [
-  'a takeover needs proof that the silent node is off: "ha check" says which proofs you have. ' +
-    'Without one, look at the node and type: ha confirm-dead NODE',
-  "OpenHA can not read ha's heartbeats: end its daemons on both nodes before ha starts",
+  'a takeover needs proof that the silent node is off: "ha check" says which proofs you ' +
+    'have. Without one, look at the node and run: ha confirm-dead NODE',
+  "OpenHA cannot read ha's heartbeats: end its daemons on both nodes before ha starts",
   'each service begins frozen. To allow it on a node: service -A NAME unfreeze',
 ].map(changed);
 
@@ -30,7 +30,7 @@ export async function readOpenha(options: SourceOptions): Promise<Result<Importe
   for (const name of ['nodes', 'monitor', 'services']) {
     const path = join(options.path, name);
     const read = await readText(path);
-    if (!read.ok) return err(`can not read ${path}: ${read.error}`);
+    if (!read.ok) return err(`cannot read ${path}: ${read.error}`);
     copies.push({name, text: read.value});
   }
   const services: Bundle[] = [];

@@ -58,7 +58,9 @@ export async function readOpensvc(
     const read = await readBundle(one.directory, one.service);
     const bundle = read.ok && read.value !== null ? withOneFile(read.value, notes) : null;
     if (bundle === null) {
-      notes.push(missing(`${one.name}: ${read.ok ? 'its file is a folder' : read.error.message}`));
+      notes.push(
+        missing(`${one.name}: ${read.ok ? 'its file is a directory' : read.error.message}`),
+      );
       continue;
     }
     const own = await withOwnLaunchers(one.directory, bundle);
@@ -233,7 +235,7 @@ async function withOwnLaunchers(directory: string, bundle: Bundle): Promise<OwnL
   if (target === null || files === null) {
     return {
       bundle: {...bundle, entries: rest},
-      unread: [`${folder} is a symbolic link that does not point to a folder`],
+      unread: [`${folder} is a symbolic link that does not point to a directory`],
     };
   }
   const {changedMs} = link;

@@ -28,7 +28,7 @@ const liveCorosync = '/etc/corosync/corosync.conf';
 export async function readPacemaker(options: SourceOptions): Promise<Result<Imported, string>> {
   const {path} = options;
   const text = await readText(path, cibBytesMax);
-  if (!text.ok) return err(`can not read ${path}: ${text.error}`);
+  if (!text.ok) return err(`cannot read ${path}: ${text.error}`);
   const root = rootOf(text.value);
   if (!root.ok) return err(`${path}: ${root.error}`);
   const notes = new Notes();

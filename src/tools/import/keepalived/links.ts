@@ -151,7 +151,7 @@ export function alertOf(
   const from = valueOf(body, 'notification_email_from');
   const remark =
     'ha sends mail only for persistent faults, not for every state change. To send a test ' +
-    'mail, type "ha alert test".';
+    'mail, run "ha alert test".';
   return [
     {
       name: 'alert#1',

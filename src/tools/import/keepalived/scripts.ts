@@ -78,7 +78,7 @@ export function nameScripts(source: KeepalivedSource): void {
     }
     for (const path of isOurs ? pathsIn(command).slice(0, 1) : []) {
       if (!source.unread.has(path)) continue;
-      say(`${path} can not be read here. Make sure that it does not stop or ask keepalived`);
+      say(`${path} cannot be read here. Make sure that it does not stop or ask keepalived`);
     }
   }
 }

@@ -39,7 +39,7 @@ const flag: PlannedSection = {
   name: 'fs#1',
   keys: [['type', 'flag']],
   remarks: [
-    'The instance had no address, so a flag file shows which node is active. ha can not see ' +
+    'The instance had no address, so a flag file shows which node is active. ha cannot see ' +
       'which node keepalived had chosen: the service starts anew, and runs its scripts.',
   ],
 };

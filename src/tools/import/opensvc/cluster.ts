@@ -80,7 +80,7 @@ function arraysOf({cluster, node, auth, around, ownNode}: ClusterSource): readon
     const keys = arrayKeys.flatMap((key) =>
       keyLines(key, around.nodes, (one) => valueOn(section, key, one)),
     );
-    const text = `[array#${name}] needs the array's SSH host key. Type: ha array check ${name}`;
+    const text = `[array#${name}] needs the array's SSH host key. Run: ha array check ${name}`;
     const method = valueOn(section, 'method', null) ?? 'ssh';
     const uuid = method === 'proxy' ? node.get('node', 'uuid') : null;
     const own = uuid === null ? [] : [`uuid@${ownNode} = ${uuid}`];

@@ -68,7 +68,7 @@ function convert(section: IniSection, number: number, around: Surroundings): Par
   if (type === 'disk') {
     const device = keyLines('device', around.nodes, (node) => valueOn(section, 'dev', node));
     const text =
-      `the disk of [${section.name}] will be written in ha's format, which OpenSVC can not read: ` +
+      `the disk of [${section.name}] will be written in ha's format, which OpenSVC cannot read: ` +
       'stop OpenSVC on all nodes before the first ha daemon starts';
     return {lines: [...head, ...device, ''], notes: [...notes, changed(text)]};
   }

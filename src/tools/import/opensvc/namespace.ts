@@ -36,9 +36,9 @@ export function namespaceNotes(text: string, moved: Moved): readonly ImportNote[
     );
   const volumes = lacking('volume', 'path').map(
     (rid) =>
-      `${rid} has a different default folder in ha than in OpenSVC. To keep using its data, set ` +
-      `"path" to /srv/NAME.${namespace}.vol.CLUSTER, where NAME is the name of the volume ` +
-      'and CLUSTER is the name of the cluster',
+      `${rid} has a different default directory in ha than in OpenSVC. To keep using its ` +
+      `data, set "path" to /srv/NAME.${namespace}.vol.CLUSTER, where NAME is the name of ` +
+      'the volume and CLUSTER is the name of the cluster',
   );
   const values = file.sections.flatMap(({entries}) => entries.map(({raw}) => raw)).join('\n');
   const references = [...ofNamespace, ...(name === service ? [] : ofName)]

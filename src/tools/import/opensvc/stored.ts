@@ -26,8 +26,8 @@ type Used = StoredWord & {readonly store: Store; readonly path: string};
 const stores: readonly Store[] = ['configs', 'secrets'];
 
 const unknownValues = (service: string): string =>
-  `${service} uses OpenSVC secrets or configs, but the import can not tell which ones. ` +
-  'Type "ha check" to see which files you must create in secrets/ or configs/';
+  `${service} uses OpenSVC secrets or configs, but the import cannot tell which ones. Run ` +
+  '"ha check" to see which files you must create in secrets/ or configs/';
 
 export function storedNotes(users: readonly StoreUser[]): readonly ImportNote[] {
   const notes = new Map<string, ImportNote>();
@@ -58,8 +58,8 @@ export function storedNotes(users: readonly StoreUser[]): readonly ImportNote[] 
     const both = [...objects].join(' and ');
     add(
       changed(
-        `the OpenSVC objects ${both} would share the folder ${folder}; rename one of them in ` +
-          'the services that use it',
+        `the OpenSVC objects ${both} would share the directory ${folder}; rename one of ` +
+          'them in the services that use it',
       ),
     );
   }

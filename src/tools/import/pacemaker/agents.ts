@@ -69,7 +69,7 @@ function whyExclusive(one: Primitive): string | null {
   const {all, on} = one.parameters;
   const differs = (name: string): boolean => on.some(({values}) => values.has(name));
   if (isAddress(one) && !differs('ip') && !differs('ipv6addr')) {
-    return all.get('nic') === 'lo' ? null : 'ha can not share one address between nodes';
+    return all.get('nic') === 'lo' ? null : 'ha cannot share one address between nodes';
   }
   if (!isAgent(one, /^Filesystem$/) || isTrue(all.get('force_clones') ?? '')) return null;
   if (sharedFileSystems.test(all.get('fstype') ?? '')) return null;

@@ -147,7 +147,7 @@ const attributeWays: Readonly<Record<string, readonly [way: string, plain?: RegE
     /^(?:true|yes|on|1)$/i,
   ],
   'resource_set require-all': [
-    'ha can not wait for one of several services, so they became soft_parents',
+    'ha cannot wait for one of several services, so they became soft_parents',
     /^(?:true|yes|on|1)$/i,
   ],
   'fencing-level target-pattern': [
@@ -158,7 +158,7 @@ const attributeWays: Readonly<Record<string, readonly [way: string, plain?: RegE
 };
 
 const lostReference = [
-  'the reference can not be resolved: either no element has this id, or references are nested, ' +
+  'the reference cannot be resolved: either no element has this id, or references are nested, ' +
     'which is not supported',
 ] as const;
 

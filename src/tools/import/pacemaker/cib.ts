@@ -142,7 +142,7 @@ export class Cib {
       if (/^(?:standby|maintenance)$/.test(name) && isFalse(value)) continue;
       const way =
         name === 'standby'
-          ? `to keep services away, type "ha drain" on ${uname} as soon as its daemon runs`
+          ? `to keep services away, run "ha drain" on ${uname} as soon as its daemon runs`
           : 'ha has no node attributes; rules for locations were evaluated with this value';
       this.#notes.missing(this.placeOf(node), `${uname} ${name}=${value}: ${way}`);
     }

@@ -259,7 +259,7 @@ const ways: Readonly<Record<string, string>> = {
     'use the key "startup_fencing" of [cluster], which sets how long a node may take to boot ' +
     'before it is fenced',
   'priority-fencing-delay': 'set "delay" in a [fence#NODE] section instead',
-  'maintenance-mode': 'type ha freeze --all',
+  'maintenance-mode': 'run ha freeze --all',
   'node-health-strategy':
     'services no longer leave a node because of its health attributes; add a [track#N] check ' +
     'to each service that should',

@@ -117,7 +117,7 @@ function nameMember(source: UnitSource, unit: Unit, one: Primitive): void {
   const before = clone === 'promotable' ? locations.nodesOf(one) : fates.get(one)!.nodes;
   const nodes = before.filter((node) => !unit.scores.has(node));
   if (nodes.length > 0) {
-    const text = `no longer on ${nodes.join(', ')}, where the whole of ${unit.name} can not run.`;
+    const text = `no longer on ${nodes.join(', ')}, where the whole of ${unit.name} cannot run.`;
     differences.add([one], {effect: 'fewer', nodes}, text);
   }
   if (clone !== 'promotable') return;

@@ -78,7 +78,7 @@ function ownFate({cib, locations, ties, refused}: FateSource, one: Primitive): F
   if (resource.clone === 'promotable' && /^(?:slave|unpromoted)$/i.test(role)) {
     return fate('held', `it has target-role=${role}, and ha would promote it`);
   }
-  if (condition !== null) return fate('held', `it depends on ${condition}, which ha can not check`);
+  if (condition !== null) return fate('held', `it depends on ${condition}, which ha cannot check`);
   for (const {first, second, score, strange} of ties) {
     if (score !== infinity || !second.members.includes(one)) continue;
     if (first.members.length === 0) return fate('held', lacking(first.id));

@@ -49,7 +49,7 @@ const metaWays: ReadonlyMap<string, string> = new Map([
   ['ordered', 'ha starts the members of a group in order, and instances on their own'],
   ['globally-unique', 'in ha, the instances of a clone are alike, and have no numbers'],
   ['clone-min', 'in ha, a child starts as soon as one instance of its parent is up'],
-  ['priority', 'if services can not run together, their affinities alone decide which one runs'],
+  ['priority', 'if services cannot run together, their affinities alone decide which one runs'],
   ['critical', 'a failure of this resource moves its service, unless it has optional = yes'],
 ]);
 

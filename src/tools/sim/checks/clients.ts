@@ -117,7 +117,7 @@ export class Clients implements Observer {
       this.#complain(
         'S13',
         {node, name},
-        `the service was moved to ${to} so that clients can reach it, but clients can not ` +
+        `the service was moved to ${to} so that clients can reach it, but clients cannot ` +
           `reach ${to}`,
       );
     }
@@ -155,7 +155,7 @@ export class Clients implements Observer {
     const others = nodes.filter((other) => other !== node);
     if (this.#contact.contactMs(node, others) < this.#world.config.timing.deadMs) return [];
     if (nodes.some((one) => isExcused(unmoved, {ledger, node: one, service}))) return [];
-    const text = `clients still can not reach the service, although they can reach ${better}`;
+    const text = `clients still cannot reach the service, although they can reach ${better}`;
     return [{rule: 'L11', node, service: name, text, limitMs: this.#boundMs(service)}];
   }
 

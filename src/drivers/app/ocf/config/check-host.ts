@@ -38,7 +38,7 @@ export function checkOcfHost(
 function checkAgent(resource: Agent, fact: AgentFact, report: Report): void {
   const {place, rid} = resource;
   if (fact.fault !== '') {
-    const message = `${rid}: its agent can not be run: ${fact.fault}`;
+    const message = `${rid}: its agent cannot be run: ${fact.fault}`;
     report('HA_CONF_OCF_AGENT', place, message);
     return;
   }
@@ -74,7 +74,7 @@ function checkPromotable(resource: Agent, metadata: OcfMetadata, report: Report)
       hint,
     );
   if (!hasAction(metadata, 'promote') || !hasAction(metadata, 'demote')) {
-    refuse('can not be promoted and demoted', 'Remove "promotable".');
+    refuse('cannot be promoted and demoted', 'Remove "promotable".');
   } else if (resource.agent === 'galera') {
     refuse(
       'runs its database only where it is promoted, and ha promotes one node',

@@ -156,7 +156,7 @@ export class Agent {
         await this.#files.answer(ask, mayBeStray || (await this.#publish(during, ask)));
       }
     } catch (error) {
-      act.context.log(`the attributes of the agent can not be passed on: ${String(error)}`);
+      act.context.log(`the attributes of the agent cannot be passed on: ${String(error)}`);
     }
     await ended;
   }
@@ -247,7 +247,7 @@ export class Agent {
     const saving = this.#files.save(() => this.board.lines()).then(() => '', String);
     const fault = await Deadline.in(diskMs).race(saving, this.#saveFault);
     if (fault !== '' && fault !== this.#saveFault)
-      context.log(`the attributes of the agent can not be saved: ${fault}`);
+      context.log(`the attributes of the agent cannot be saved: ${fault}`);
     this.#saveFault = fault;
   }
 }

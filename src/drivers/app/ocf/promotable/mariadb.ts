@@ -47,6 +47,6 @@ function readReplication(status: string): Readiness {
     return {word: 'not-ready', detail: `its replication has stopped${why}`, bars: true};
   if (receives !== 'Yes') return notReady(`it is not connected to the primary${why}`);
   const lag = Number(field('Seconds_Behind_Master'));
-  if (lag > lagSecondsMax) return {word: 'behind', detail: `its copy is ${lag} s behind`};
+  if (lag > lagSecondsMax) return {word: 'behind', detail: `its replica is ${lag} s behind`};
   return ready('it replicates');
 }

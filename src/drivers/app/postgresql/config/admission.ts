@@ -206,7 +206,7 @@ export function lockOuts(rules: readonly Rule[], {user, role, sources}: Logins):
   };
   const faults = new Map<Rule, string>();
   const probe = rejecting({channel: 'local', database: 'postgres', user, from: from(null, null)});
-  if (probe) faults.set(probe, `the check of ha: put "local all ${user} peer" before it`);
+  if (probe) faults.set(probe, `ha's health check. Put "local all ${user} peer" before it`);
   const nodes = sources.flatMap((text) => parseAddress(text.replace(/%.*/, '')) ?? []);
   for (const base of nodes) {
     const node = {...from(base.text, null), network: {base, prefix: base.bytes.length * 8}};

@@ -74,7 +74,7 @@ export function checkDatabases(all: readonly Database[], facts: HostFacts, repor
         !(fact.isManual || (resource.carried && data.startsWith('/var/lib/postgresql/')));
       if (!starts || facts.units?.get(unit)?.file.startsWith('enabled') !== true) continue;
       const message = `${rid}: ${unit} is enabled, so systemd starts PostgreSQL at boot without ha`;
-      report('HA_CONF_UNIT_ENABLED', place, message, `Type "systemctl disable ${unit}".`);
+      report('HA_CONF_UNIT_ENABLED', place, message, `Run "systemctl disable ${unit}".`);
     }
   }
 }
@@ -102,7 +102,7 @@ function requireCapacity(spare: number): SettingCheck {
     const hint = 'Remove the line: ha then sets 32.';
     if (Number(value) < needed) return fatal(`is too low for ${addresses.size} nodes`, hint);
     if (needed === 0 || !(Number(value) < needed + spare)) return null;
-    return {message: 'leaves too little while a copy is fetched', hint};
+    return {message: 'leaves too little while a standby is cloned', hint};
   };
 }
 
@@ -112,7 +112,7 @@ const requireOn: SettingCheck = (value) =>
 const requireNoRecoveryTarget: SettingCheck = (value) =>
   value === ''
     ? null
-    : {message: 'is left from a recovery, and ha overrules it', hint: 'Remove the line.'};
+    : {message: 'is left over from a recovery, and ha overrides it', hint: 'Remove the line.'};
 
 /** The check for each PostgreSQL setting. Its message continues the text `name = 'value'`. */
 const settingChecks: Readonly<Record<string, SettingCheck>> = {
@@ -129,11 +129,14 @@ const settingChecks: Readonly<Record<string, SettingCheck>> = {
   max_replication_slots: requireCapacity(0),
   fsync: requireOn,
   unix_socket_directories: (value, {carried}) =>
-    carried && value === '' ? fatal('locks out the check of ha', 'Remove the line.') : null,
+    carried && value === '' ? fatal("locks out ha's health check", 'Remove the line.') : null,
   synchronous_commit: (value, {addresses}) =>
     addresses.size === 1 || isOn(value) || /^remote_apply$/i.test(value)
       ? null
-      : {message: 'lets commits pass without a standby, so none takes over', hint: 'Write "on".'},
+      : {
+          message: 'lets commits complete without a standby, so no standby can take over',
+          hint: 'Write "on".',
+        },
   listen_addresses: (value, {addresses}) =>
     addresses.size > 1 && listIn(value).every((one) => /^(?:localhost|127\.0\.0\.1|::1)$/.test(one))
       ? fatal('keeps the other nodes out', "Write '*'.")
@@ -168,7 +171,7 @@ function carriedFaults({carried = {}}: Database, fact: DatabaseFact): readonly F
   return carriedKinds
     .filter((kind) => carried[kind] !== undefined && fact.carried?.[kind] === undefined)
     .map((kind) => ({
-      message: `${carried[kind]} can not be read`,
+      message: `${carried[kind]} cannot be read`,
       hint: `Write that file, or remove the key ${kind}_file.`,
     }));
 }
@@ -193,7 +196,7 @@ function adoptionFaults({changes = []}: DatabaseFact): readonly Fault[] {
 
 /** Reports bad settings, and the error with which PostgreSQL refuses the files (`loading`). */
 function settingFaults(resource: Database, {entries, loading}: DatabaseFact): readonly Fault[] {
-  const hint = 'Correct that, or PostgreSQL does not start and ignores each reload.';
+  const hint = 'Correct that, or PostgreSQL will not start and will ignore every reload.';
   return [
     ...faultsInEntries(resource, entries),
     ...(loading === null ? [] : [{message: loading, hint}]),
@@ -220,8 +223,8 @@ function hbaFaults(resource: Database, {admission}: DatabaseFact): readonly Faul
 function dataFaults({data, programs}: Database, fact: DatabaseFact): readonly Fault[] {
   const faults = fact.tablespaces.flatMap(({link, target, exists}) => {
     if (`${target}/`.startsWith(`${data}/`)) {
-      const why = 'lies in the data directory, so no copy can be fetched';
-      const hint = `Stop PostgreSQL, move that folder out of it, and correct the link ${link}.`;
+      const why = 'is inside the data directory, so no standby can be cloned';
+      const hint = `Stop PostgreSQL, move that directory out of it, and correct the link ${link}.`;
       return [fatal(`the tablespace ${target} ${why}`, hint)];
     }
     const message = `the tablespace ${target} is missing`;
@@ -229,6 +232,6 @@ function dataFaults({data, programs}: Database, fact: DatabaseFact): readonly Fa
   });
   const {major, programsMajor} = fact;
   if (major === null || programsMajor === null || major === programsMajor) return faults;
-  const message = `${data} is of PostgreSQL ${major}, but ${programs} has ${programsMajor}`;
+  const message = `${data} belongs to PostgreSQL ${major}, but ${programs} has ${programsMajor}`;
   return [...faults, fatal(message, 'Correct "data" or "programs".')];
 }

@@ -111,7 +111,10 @@ export function loadingFault(settings: Settings, own: string): string | null {
   const later = rows.find((row) => readBack.includes(row.name) && isAltered(row));
   if (later === undefined) return null;
   const {file, line, name} = later;
-  return `${file}:${line} overrides ${name} of ha: type "alter system reset ${name}", and reload`;
+  return (
+    `${file}:${line} overrides ha's value of ${name}. Run "alter system reset ${name}", and ` +
+    'reload'
+  );
 }
 
 /**

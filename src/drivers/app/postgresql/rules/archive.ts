@@ -23,8 +23,9 @@ export const gapSlot = 'ha__gap';
 export const copyLabel = 'copy for a standby of ha';
 
 export const gapWarning =
-  'the archive may lack WAL from before a promotion, so no older backup reaches the present: ' +
-  `take a new backup. If the archive is whole: select pg_drop_replication_slot('${gapSlot}')`;
+  'the archive may lack WAL from before a promotion, so older backups cannot be recovered ' +
+  'to the present. Take a new backup. If the archive is complete, run: select ' +
+  `pg_drop_replication_slot('${gapSlot}')`;
 
 /**
  * Returns true if the archive would have a gap after this standby's promotion. That is the case if
@@ -152,7 +153,7 @@ function warningOf({ready, lastRefused}: Archiver, stalledMs: number): string | 
   const fails = lastRefused !== null && ready.includes(lastRefused);
   if (stalledMs < (fails ? failsMs : hangsMs)) return null;
   const how = fails ? 'fails' : 'makes no progress';
-  return `archiving of WAL ${how} at ${fails ? lastRefused : ready[0]}: see the log of PostgreSQL`;
+  return `archiving of WAL ${how} at ${fails ? lastRefused : ready[0]}; see the PostgreSQL log`;
 }
 
 /**

@@ -284,7 +284,8 @@ export function collationFault(
     if (here === null || there === null || here === there) continue;
     return (
       `is sorted by version ${there} of ${provider === 'i' ? 'ICU' : 'the C library'} on ` +
-      `${primaryNode}, but by ${here} there: install the same, or move by --force and reindex`
+      `${primaryNode}, but by ${here} there: install the same version, or switch over with ` +
+      '--force and reindex'
     );
   }
   return null;

@@ -87,15 +87,15 @@ export function replicaRepairFor(own: PgReplicaStatus, primary: PgStatus): Repli
     // The WAL that only this replica has can contain acknowledged commits if it ran as a primary
     // without a synchronous standby (`isAlone`), or if the new primary was promoted with `--force`.
     if (own.mark?.isAlone === true || primary.mark?.isForced === true) {
-      return {method: 'keep', why: 'this copy may have confirmed commits that the primary lacks'};
+      return {method: 'keep', why: 'this server may have confirmed commits that the primary lacks'};
     }
-    const why = 'this copy has unconfirmed changes that the primary lacks';
+    const why = 'this server has unconfirmed changes that the primary lacks';
     return {method: isDivergent ? 'fetch' : 'rewind', why};
   }
   // The histories agree. A clone is still needed if the standby has asked for more WAL, and the
   // primary has already removed that WAL.
   if (!own.hasAsked || own.position >= primary.oldest) return null;
-  return {method: 'fetch', why: 'the primary no longer has the WAL that this copy lacks'};
+  return {method: 'fetch', why: 'the primary no longer has the WAL that this standby needs'};
 }
 
 /** Returns true if `other` has all the WAL that `own` has replayed. */

@@ -112,7 +112,7 @@ export function adoptionObstacle(claim: Claim): Objection | null {
   // Whatever started that server, such as another cluster manager, might still promote it.
   const running = sameDatabase.find(({isForeign}) => isForeign);
   if (running !== undefined) {
-    const detail = `PostgreSQL on ${running.name} runs without ha: stop it, and disable its unit`;
+    const detail = `PostgreSQL on ${running.name} runs outside ha. Stop it, and disable its unit`;
     return {detail, isTransient: true};
   }
   if (isDefaultOriginal) return null;
@@ -121,7 +121,7 @@ export function adoptionObstacle(claim: Claim): Objection | null {
   const [unanswered] = [...others].find(([, one]) => one === null) ?? [];
   const hasStandby = sameDatabase.some(({kind}) => kind === 'standby');
   if (unanswered !== undefined && (lastPrimary === null || !hasStandby))
-    return {detail: `${unanswered} does not tell what it has`, isTransient: true};
+    return {detail: `${unanswered} does not report what data it has`, isTransient: true};
   // A database without a standby might just be the empty one that a package has created.
   return hasStandby ? null : {detail: 'no other node has a standby of it'};
 }

@@ -43,7 +43,7 @@ export function promotionObstacle(candidate: Candidate): PromotionObstacle | nul
   for (const [name, other] of others) {
     if (other.writes) return {code: 'held-elsewhere', detail: `PostgreSQL on ${name} writes`};
     const mismatch = identityMismatch(own, other, name);
-    if (mismatch !== null) return {code: 'mismatch', detail: `this copy ${mismatch}`};
+    if (mismatch !== null) return {code: 'mismatch', detail: `this standby ${mismatch}`};
   }
   if (candidate.isAdopted === true) {
     return {code: 'outdated', detail: 'this standby has not caught up since ha adopted it'};
@@ -56,7 +56,7 @@ export function promotionObstacle(candidate: Candidate): PromotionObstacle | nul
   const named = ahead.map((name) =>
     others.has(name) ? name : `${name}, whose PostgreSQL does not answer`,
   );
-  return {code: 'outdated', detail: `this copy may lack commits of ${named.join(', and of ')}`};
+  return {code: 'outdated', detail: `this standby may lack commits of ${named.join(', and of ')}`};
 }
 
 /**

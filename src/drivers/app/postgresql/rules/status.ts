@@ -285,7 +285,7 @@ export function isSyncStandby(primary: PgStatus, node: string, position = 0): bo
  */
 export function identityMismatch(own: Identity, other: Identity, node: string): string | null {
   if (own.major !== other.major)
-    return `is of PostgreSQL ${own.major}, but ${node} runs ${other.major}`;
+    return `belongs to PostgreSQL ${own.major}, but ${node} runs ${other.major}`;
   if (own.system === other.system) return null;
   return `belongs to another database cluster (${own.system}) than ${node} (${other.system})`;
 }

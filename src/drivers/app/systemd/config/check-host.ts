@@ -76,12 +76,12 @@ const enabled = ['enabled', 'enabled-runtime', 'linked-runtime-enabled'];
 function checkUnit(resource: Unit, fact: UnitFact, report: Report): void {
   const {unit, place, rid} = resource;
   if (fact.load === 'masked') {
-    const message = `${rid}: ${unit} is masked, so it can not start`;
-    report('HA_CONF_UNIT_MASKED', place, message, `Type "systemctl unmask ${unit}".`);
+    const message = `${rid}: ${unit} is masked, so it cannot start`;
+    report('HA_CONF_UNIT_MASKED', place, message, `Run "systemctl unmask ${unit}".`);
     return;
   }
   if (fact.load !== 'loaded') {
-    const message = `${rid}: systemd can not load ${unit} (${fact.load})`;
+    const message = `${rid}: systemd cannot load ${unit} (${fact.load})`;
     report('HA_CONF_UNIT_MISSING', place, message);
     return;
   }
@@ -89,7 +89,7 @@ function checkUnit(resource: Unit, fact: UnitFact, report: Report): void {
     const message =
       `${rid}: ${unit} is enabled, so systemd starts it at boot even ` +
       `if the service runs on another node`;
-    report('HA_CONF_UNIT_ENABLED', place, message, `Type "systemctl disable ${unit}".`);
+    report('HA_CONF_UNIT_ENABLED', place, message, `Run "systemctl disable ${unit}".`);
   }
   if (fact.type === 'oneshot' && !fact.remains) {
     const setting = 'Type=oneshot without RemainAfterExit';

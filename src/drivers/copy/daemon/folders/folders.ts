@@ -78,7 +78,7 @@ export class Folders {
   }
 
   rename(names: NewNames): void {
-    apart('saving the origin of copied folders', () => this.#records.rename(names));
+    apart('saving the origin of copied directories', () => this.#records.rename(names));
   }
 
   /** `whole` is the epoch of the service if it has stopped, otherwise 0. */
@@ -103,7 +103,9 @@ export class Folders {
         if (found.value === null) return ok([]);
         if (dryRun) return ok(listOf(copy, found.value, this.#ports.node));
         if (context.forced !== true) return err(await this.#sender.refuse(transfer, found.value));
-        context.log(`by force, ${node ?? 'this node'} loses files of its own in ${resource.dst}`);
+        context.log(
+          `because of --force, ${node ?? 'this node'} loses its own files in ${resource.dst}`,
+        );
         return ok([]);
       },
       send: (node, context, work) => this.#sender.send({copy, node, round, context}, whole, work),
@@ -175,7 +177,7 @@ function listOf(
     `these would be deleted or overwritten in ${resource.dst}, but ${why}:`,
     ...names.slice(0, listedMax).map((name) => `  ${printable(name, 200)}`),
     ...(isCut || names.length > listedMax ? ['  and more'] : []),
-    'Copy what you need of them to the active node. Then, to discard them: ' +
-      `ha sync resync ${service.name} --rid ${resource.rid} --force --node ${own}`,
+    'Copy any of them that you need to the active node. Then, to discard them, run: ha sync ' +
+      `resync ${service.name} --rid ${resource.rid} --force --node ${own}`,
   ];
 }

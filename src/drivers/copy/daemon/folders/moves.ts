@@ -91,9 +91,10 @@ export class FolderMoves {
     const lack = await this.#lack(copy, record, context);
     if (lack !== null && context.forced !== true) {
       return refused(
-        `${lack}. To keep all data, let ${service.name} run where it ran last, and repeat the ` +
-          `move when this succeeds: ha sync update ${service.name} --rid ${resource.rid}. To go ` +
-          `on without those changes: ha start ${service.name} --node ${node} --force`,
+        `${lack}. To keep all data, let ${service.name} run where it ran last, and repeat ` +
+          `the move when this succeeds: ha sync update ${service.name} --rid ${resource.rid}. ` +
+          'To continue without those changes, run: ' +
+          `ha start ${service.name} --node ${node} --force`,
       );
     }
     // From now on, changes are the service's, even if a transfer has never said that it ended.
@@ -121,7 +122,7 @@ export class FolderMoves {
     const reason = reasonOf(name);
     if (!planned.has(reason)) {
       await records.change(key, () => ({end: 'given-up'}));
-      if (!unhurried.has(reason)) return 'nothing was sent, because this stop can not wait';
+      if (!unhurried.has(reason)) return 'nothing was sent, because this stop cannot wait';
     }
     const heard = heardNodes(name);
     const targets = heard.filter((one) => copyTargets(copy, 'all', node).includes(one));

@@ -35,9 +35,9 @@ export class FolderStanding {
     const run = senderOf(asked);
     if (run === null) return withoutSender(asked);
     const home = await this.#homeOf(copy);
-    if (home === null) return {word: 'n/a', detail: 'the service does not run on this copy'};
+    if (home === null) return {word: 'n/a', detail: 'the service does not run on this replica'};
     const away = await notMounted(copy.resource);
-    if (away !== null) return {word: 'unknown', detail: `its copy can not be seen: ${away}`};
+    if (away !== null) return {word: 'unknown', detail: `its replica cannot be inspected: ${away}`};
     return scheduledReadiness(asked, run, await this.#held(copy, home, run));
   }
 

@@ -57,7 +57,7 @@ export function judgePromotion(facts: PromotionFacts): Promotion {
   const isYoung = nowMs - asOfMs <= maxDelayMs;
   if (facts.allowed && isYoung) return {ok: true, text: `${loss}; auto_takeover allows this loss`};
   const late = facts.allowed
-    ? ` (the copy is too old for auto_takeover: sync_max_delay is ${formatAge(maxDelayMs)})`
+    ? ` (the replica is too old for auto_takeover: sync_max_delay is ${formatAge(maxDelayMs)})`
     : '';
   const whole =
     `To keep all data, start ${service} on the node where it last ran, ` +
@@ -88,5 +88,5 @@ export function lossText(
   const age = formatAge(Math.max(0, nowMs - asOfMs));
   const amount = bytes === null ? '' : ` (an estimated ${formatBytes(bytes)})`;
   const missing = `the data written in the last ${age}${amount} is missing`;
-  return `${dataset} is a copy as of ${time}: ${missing}`;
+  return `${dataset} is a replica as of ${time}: ${missing}`;
 }

@@ -90,7 +90,7 @@ export function treeReader(question: TreeQuestion): TreeReader {
     end() {
       if (rest !== '' || odd !== null) {
         return err(
-          `the output of zfs for ${question.dataset} has a line that can not be parsed: ` +
+          `the output of zfs for ${question.dataset} has a line that cannot be parsed: ` +
             JSON.stringify(odd ?? rest),
         );
       }

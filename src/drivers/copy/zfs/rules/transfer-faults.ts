@@ -36,7 +36,8 @@ const rules: readonly Rule[] = [
     pattern: /has been modified\s+since most recent snapshot/,
     kind: 'changed',
     remedy:
-      'the copy on NODE was changed; to discard the changes, run "zfs rollback DST@LAST" on NODE',
+      'the replica on NODE was changed; to discard the changes, run "zfs rollback DST@LAST" ' +
+      'on NODE',
   },
   {
     pattern: /does not\s+match incremental source/,
@@ -53,8 +54,7 @@ const rules: readonly Rule[] = [
   {
     pattern: /no longer exists|no longer the same snapshot|resume token is corrupt/,
     kind: 'stale',
-    remedy:
-      'the interrupted transfer can not be resumed; its data will be discarded and sent again',
+    remedy: 'the interrupted transfer cannot be resumed; its data will be discarded and sent again',
   },
   {
     pattern: /partially-complete state/,
@@ -84,21 +84,20 @@ const rules: readonly Rule[] = [
     pattern: /encryption key does not match/,
     kind: 'form',
     remedy:
-      'DST on NODE has another key than its source, so a new full copy is needed: run ' +
+      'DST on NODE has a different key from its source, so a new full copy is needed: run ' +
       '"zfs rename DST DST.old" on NODE',
   },
   {
     pattern: /IV set guid mismatch|raw .*(?:non-raw|unencrypted)/i,
     kind: 'form',
     remedy:
-      'raw (encrypted) and plain transfers can not be mixed in the replica DST on NODE: ' +
+      'raw (encrypted) and plain transfers cannot be mixed in the replica DST on NODE: ' +
       'a new full copy is needed',
   },
   {
     pattern: /pool must be upgraded|unsupported feature|feature .*not (?:enabled|supported)/i,
     kind: 'form',
-    remedy:
-      'the pool on NODE lacks a feature that the source pool uses: type "zpool upgrade" there',
+    remedy: 'the pool on NODE lacks a feature that the source pool uses: run "zpool upgrade" there',
   },
   {
     pattern: /out of space|quota exceeded/,
@@ -114,8 +113,7 @@ const rules: readonly Rule[] = [
     pattern: /host key verification failed|host key is known|host identification has changed/i,
     kind: 'way',
     remedy:
-      'the host key of NODE is not known here, or has changed: type "ssh NODE" to check ' +
-      'the key',
+      'the host key of NODE is not known here, or has changed: run "ssh NODE" to check the key',
   },
   {
     pattern: /permission denied \([\w,-]+\)|too many authentication failures/i,
@@ -132,12 +130,12 @@ const rules: readonly Rule[] = [
   {
     pattern: /connect to host|could not resolve|timeout, server|send disconnect/i,
     kind: 'way',
-    remedy: 'NODE can not be reached by ssh now; the next sync tries again',
+    remedy: 'NODE cannot be reached by ssh now; the next sync tries again',
   },
   {
     pattern: /connection (?:closed|reset|timed out)/i,
     kind: 'way',
-    remedy: 'NODE can not be reached by ssh now; the next sync tries again',
+    remedy: 'NODE cannot be reached by ssh now; the next sync tries again',
   },
   {
     pattern: /checksum mismatch|incomplete stream|invalid backup stream|failed to read from stream/,

@@ -23,7 +23,7 @@ function checkDisk(disk: Disk, facts: HostFacts, report: Report): void {
     report('HA_CONF_HAST_FILE', place, `${disk.rid}: ${message}`, hint);
   };
   if (typeof text !== 'string') {
-    tell({line: 0, message: `this file can not be read: ${text.failure}`});
+    tell({line: 0, message: `this file cannot be read: ${text.failure}`});
     return;
   }
   const read = parseHastConf(text);

@@ -30,7 +30,7 @@ export function commandOf({by}: Claim, question: Question): readonly string[] {
 export async function ask(act: Act<Claimed>, question: Question, address: string): Promise<Reply> {
   const {claim} = act.resource;
   const stored = await storedVariables(act.resource, act.context);
-  if (stored.fault !== null) return `${stored.fault}. Type: ha check`;
+  if (stored.fault !== null) return `${stored.fault}. Run: ha check`;
   const {environment, hidden} = withStored(claim.environment, stored);
   const result = await call({
     ...act,
@@ -49,32 +49,39 @@ export async function ask(act: Act<Claimed>, question: Question, address: string
 const advice: readonly (readonly [RegExp, string])[] = [
   [
     /\b429\b|throttl|rate.?limit|RequestLimit|too ?many ?requests/i,
-    'the provider throttles: raise holder_interval, or find what else uses up its limit',
+    'the provider is rate-limiting requests. Raise holder_interval, or find what else uses ' +
+      'up the limit',
   ],
   [
     /RequestExpired|skew|signature (?:expired|not yet current)|not yet valid/i,
-    'the provider refuses the time of the request: set the clock of this node',
+    "the provider rejects the request's timestamp. Set this node's clock",
   ],
   [
     /\b40[13]\b|unauth|authenticat|authoriz|AuthFailure|forbidden|credential|\blogin\b|token/i,
-    'the provider refuses the credentials: renew them on this node, and check their rights',
+    'the provider rejects the credentials. Renew them on this node, and check their permissions',
   ],
   [
     /\b404\b|not.?found|does not exist/i,
-    'the provider does not know a name: check the address and "machine" in this section',
+    'the provider does not recognize a name. Check the address and "machine" in this section',
   ],
 ];
 
 export function adviceFor(result: Pick<Ran, 'kind' | 'code' | 'stdout' | 'stderr'>): string {
   const {kind, code, stdout, stderr} = result;
   if (kind === 'spawn-failed' || code === 126 || code === 127) {
-    return 'its program can not run: install it on this node';
+    return "the provider's client program cannot run. Install it on this node";
   }
   if (kind === 'timed-out') {
-    return 'the provider does not answer in time: check the way to its API, and the timeout';
+    return (
+      'the provider does not answer in time. Check the network ' +
+      'path to its API, and the timeout'
+    );
   }
   // A failure to connect quotes the URL, which may have any of the words above.
   const text = `${stderr}\n${stdout}`.replaceAll(/https?:\/\/\S+|\burl: \S+/g, '');
   const found = advice.find(([pattern]) => pattern.test(text));
-  return found?.[1] ?? 'the provider fails: check the way to its API, and its status page';
+  return (
+    found?.[1] ??
+    'the request to the provider fails. Check the network path to its API, and its status page'
+  );
 }

@@ -56,7 +56,8 @@ export class Pointer {
     const {machine} = this.#ports.settings();
     const wrong = where === null ? null : `the provider routes it to ${where}, not to ${machine}`;
     const failure = this.#faults.claim ?? this.#faults.holder;
-    if (wrong !== null) return `${wrong}; ${failure ?? 'if that lasts, find what else claims it'}`;
+    if (wrong !== null)
+      return `${wrong}; ${failure ?? 'if that persists, find out what else claims it'}`;
     const isLate = performance.now() >= (this.#doubtedMs ?? Infinity) + graceMs;
     return failure ?? (isLate ? 'the provider has not yet confirmed that it routes it here' : null);
   }

@@ -69,7 +69,7 @@ export function readClaim(reading: ClaimReading): WithClaim | null {
   }
   if (base.encap || base.standby) {
     const other = base.encap ? 'encap' : 'standby';
-    const message = `an address with "${other}" can not be claimed from a provider`;
+    const message = `an address with "${other}" cannot be claimed from a provider`;
     return reading.refuse(first, {message, hint: `Remove "${other}" or "${first}".`});
   }
   const by = first === 'provider' ? readProvider(reading) : readCommands(reading, first);
@@ -83,7 +83,7 @@ export function readClaim(reading: ClaimReading): WithClaim | null {
 function readProvider({values, refuse, node}: ClaimReading): Claim['by'] | null {
   const other = (['claim', 'holder'] as const).find((name) => values.has(name));
   if (other !== undefined) {
-    const message = `"provider" brings its own commands, so "${other}" would not be used`;
+    const message = `"provider" has its own commands, so "${other}" would not be used`;
     return refuse(other, {message, hint: 'Remove one of the two.'});
   }
   const text = values.get('provider') ?? '';
@@ -91,7 +91,10 @@ function readProvider({values, refuse, node}: ClaimReading): Claim['by'] | null 
   const known = providers.get(provider);
   if (known === undefined) {
     const fault = mustBe('provider', `one of ${[...providers.keys()].join(', ')}`, provider);
-    return refuse('provider', {...fault, hint: 'For any other write "claim" and "holder".'});
+    return refuse('provider', {
+      ...fault,
+      hint: 'For any other provider, set "claim" and "holder".',
+    });
   }
   const needed = known.words.filter((word) => !word.startsWith('['));
   const isOption = words.some((word) => word.startsWith('-'));

@@ -40,7 +40,7 @@ export function readRouted(
     const texts = (values.get(name) ?? '').split(',').map((one) => one.trim());
     for (const text of texts.filter((one) => one !== '')) {
       if (base.encap) {
-        const message = `an address inside a container can not have "${name}"`;
+        const message = `an address inside a container cannot have "${name}"`;
         return refuse(name, {message, hint: 'Set them in the container.'});
       }
       const one = readRouting(kind, text.split(/\s+/), address?.family ?? 4);

@@ -106,7 +106,8 @@ function takeOption(kind: Routing['kind'], rest: string[], parts: Parts): string
     return null;
   }
   const options = (ofNexthop.includes(name) ? parts.nexthops.at(-1) : undefined) ?? parts.options;
-  if (options.has(name)) return `${quote(word)} is one too many; a comma must end each ${kind}`;
+  if (options.has(name))
+    return `${quote(word)} is unexpected; separate each ${kind} from the next with a comma`;
   if (value === 'address') takeFamily(rest, parts);
   const lock = value === 'metric' && rest[0] === 'lock' ? rest.splice(0, 1) : [];
   const given = value === 'nothing' ? [] : [valueOf(value, rest.shift() ?? '', parts)];
@@ -147,7 +148,7 @@ function routeOf({options, nexthops}: Parts, family: 4 | 6): Routing | string {
   const target = to === 'all' ? `${family === 4 ? '0.0.0.0' : '::'}/0` : to;
   if (hasHostBits(target)) return `${target} is not the first address of its network`;
   const types = routeTypes.split(' ').filter((one) => options.delete(one));
-  if (types.length > 1) return `it can not be both ${types.join(' and ')}`;
+  if (types.length > 1) return `it cannot be both ${types.join(' and ')}`;
   const type = types.filter((one) => one !== 'unicast');
   const leads = (one: Options): boolean => one.has('via') || one.has('dev');
   if (type.length === 0 && !(nexthops.length === 0 ? [options] : nexthops).every(leads)) {

@@ -203,7 +203,7 @@ export class RouteKeeper {
         if (fault === null) this.#faults.delete(text);
         else if (fault !== this.#faults.get(text)) {
           this.#faults.set(text, fault);
-          log(`the ${text} can not be set: ${fault}`);
+          log(`the ${text} cannot be set: ${fault}`);
         }
       }
     }

@@ -14,11 +14,11 @@ export function checkNfsHost(
   for (const share of shares) {
     const lines = exportLines(share);
     if (lines.ok) continue;
-    const message = `${share.rid} can not work on FreeBSD: ${lines.error}`;
+    const message = `${share.rid} cannot work on FreeBSD: ${lines.error}`;
     report('HA_CONF_SYSTEM_LACKS', share.place, message, 'Change "opts" or "path".');
   }
   const [first] = shares;
   if (first === undefined || mountd === undefined) return;
-  const message = `${first.rid} can not start on this host: ${mountd.fault}`;
+  const message = `${first.rid} cannot start on this host: ${mountd.fault}`;
   report('HA_CONF_MOUNTD', first.place, message, mountd.hint);
 }
