@@ -472,8 +472,10 @@ describe('each finding', () => {
 
   it('of the table has a row here, or belongs to the reader, the editor or the limit', () => {
     const names = ['FILE_UNREADABLE', 'NOT_UTF8', 'NO_SUCH_LINE', 'NO_SUCH_KEY', 'MORE_FINDINGS'];
-    // These are tried in the tests guard-check, claims, repair-policy, of-release-03 and no-medium.
-    const elsewhere = /_GUARD_|_CLAIMED_TWICE|_HANG_UNSEEN|_PARENTS_DOWN|_NO_MEDIUM/;
+    // These are tried in the tests guard-check, claims, repair-policy, of-release-03, no-medium,
+    // strict-mode and poolers.
+    const elsewhere =
+      /_GUARD_|_CLAIMED_TWICE|_HANG_UNSEEN|_PARENTS_DOWN|_NO_MEDIUM|_STRICT_NO_SPARE|_POOLER/;
     const codes = Object.keys(configCodes).filter((code) => !elsewhere.test(code));
     const covered = [...rows.map(({code}) => code), ...names.map((name) => `HA_CONF_${name}`)];
     expect(codes.filter((code) => !covered.includes(code))).toEqual([]);

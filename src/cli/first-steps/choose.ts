@@ -184,7 +184,7 @@ function diskQuestion({disks}: Sight): Question {
     about:
       'With a shared disk, ha can prove that an unreachable node has stopped its services.\n' +
       'Heartbeats will overwrite the disk you choose. These disks are empty:\n' +
-      `${lines.join('')}`,
+      lines.join(''),
     text: 'Number of the shared disk [none]: ',
     fallback: '',
     read: (answer) => disks[Number(answer) - 1] ?? answer,

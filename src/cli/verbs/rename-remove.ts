@@ -54,7 +54,7 @@ export async function rename(invocation: Invocation): Promise<number> {
   if (tried.report.services.some((one) => one.service === from && one.change === 'removed')) {
     const message =
       `the configuration has unapplied edits, so ${to} would differ from the current service ` +
-      `${from}`;
+      from;
     const hint = 'Run "ha apply" and "ha daemon reload", then repeat this command.';
     return refuse(invocation, {message, hint}, exitCodes.unsafe);
   }

@@ -128,18 +128,18 @@ export function whoseFiles(all: readonly Answer[]): {why: string; command: reado
     (one) => latest.includes(one) && edited.every((other) => hasAllOf(one, other)),
   );
   if (source?.hasError === true) {
-    const why = `; those on ${source.node} are newer, but have an error: run "ha check" there`;
+    const why = `. The edits on ${source.node} have an error, so run "ha check" there`;
     return {why, command: []};
   }
   if (source !== undefined)
-    return {why: `; those on ${source.node} are the new ones`, command: [apply(source)]};
+    return {why: `. The edits on ${source.node} have not been applied`, command: [apply(source)]};
   if (edited.length === 0) return {why: '', command: []};
   if (edited.some((one) => latest.includes(one))) {
-    const merge = 'merge them on one node, and run "ha apply --force" there';
-    const why = `; ${names(edited)} each have their own edits: ${merge}`;
+    const merge = 'Merge them on one node, and run "ha apply --force" there';
+    const why = `. There are different edits on ${names(edited)}. ${merge}`;
     return {why, command: []};
   }
-  const why = `; ${names(edited)} has missed a change that ${latest[0]!.node} has applied`;
+  const why = `. A change that ${latest[0]!.node} has applied is missing on ${names(edited)}`;
   return {why, command: latest[0]!.hasError ? [] : [`${apply(latest[0]!)} --force`]};
 }
 
@@ -166,6 +166,6 @@ function filesFinding({ports, files, heard}: Known, answers: readonly Answer[]):
     return paths.length === 0 ? [] : [`${someOf(paths)} on ${node}`];
   });
   if (lines.length === 0) return null;
-  const from = head === null ? `those on ${ports.node}` : `version ${head.number}`;
-  return `files differ from ${from}: ${lines.join('; ')}`;
+  const from = head === null ? `those on ${ports.node}` : `the applied version ${head.number}`;
+  return `configuration files differ from ${from} (${lines.join('; ')})`;
 }

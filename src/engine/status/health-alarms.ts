@@ -77,7 +77,8 @@ export function healthAlarms(engine: Engine, service: ServiceRuntime): readonly 
     const waitCause = kind === 'broken' && isRestartUseless ? service.waiting : null;
     // A database and its primary role fail together, which is one fact for the reader.
     const distinct = faults.filter(
-      (one) => !faults.some(({rid, detail}) => rid === promotedBy(one.rid) && detail === one.detail),
+      (one) =>
+        !faults.some(({rid, detail}) => rid === promotedBy(one.rid) && detail === one.detail),
     );
     const what = waitCause === null ? distinct.map(faultText).join('; ') : waitCause.detail;
     const text = `${name} ${says} on ${engine.node}: ${what}`;

@@ -14,7 +14,7 @@ import {suspensionText, unguardedItem} from './guard.ts';
 import type {Item} from './item.ts';
 import type {Level} from '../../base/common/levels.ts';
 import {formatWait, isFrozenInstance, isMoving, isSuspended, runningNodes} from './model.ts';
-import {hasOrder, isMissing, isPresent, isRunning, movesByItself, runsTwice} from './model.ts';
+import {hasOrder, isMissing, isPresent, isRunning, runsTwice} from './model.ts';
 import {isStoppedEverywhere} from './model.ts';
 import {copySentences, lacksCompleteCopy} from './copy-states.ts';
 import {partlyUpElsewhere} from './partly-up.ts';

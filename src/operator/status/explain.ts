@@ -408,7 +408,10 @@ function verdictLines(entry: VerdictView, all: boolean): readonly Line[] {
     evidence.ageMs === null ? '' : formatAge(evidence.ageMs),
   ]);
   return [
-    ...field('verdict', [`${summary} (${verdict.cause.reason})`]),
+    ...field('verdict', [
+      `${summary} (${verdict.cause.reason})`,
+      ...(rows.length === 0 ? [] : ['The evidence at the time of that decision:']),
+    ]),
     ...table(rows, {indent: labelWidth + 2}),
   ];
 }

@@ -20,7 +20,7 @@ export async function restoreBackup(server: Server, folder: string): Promise<boo
   if (!(fault instanceof PgFailure)) return true;
   context.log(
     'the standby is cloned from the primary, because fetch_command did not provide a backup: ' +
-      `${fault.message}`,
+      fault.message,
   );
   await server.run(['rm', '-rf', folder], {action: 'start'});
   return false;

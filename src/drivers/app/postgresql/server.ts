@@ -309,8 +309,7 @@ export class Server implements Site {
     const look =
       parsePgStatus(facts) ??
       parsePgStatus(facts + (await this.sql(target, ['IDENTIFY_SYSTEM'], {kind: 'replication'})));
-    if (look === null)
-      throw new PgFailure('unreadable', "PostgreSQL's response cannot be parsed");
+    if (look === null) throw new PgFailure('unreadable', "PostgreSQL's response cannot be parsed");
     // Only the status of a primary is cached. A primary also needs no replication connection from
     // us, and would list one among its standbys, so `spareSenders` closes the idle ones.
     if (!look.writes) return look;

@@ -30,7 +30,7 @@ export class SourceOrder {
   readonly #ofServices: ReadonlySet<string>;
   /** The service addresses that are up, by their text. */
   readonly #owners = new Map<string, Owner>();
-  #timer: NodeJS.Timeout | null = null;
+  #isCheckPlanned = false;
   #isListening = false;
 
   constructor(announcer: Pick<Announcer, 'mayHold' | 'warn'>, ofServices: ReadonlySet<string>) {
@@ -50,9 +50,10 @@ export class SourceOrder {
   }
 
   #checkIn(ms: number): void {
-    if (this.#owners.size === 0) return;
-    this.#timer ??= setTimeout(() => {
-      this.#timer = null;
+    if (this.#owners.size === 0 || this.#isCheckPlanned) return;
+    this.#isCheckPlanned = true;
+    setTimeout(() => {
+      this.#isCheckPlanned = false;
       apart('checking the order of addresses', () => this.#check());
     }, ms).unref();
   }
@@ -60,7 +61,8 @@ export class SourceOrder {
   async #check(): Promise<void> {
     const table = await addressTable();
     if (table === null) return;
-    this.#isListening ||= table.listen(() => this.#checkIn(gatherMs)) !== null;
+    if (!this.#isListening)
+      this.#isListening = table.listen(() => this.#checkIn(gatherMs)) !== null;
     for (const on of table.interfaces() ?? []) {
       for (const held of aheadOfHost(on, this.#ofServices)) {
         const {address, prefix} = held;

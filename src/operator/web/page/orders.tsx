@@ -107,19 +107,7 @@ export function Orders(props: OrdersProps): JSX.Element {
   return (
     <section class="orders">
       <h3>Commands</h3>
-      <div class="choices">
-        {choicesFor(props).map((one) => (
-          <button
-            key={one.label}
-            type="button"
-            disabled={busy}
-            aria-pressed={choice?.label === one.label}
-            onClick={() => begin(one)}
-          >
-            {one.label}
-          </button>
-        ))}
-      </div>
+      <Choices all={choicesFor(props)} chosen={choice} choose={begin} disabled={busy} />
       {choice?.withReason === true && preview === null && result === null && (
         <ReasonForm
           preview={(body) => void show({...choice, body: {...choice.body, ...body}})}
@@ -145,6 +133,31 @@ export function Orders(props: OrdersProps): JSX.Element {
       )}
       {busy && <p role="status">Waiting for {props.status.node} to respond ...</p>}
     </section>
+  );
+}
+
+interface ChoicesProps {
+  readonly all: readonly Choice[];
+  readonly chosen: Choice | null;
+  readonly choose: (choice: Choice) => void;
+  readonly disabled: boolean;
+}
+
+function Choices({all, chosen, choose, disabled}: ChoicesProps): JSX.Element {
+  return (
+    <div class="choices">
+      {all.map((one) => (
+        <button
+          key={one.label}
+          type="button"
+          disabled={disabled}
+          aria-pressed={chosen?.label === one.label}
+          onClick={() => choose(one)}
+        >
+          {one.label}
+        </button>
+      ))}
+    </div>
   );
 }
 
