@@ -58,6 +58,9 @@ class Story {
     for (const node of nodes) await node.type(block('enable --now ha'));
     await untilStatus(this.#one.node, /2\/2 nodes/);
     const added = await this.#witness.type('ha witness create 10.50.0.3; ha witness add blue');
+    // etcd warns about its unencrypted ports on loopback when it starts.
+    const warnings = await this.#witness.type('journalctl -u ha-witness-etcd -o cat -p warning');
+    expect(warnings).toContain('"level":"warn"');
     await this.#one.type(`ha witness use ${/\S{100,}/.exec(added)![0]}`);
     await this.#one.type(`${write('/etc/ha/web.conf', webConf)}ha apply`);
     await this.#untilWell();
