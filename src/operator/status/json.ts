@@ -8,6 +8,7 @@ import type {DaemonView} from '../control/daemon-view.ts';
 import type {InstanceView, ServiceView} from '../../state/view-services.ts';
 import type {NodeView} from '../../state/view-nodes.ts';
 import {abnormal, type Shown} from './abnormal.ts';
+import {clientAddresses} from './addresses.ts';
 import {conditionOf} from './condition.ts';
 import {nextTryAt} from './failed-start.ts';
 import {headline} from './headline.ts';
@@ -117,6 +118,7 @@ function serviceJson(view: DaemonView, service: ServiceView) {
     ...(service.forecast === undefined ? {} : {forecast: service.forecast}),
     orchestrate: service.orchestrate,
     nodes: service.nodes,
+    addresses: clientAddresses(view, service.name),
     ...(service.drpnodes === undefined ? {} : {drpnodes: service.drpnodes}),
     ...(service.failback === undefined ? {} : {failback: service.failback}),
     ...(service.flex === undefined ? {} : {flex: service.flex}),

@@ -1,9 +1,10 @@
 /** The table in the middle of `ha status`. It shows each service on each node, and its address. */
 
-import type {DaemonView, ResourceLabel} from '../control/daemon-view.ts';
+import type {DaemonView} from '../control/daemon-view.ts';
 import type {InstanceView, ServiceView} from '../../state/view-services.ts';
 import type {NodeState, NodeView} from '../../state/view-nodes.ts';
 import type {ServiceState} from '../../base/common/words.ts';
+import {addressText, clientAddresses} from './addresses.ts';
 import type {Line, Piece, Tone} from './lines.ts';
 import {blank, dim, pageWidth, paragraph, strong} from './lines.ts';
 import {
@@ -97,20 +98,12 @@ function isUnusual(service: ServiceView): boolean {
   return uneasy || isShort || isMissing(service) || service.frozen || runsTwice(service);
 }
 
-/** The first addresses of a service. `ha status SVC` shows all. */
-function addressText(labels: readonly ResourceLabel[] = []): string {
-  const [first = '', ...more] = new Set(labels.flatMap(({address}) => address ?? []));
-  return more.length > 1 ? `${first} and ${more.length} more` : [first, ...more].join(' ');
-}
-
 function block(
   nodes: readonly NodeView[],
   services: readonly ServiceView[],
   resources: DaemonView['resources'] = {},
 ): readonly Line[] {
-  const addresses = services.map(({name}) =>
-    addressText(Object.hasOwn(resources, name) ? resources[name] : []),
-  );
+  const addresses = services.map(({name}) => addressText(clientAddresses({resources}, name)));
   const header: Piece[] = [dim('service'), ...nodes.map((node) => strong(nodeTitle(node)))];
   const states: Piece[] = [dim('(node)'), ...nodes.map(nodeCell)];
   const rows = services.map((service) => [

@@ -6,6 +6,7 @@ import {readPage} from '../../../src/operator/web/io/page-files.ts';
 import {firstLine} from '../../../src/operator/status/overview.ts';
 import {healthy, service} from '../../status/views.ts';
 import {findChromium, pageTest, PageStage, startChromium} from './browser.ts';
+import {withAddresses} from './scenes.ts';
 
 const sizeMax = 150 * 1_024;
 
@@ -40,6 +41,18 @@ describe.skipIf(findChromium() === null)('in Chromium', () => {
       await page.close();
     },
   );
+
+  test('a row shows the first addresses, and the details show all', pageTest, async () => {
+    const stage = await PageStage.open(browser, withAddresses());
+    const page = await stage.visit();
+    await page.getByRole('button', {name: 'web', exact: true}).click();
+    expect(await page.locator('.matrix .address').allTextContents()).toEqual([
+      '192.0.2.54',
+      '2001:db8:85a3:8d3:1319:8a2e:370:7348 and 2 more',
+    ]);
+    expect(await page.getByRole('dialog').textContent()).toContain('192.0.2.81, 192.0.2.82');
+    await page.close();
+  });
 
   test('names and reasons stay text', pageTest, async () => {
     const script = '<img src=x onerror=alert(1)>';

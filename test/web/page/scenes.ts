@@ -78,9 +78,28 @@ function instancesAndRoles(): DaemonView {
   });
 }
 
+/** `db` has one IPv4 address, and `web` has three addresses, of which the first is a long one. */
+export function withAddresses(): DaemonView {
+  const labels = (...addresses: readonly string[]) =>
+    addresses.map((address, index) => ({
+      rid: `ip#${index + 1}`,
+      label: address,
+      address,
+      optional: false,
+      disabled: false,
+      monitored: true,
+    }));
+  const web = labels('2001:db8:85a3:8d3:1319:8a2e:370:7348', '192.0.2.81', '192.0.2.82');
+  return healthy({
+    services: [service('db'), service('web')],
+    resources: {db: labels('192.0.2.54'), web},
+  });
+}
+
 export const scenes: Readonly<Record<string, () => DaemonView>> = {
   'a healthy pair': () => healthy(),
   'one service': () => healthy({services: [service('web')]}),
+  'services with addresses': withAddresses,
   'no service': () => healthy({services: []}),
   'every state': everyState,
   'links down': jeopardy,

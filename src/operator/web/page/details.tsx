@@ -105,6 +105,7 @@ export function ServiceText({
   const nodes = told !== null && typeof told === 'object' ? told.nodes : {};
   return (
     <section class="explain">
+      {service.addresses.length > 0 && <p>Clients connect to {service.addresses.join(', ')}.</p>}
       {service.flex && <p>{countText(service.flex)}</p>}
       {service.nodes.map((node) => {
         const own = nodes[node]?.services[name]?.instances[node];

@@ -11,6 +11,7 @@ import {
   type ServiceStatus,
   type Status,
 } from './status.ts';
+import {addressText} from '../../status/addresses.ts';
 import {countText, lagText, roleWord} from '../../status/instances.ts';
 
 export type Open = (subject: {readonly kind: 'service' | 'node'; readonly name: string}) => void;
@@ -155,6 +156,7 @@ function ServiceRow({name, service, status, open}: ServiceRowProps): JSX.Element
     return instance && cellOf(instance, shownState(status, {service: name, node}, instance));
   });
   const count = service.flex && {text: countText(service.flex), tone: countTone(service)};
+  const address = addressText(service.addresses);
   return useMemo(
     () => (
       <tr class={needsLook(service) ? 'look' : ''}>
@@ -162,6 +164,7 @@ function ServiceRow({name, service, status, open}: ServiceRowProps): JSX.Element
           <button type="button" class="plain" onClick={() => open({kind: 'service', name})}>
             {name}
           </button>
+          {address && <small class="address">{address}</small>}
           {count && <small class={`count ${count.tone}`}>{count.text}</small>}
         </th>
         {cells.map((cell, index) => (
@@ -172,7 +175,7 @@ function ServiceRow({name, service, status, open}: ServiceRowProps): JSX.Element
         ))}
       </tr>
     ),
-    [JSON.stringify([cells, count])],
+    [JSON.stringify([cells, count, address])],
   );
 }
 

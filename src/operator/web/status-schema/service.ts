@@ -82,6 +82,11 @@ export const service = withKeysOf<StatusJson['services'][string]>()(
         'only an operator starts it.',
     ],
     nodes: [texts, 'The nodes that may run the service.'],
+    addresses: [
+      texts,
+      'The IP addresses or host names at which clients reach the service. Empty if the service ' +
+        'has no address, or is not configured on the node that answers.',
+    ],
     drpnodes: [
       texts.exactOptional(),
       'The nodes of the disaster site. Present only if the service has such a site.',
