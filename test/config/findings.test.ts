@@ -473,9 +473,11 @@ describe('each finding', () => {
   it('of the table has a row here, or belongs to the reader, the editor or the limit', () => {
     const names = ['FILE_UNREADABLE', 'NOT_UTF8', 'NO_SUCH_LINE', 'NO_SUCH_KEY', 'MORE_FINDINGS'];
     // These are tried in the tests guard-check, claims, repair-policy, of-release-03, no-medium,
-    // strict-mode and poolers.
-    const elsewhere =
-      /_GUARD_|_CLAIMED_TWICE|_HANG_UNSEEN|_PARENTS_DOWN|_NO_MEDIUM|_STRICT_NO_SPARE|_POOLER/;
+    // strict-mode, poolers, foreign-addresses and native-calls.
+    const elsewhere = new RegExp(
+      '_GUARD_|_CLAIMED_TWICE|_HANG_UNSEEN|_PARENTS_DOWN|_NO_MEDIUM|_STRICT_NO_SPARE|_POOLER|' +
+        '_ADDRESS_FOREIGN|_NATIVE_',
+    );
     const codes = Object.keys(configCodes).filter((code) => !elsewhere.test(code));
     const covered = [...rows.map(({code}) => code), ...names.map((name) => `HA_CONF_${name}`)];
     expect(codes.filter((code) => !covered.includes(code))).toEqual([]);

@@ -140,7 +140,8 @@ describe('a request', () => {
         'sync, trial, sync-offer, copy-ready, copy-folder, copy-done, copy-lags, node-news, ' +
         'config-sums, config-files, config-entries, log-part, ready-checks, ssh-keys, ' +
         'fence-copy, outdate-copy, hint, drill, drill-notice, ' +
-        'alert-notes, apply, apply-edits, config-history, config-diff, files-state, ' +
+        'alert-notes, revoked-tokens, apply, apply-edits, config-history, config-diff, ' +
+        'files-state, ' +
         'files-history, files-contents, files-step, patch, patch-record, reload, processes, ' +
         'storage-ids, stored-data, hand-back, hand-over, agent-news, connections, hardware, ' +
         'still-asked, forget, hello, found "reboot"',

@@ -170,7 +170,7 @@ it('a node can be confirmed dead as soon as it is silent', () => {
   expect(confirm()).toEqual([naming(/^reply 107: /, 'node2', 'heartbeat', 'ha status')]);
   desk!.runUntil(desk!.nowMs + 10_000);
   desk!.take();
-  expect(confirm()).toEqual([naming(/^reply 0: /, 'node2', 'dead')]);
+  expect(confirm()).toEqual([naming(/^reply 0: /, 'node2', 'powered off')]);
 });
 
 it('a start of what runs on another node names the switch', () => {

@@ -7,8 +7,10 @@ import {timeline} from '../../src/config/times/timeline.ts';
 import {asKnown} from '../../src/operator/forecast/guard-known.ts';
 import {accept, withDisk} from '../config/support.ts';
 
+/** Only a cgroup holds the processes that a script has started. */
 const web = (line = ''): string =>
-  `[DEFAULT]\nnodes = node1 node2\n${line}\n[app#1]\ntype = simple\nstart = /opt/web\n`;
+  `[DEFAULT]\nnodes = node1 node2\n${line}\n[app#1]\nscript = /opt/web/ctl\n` +
+  'start = yes\nstop = yes\ncheck = yes\n';
 
 test.each([
   ['orchestrate = ha', true],

@@ -38,8 +38,8 @@ describe('the operator of the simulator', () => {
       const {type: _chosen, ...keys} = ownKeysOf({type} as ResourceConfig);
       return refusedKeys(files, rid, keys).map((key) => `${type} ${key}`);
     });
-    // These are valid only together, and an edit sets one key.
-    expect(refused).toEqual(['ip claim', 'ip holder']);
+    // Each of these is valid only together with a second key, and an edit sets one key.
+    expect(refused).toEqual(['ip claim', 'ip holder', 'app.postgresql poolers']);
   });
 
   it('changes each key that all types have, and those that it knows of a service', () => {

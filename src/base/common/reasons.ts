@@ -77,8 +77,7 @@ export const reasons = {
   'arbiter-lost': 'this node has no lease on the witness',
   'no-right': 'this node has neither a stable lease nor contact with all other nodes',
   'proof-too-weak':
-    "the other node's lease has expired, but the service's class also requires fencing or a " +
-    'watchdog reset',
+    "the other node's lease has expired, but the service also requires fencing or a watchdog reset",
   'lease-unguarded': "the other node's lease has expired, but nothing on that node enforces it",
   'peer-stop-failed':
     'the other node failed to stop the service, so the service might still run there',

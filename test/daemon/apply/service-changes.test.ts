@@ -71,5 +71,5 @@ test('it says which service waits for one that is removed while it runs', () => 
 
 test('it says what is stopped for another service, and what that must wait for', () => {
   expect(said(app + ip(1), ip(1), app)).toEqual(naming('batch', 'stopped', 'node1'));
-  expect(said(app + fs, app, fs)).toEqual(naming('fs#1', 'running', 'batch can'));
+  expect(said(app + fs, app, fs)).toEqual(naming('fs#1', 'running', 'batch cannot'));
 });
