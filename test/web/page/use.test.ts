@@ -103,6 +103,22 @@ describe.skipIf(findChromium() === null)('in Chromium', () => {
     await page.close();
   });
 
+  test('a refused token is forgotten, and the old status stays hidden', pageTest, async () => {
+    const stage = await PageStage.open(browser, healthy());
+    const page = await stage.visit();
+    let refusal = {status: 401, json: {error: 'the token was revoked'}};
+    await page.evaluate(`sessionStorage.setItem('understudy-token', 'secret-of-anna')`);
+    await page.route('**/v1/status', (route) => route.fulfill(refusal));
+    await page.getByText(refusal.json.error).waitFor();
+    const next = await page.waitForRequest('**/v1/status');
+    expect(await next.headerValue('authorization')).toBeNull();
+    refusal = {status: 429, json: {error: 'too many wrong tokens'}};
+    await page.getByText(refusal.json.error).waitFor();
+    expect(await page.getByLabel('Token').count()).toBe(1);
+    expect(await page.getByRole('table').count()).toBe(0);
+    await page.close();
+  });
+
   test('an order that needs a confirmation asks for it', pageTest, async () => {
     const stage = await PageStage.open(browser, healthy());
     const bodies: Order['body'][] = [];

@@ -15,13 +15,23 @@ export interface Reply {
   readonly body: unknown;
 }
 
-export function headers(): Record<string, string> {
-  const known = token.get();
-  return known === '' ? {} : {authorization: `Bearer ${known}`};
+/**
+ * Sends a request with the stored token, and forgets that token if the node refuses it. Otherwise a
+ * forgotten tab would repeat it until the node bars all clients with the same address.
+ */
+export async function send(
+  path: string,
+  init: RequestInit & {readonly headers?: Readonly<Record<string, string>>},
+): Promise<Response> {
+  const sent = token.get();
+  const headers = {...init.headers, ...(sent !== '' && {authorization: `Bearer ${sent}`})};
+  const response = await fetch(path, {...init, headers});
+  if (response.status === 401 && token.get() === sent) token.set('');
+  return response;
 }
 
 export async function ask(path: string, signal = AbortSignal.timeout(answerMsMax)): Promise<Reply> {
-  return reply(() => fetch(path, {headers: headers(), signal}));
+  return reply(send(path, {signal}));
 }
 
 /**
@@ -29,14 +39,13 @@ export async function ask(path: string, signal = AbortSignal.timeout(answerMsMax
  * after the command has finished.
  */
 export async function order(path: string, body: object): Promise<Reply> {
-  const json = {'content-type': 'application/json'};
-  const init = {method: 'POST', headers: {...headers(), ...json}, body: JSON.stringify(body)};
-  return reply(() => fetch(path, init));
+  const headers = {'content-type': 'application/json'};
+  return reply(send(path, {method: 'POST', headers, body: JSON.stringify(body)}));
 }
 
-async function reply(send: () => Promise<Response>): Promise<Reply> {
+async function reply(sent: Promise<Response>): Promise<Reply> {
   try {
-    const response = await send();
+    const response = await sent;
     return {status: response.status, body: await response.json()};
   } catch {
     return {status: 0, body: null};

@@ -4,7 +4,7 @@
  */
 
 import type {LagTrace} from '../../../base/common/lag-trace.ts';
-import {ask, errorOf, headers} from './ask.ts';
+import {ask, errorOf, send, token} from './ask.ts';
 import {Journals, type Told} from './journals.ts';
 import type {Status} from './status.ts';
 
@@ -15,6 +15,7 @@ export interface Sight {
   readonly seenMs: number;
   /** Why there is no newer status. Null if the node answers. */
   readonly fault: string | null;
+  /** True from a refusal of the node until it sends a status again. */
   readonly needsToken: boolean;
   /** Null until the journals have been read. */
   readonly told: Told | null;
@@ -70,14 +71,19 @@ export class Feed {
     for (;;) {
       this.#isWanted = false;
       const askedMs = performance.now();
+      const hasToken = token.get() !== '';
       const reply = await ask('/v1/status');
       if (reply.status === 200) {
         const status = reply.body as Status;
         this.#set({status, seenMs: Date.now(), fault: null, needsToken: false});
         void this.#readJournals(status);
         void this.#readLags(status);
+      } else if (reply.status === 401 && !hasToken) {
+        // The form says that a token is needed. Why the last token was refused stays on the screen.
+        if (!this.#sight.needsToken) this.#set({needsToken: true, fault: null});
       } else {
-        this.#set({fault: errorOf(reply), needsToken: reply.status === 401});
+        const needsToken = this.#sight.needsToken || reply.status === 401;
+        this.#set({fault: errorOf(reply), needsToken});
       }
       await this.#pause(performance.now() - askedMs);
     }
@@ -128,8 +134,7 @@ const pauseMs = 2_000;
 async function follow(tell: () => void): Promise<never> {
   for (;;) {
     try {
-      const accept = 'text/event-stream';
-      const response = await fetch('/v1/events?limit=1', {headers: {...headers(), accept}});
+      const response = await send('/v1/events?limit=1', {headers: {accept: 'text/event-stream'}});
       if (response.ok && response.body !== null) await read(response.body, tell);
     } catch {
       // The connection was lost. Just reconnect: if the node is down, the regular status request

@@ -42,6 +42,7 @@ function Page(): JSX.Element {
     return (
       <main>
         <h1>Enter a token to see this cluster's status</h1>
+        {sight.fault !== null && <p role="alert">{sight.fault}</p>}
         <TokenForm done={() => feed.refresh()} />
       </main>
     );
