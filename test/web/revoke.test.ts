@@ -80,6 +80,21 @@ test('a node that cannot store the revocation is named, and stores it later', as
 });
 
 test(
+  'a revocation without a local daemon reaches a token that only the other node has',
+  async () => {
+    const {conf, run, node} = node2.place;
+    const env = {HA_CONF: conf, HA_RUN: run, HA_NODE: node};
+    const token = (await new Place().ha(['web', 'token', 'add', 'erin'], {env})).stdout.trim();
+    await eventually(async () => expect((await look(token)).status).toBe(200));
+    await node1.kill();
+    expect(await remove('erin')).toMatchObject({exit: 5, complete: false});
+    await node1.up();
+    await eventually(async () => expect((await look(token)).status).toBe(401));
+  },
+  webHookMs,
+);
+
+test(
   'a node that was down refuses the token from its first request on',
   async () => {
     await node2.kill();

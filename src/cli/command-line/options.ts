@@ -45,7 +45,7 @@ export const options = {
     takes: 'nothing',
     help: 'show all details; with freeze, the whole cluster; with drill, every fault',
   },
-  'for': {takes: 'value', value: 'TIME', help: 'end automatically after this time, such as 2h'},
+  'for': {takes: 'value', value: 'TIME', help: 'end or expire after this time, such as 2h or 90d'},
   'why': {takes: 'value', value: 'TEXT', help: 'your reason for the action; ha status shows it'},
   'settled': {takes: 'nothing', help: 'let starts and takeovers finish before freezing'},
   'check': {takes: 'nothing', help: 'act as a Nagios plugin: one line, exit code 0 to 3'},

@@ -39,7 +39,7 @@ export async function removeToken(
   const earlier = files.revoked.find((one) => one.name === name);
   // A script for release 0.5 runs this command on each node in turn, and expects it to succeed.
   const isKnown = created.length > 0 || (earlier !== undefined && earlier.by !== by);
-  const mayBeElsewhere = isName(name) && before.some((one) => 'state' in one);
+  const mayBeElsewhere = isName(name) && [own, ...before].some((one) => 'state' in one);
   if (!isKnown) {
     const where = [by, ...others.filter((_, at) => !('state' in before[at]!))].join(', ');
     world.stderr.write(`ha: there is no token for "${printable(name)}" on ${where}\n`);
@@ -56,7 +56,7 @@ export async function removeToken(
     askAll(invocation, others, revoke),
     'state' in own ? null : askNode(invocation, null, revoke),
   ]);
-  report(invocation, revoke, 'state' in own ? null : after);
+  report(invocation, {...revoke, isKnown}, 'state' in own ? null : after);
   return isKnown ? exitCodes.done : exitCodes.noSuch;
 }
 
@@ -84,7 +84,11 @@ async function askAll(
 }
 
 /** `answers` is null if the local daemon could not pass the revocation on. */
-function report({world, flags}: Invocation, {name, by}: Revocation, answers: Answers | null): void {
+function report(
+  {world, flags}: Invocation,
+  {name, by, isKnown}: Revocation & {readonly isKnown: boolean},
+  answers: Answers | null,
+): void {
   const pending = [...(answers ?? [])].flatMap(([node, answer]) => {
     if ('state' in answer) return {node, ...answer};
     if (!answer.held.some((one) => one.name === name)) return [];
@@ -94,7 +98,9 @@ function report({world, flags}: Invocation, {name, by}: Revocation, answers: Ans
   const revokedOn = [by, ...reached.filter((node) => !pending.some((one) => one.node === node))];
   const complete = answers !== null && pending.length === 0;
   if (flags['json'] === true) printJson(world, {name, complete, revokedOn, pending});
-  else world.stdout.write(`the token of ${name} was removed on ${revokedOn.join(', ')}\n`);
+  else if (isKnown) {
+    world.stdout.write(`the token of ${name} was removed on ${revokedOn.join(', ')}\n`);
+  } else world.stdout.write('the revocation was recorded, in case another node has this token\n');
   const warn = (text: string): void => world.stderr.write(`warning: ${printable(text)}\n`);
   for (const one of pending) warn(pendingText(name, one));
   if (answers !== null) return;

@@ -16,7 +16,10 @@ import {misuse} from '../command-line/usage.ts';
 import {printJson} from '../terminal/print.ts';
 import {removeToken} from './web-token-remove.ts';
 
-export async function webToken(invocation: Invocation): Promise<number> {
+export async function webToken(given: Invocation): Promise<number> {
+  // A usage error shows the first example, which should be one about tokens.
+  const examples = given.command.examples.filter(([line]) => line.includes(' token '));
+  const invocation = {...given, command: {...given.command, examples}};
   const {operands, world, command, paths, flags} = invocation;
   const [, action = 'list', name] = operands;
   const conf = resolve(paths.conf);
@@ -66,10 +69,13 @@ async function add(
   }
   const forMs = flags['for'] === undefined ? undefined : parseDuration(String(flags['for']));
   if (forMs === null || forMs === 0) {
-    const expected = 'a duration of up to ten years, such as 12h or 90d';
+    const expected = 'a number with the unit s, m, h or d, such as 12h or 90d, and at most 3650d';
     return misuse(world, command, `--for must be ${expected}, but is "${String(flags['for'])}"`);
   }
-  if (!isName(name)) return misuse(world, command, `"${name}" is not a valid name for a token`);
+  if (!isName(name)) {
+    const allowed = 'use letters, digits, ".", "_" and "-"';
+    return misuse(world, command, `"${name}" is not a valid name for a token; ${allowed}`);
+  }
   const nowMs = world.wallMs();
   const others = unrevoked(files).filter((one) => one.name !== name || !hasExpired(one, nowMs));
   if (others.some((one) => one.name === name)) {
