@@ -89,6 +89,10 @@ export const safetyCodes = {
     'The ping interval is too long. A node might notice too late that it is cut off.',
     'Reduce "interval" in [ping], or remove the key so that ha computes the interval.',
   ),
+  HA_CONF_WEB_NAME: warning(
+    'An entry of "names" in [web] is a URL, or contains a port or a wildcard.',
+    'List each host name in full, without a scheme, port or path, such as ha.example.net.',
+  ),
   HA_CONF_WEB_PLAIN: warning(
     'The HTTP port accepts unencrypted tokens over the network.',
     'Write tls = yes into [web], or listen only on 127.0.0.1 behind a proxy with TLS.',

@@ -113,6 +113,10 @@ export function readWeb(
       report('HA_CONF_WEB_PLAIN', values.placeOf('orders', node), message);
     }
     const more = wordsIn(values.get('names', node) ?? '');
+    for (const name of more.filter((one) => /[/*]|^[^:]*:\d*$/.test(one))) {
+      const message = `"${name}" in "names" is not a plain host name, so no request matches it`;
+      report('HA_CONF_WEB_NAME', values.placeOf('names', node), message);
+    }
     const patroni = values.get('patroni', node);
     return {
       ...(patroni !== null && {patroni}),
