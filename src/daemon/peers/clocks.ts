@@ -107,6 +107,7 @@ export class PeerClocks {
   }
 
   #textOf({peer, wallAheadMs}: ClockComparison): string {
+    if (Math.abs(wallAheadMs) < 100) return `the clocks of ${peer} and ${this.#ports.node} agree`;
     const how = `${formatAge(Math.abs(wallAheadMs))} ${wallAheadMs < 0 ? 'behind' : 'ahead of'}`;
     return `the clock of ${peer} is ${how} the clock of ${this.#ports.node}`;
   }

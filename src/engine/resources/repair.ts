@@ -147,7 +147,7 @@ function handleAiling(
   const stay = decideToStay(engine, service, rids);
   if (stay === null) {
     if (!ailing.some(hasRestartFailed)) return handleFailure(engine, service, failure);
-    const text = `the restart on this node failed: ${detail}`;
+    const text = `the restart in place failed: ${detail}`;
     return runMonitorAction(engine, service, {action: 'switch', fallback: null, detail: text});
   }
   // The service stays here. Grant one more restart to each ailing resource whose pause is over,

@@ -153,7 +153,7 @@ function onRepaired(
   // The reason `outcome-unknown` keeps a mere probe from ending STOP_FAILED (see
   // `isStopUnconfirmed`).
   const reason = event.type === 'plan.unknown' ? 'outcome-unknown' : 'resource-failed';
-  const why = cause(reason, `the restart on this node failed: ${outcome.detail}`);
+  const why = cause(reason, `the restart in place failed: ${outcome.detail}`);
   sendEvent(engine, service, {...event, cause: why});
 }
 

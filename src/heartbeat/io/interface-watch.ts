@@ -80,7 +80,9 @@ function findAddress(
   const family = wanted.family === 4 ? 'IPv4' : 'IPv6';
   for (const [name, addresses] of Object.entries(found)) {
     if (wanted.iface !== null && wanted.iface !== name) continue;
-    const fitting = (addresses ?? []).flatMap(({address, family: ofAddress}) => {
+    const fitting = (addresses ?? []).flatMap(({address, family: ofAddress, cidr}) => {
+      // Linux accepts every address of the loopback network, although it lists only the first.
+      if (cidr === '127.0.0.1/8' && wanted.address?.startsWith('127.')) return [wanted.address];
       const fits = wanted.address === null ? wanted.iface !== null : wanted.address === address;
       return fits && ofAddress === family ? [address] : [];
     });

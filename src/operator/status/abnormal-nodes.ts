@@ -146,7 +146,7 @@ function unprovenServices(
   const services = view.services.filter(
     (one) => !told.has(one.name) && (possible ? names.includes(one.name) : movesByItself(one)),
   );
-  return services.length === 0 ? null : {services, isAll: !possible};
+  return services.length === 0 ? null : {services, isAll: !possible && told.size === 0};
 }
 
 function base(

@@ -307,6 +307,8 @@ function movingItem(service: ServiceView, instance: InstanceView): Item {
   };
 }
 
+const mayNotBeServed = 'Clients may not be served until the restart has succeeded.';
+
 /** Reports a running service whose resource is being restarted in place. */
 function restartItem(service: ServiceView, instance: InstanceView): readonly Item[] {
   const progress = instance.state === 'STARTED' ? progressText(instance) : null;
@@ -318,7 +320,7 @@ function restartItem(service: ServiceView, instance: InstanceView): readonly Ite
       subject: service.name,
       title: `a resource of ${service.name} is being restarted on ${instance.node}`,
       ageMs: null,
-      sentences: [progress],
+      sentences: [...(instance.isUnwell ? [mayNotBeServed] : []), progress],
       commands: [`ha explain ${service.name}`],
     },
   ];

@@ -162,6 +162,7 @@ describe('a link', () => {
     expect(faultOf('lo', '192.0.2.1')).toMatchSnapshot();
     expect(faultOf(null, '192.0.2.1')).toMatchSnapshot();
     expect(faultOf('lo', null)).toBe(null);
+    expect(faultOf(null, '127.0.0.2')).toBe(null);
   });
 
   test('that cannot send says so, and is in order with the next frame that goes', async () => {
