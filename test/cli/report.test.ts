@@ -76,6 +76,7 @@ describe('a file without secrets', () => {
     ['hostkey = ssh-ed25519 AAAA', 'hostkey = ssh-ed25519 AAAA'],
     ['password_file = /etc/ha/x', 'password_file = /etc/ha/x'],
     ['endpoints = https://ha:x@192.0.2.1:2379', 'endpoints = https://ha:(left out)@192.0.2.1:2379'],
+    ['passwd = two words\r\n  and more\r\n', 'passwd = (left out)\n(left out)\n'],
     ['# password of whom?', '# password of whom?'],
     ['name = \u001b[2J', String.raw`name = \x1b[2J`],
   ])('%j is %j', (text, expected) => {

@@ -17,7 +17,7 @@ export function withoutSecrets(text: string): string {
    * key. It is null after a section header or an empty line.
    */
   let depth: number | null = null;
-  const lines = text.split('\n').map((line) => {
+  const lines = text.split(/\r?\n/).map((line) => {
     // The pattern also matches keys that are commented out, because their values may still be
     // secrets.
     const [, head = '', key, value = ''] =
