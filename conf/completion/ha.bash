@@ -62,7 +62,7 @@ _ha() {
     check) flags="--conf --state --run --nodename --help --json --all" words="" ;;
     array) flags="--conf --state --run --nodename --help --json --yes --dry-run" words="check" ;;
     proxy) flags="--conf --state --run --nodename --help" words="check import" ;;
-    web) flags="--conf --state --run --nodename --help --json --role --yes" words="token certificate openapi" ;;
+    web) flags="--conf --state --run --nodename --help --json --role --for --yes" words="token certificate openapi" ;;
     alert) flags="--conf --state --run --nodename --help --json" words="" ;;
     timeline) flags="--conf --state --run --nodename --help --json --all" words="$(ha completion services 2>/dev/null)" ;;
     apply) flags="--conf --state --run --nodename --help --json --node --dry-run --yes --force --why" words="" ;;

@@ -37,7 +37,7 @@ test('tokens are listed, and end when they are removed', async () => {
   expect((await ha(['web', 'token', 'add', 'eve', '--role', 'root'])).exit).toBe(2);
 });
 
-test('a token that expires is listed with its expiry, and release 0.5 does not see it', async () => {
+test('a token is listed with its expiry, and release 0.5 does not see such a token', async () => {
   const {ha, file} = await place();
   await ha(['web', 'token', 'add', 'alice']);
   expect((await ha(['web', 'token', 'add', 'ci', '--for', '2d'])).exit).toBe(0);

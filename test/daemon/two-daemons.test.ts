@@ -144,7 +144,7 @@ describe('two daemons', {timeout: 90_000}, () => {
     node2.signal('SIGTERM');
     await node2.ended();
     await node1.sees('node2', 'left');
-    expect(await ha(node1, 'drain node2 --why kernel')).toEqual(naming('node2', 'learns'));
+    expect(await ha(node1, 'drain node2 --why kernel')).toEqual(naming('node2', 'returns'));
     rmSync(node2.place.state, {recursive: true});
     await node2.up();
     await node1.sees('node2', 'alive');
@@ -170,7 +170,7 @@ describe('two daemons', {timeout: 90_000}, () => {
     const frozen = await node1.command({verb: 'freeze', scope, freeze: hour});
     expect([frozen.exit, frozen.text]).toEqual([
       0,
-      naming(/^node1: web \w+ frozen .*\nnode2 .*learns .*$/),
+      naming(/^node1: web \w+ frozen .*\nnode2 .*receive .*returns$/),
     ]);
     const there = await node1.command(unfreeze, nodeName('node2'));
     expect(there.exit).toBe(3);

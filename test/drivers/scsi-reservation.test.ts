@@ -106,7 +106,7 @@ describe('a disk', () => {
   test('with an answer that is half understood is unknown', async () => {
     await folder.file('disk/garbage', '');
     expect(await on().probe()).toMatchObject({state: 'unknown'});
-    expect((await on().probe()).detail).toEqual(naming('output', 'not be parsed'));
+    expect((await on().probe()).detail).toEqual(naming('output', 'cannot be parsed'));
     expect(await on().start()).toMatchObject({kind: 'failed', untouched: true});
   });
 

@@ -150,7 +150,7 @@ test('a task gets the value, and without it only on_error runs', async () => {
 });
 
 // A script stands in for podman, which may be too slow for the time limit of reading a log.
-test('the values of "environment" are masked in the command and the log of a container', async () => {
+test('the values of "environment" are masked in the command and log of a container', async () => {
   const podman = await folder.script(
     'engine',
     `case $1 in

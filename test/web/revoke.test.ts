@@ -27,7 +27,8 @@ beforeAll(async () => {
       .join('');
   const more = [
     `#expiring old look ${sumOf('old')} # expires=${expires}`,
-    `#expiring ahead look ${sumOf('ahead')} # created=2090-01-01T00:00:00Z expires=2091-01-01T00:00:00Z`,
+    `#expiring ahead look ${sumOf('ahead')} # created=2090-01-01T00:00:00Z ` +
+      'expires=2091-01-01T00:00:00Z',
   ];
   site.writeConf('web-tokens', lines('1'));
   writeFileSync(`${conf}/web-tokens`, `${lines('2')}${more.join('\n')}\n`, {mode: 0o600});

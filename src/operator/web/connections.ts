@@ -48,7 +48,9 @@ export class Connections {
     else this.#counts.delete(connection.address);
   }
 
-  /** Only an address with at least the average number of connections loses one, an idle one first. */
+  /**
+   * Only an address with at least the average number of connections loses one, an idle one first.
+   */
   #toDisplace(from: string, nowMs: number): Connection | null {
     const isAtOwnLimit = (this.#counts.get(from) ?? 0) >= perAddressMax;
     if (!isAtOwnLimit && this.#open.size < connectionsMax) return null;

@@ -49,5 +49,6 @@ export function readRevocations(text: string): Result<readonly Revocation[], str
 
 export function revocationsText(revoked: readonly Revocation[]): string {
   const lines = revoked.map(({name, atMs, by}) => `${name} ${timeText(atMs)} ${by}\n`);
-  return `# The HTTP tokens that "ha web token remove" has revoked. Do not edit.\n${lines.join('')}`;
+  const head = '# The HTTP tokens that "ha web token remove" has revoked. Do not edit.\n';
+  return head + lines.join('');
 }

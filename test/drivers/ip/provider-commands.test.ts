@@ -30,7 +30,7 @@ test.each([
   ['echo 401 for $API_TOKEN; exit 1', 'credentials'],
   ['echo InvalidNetworkInterfaceID.NotFound; exit 1', '"machine"'],
   ['echo no way to https://api.example/auth/tokens; exit 1', 'API'],
-  ['no-such-client', 'install'],
+  ['no-such-client', 'Install'],
 ])('the remedy for "%s" names %s', async (script, word) => {
   const reply = await holder(script);
   expect(reply).toEqual(expect.stringContaining(word));

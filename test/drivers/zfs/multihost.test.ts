@@ -144,7 +144,7 @@ describe.skipIf(!canEmulate)('a pool with multihost', {timeout: 60_000}, () => {
     // The emulated program must have begun by then.
     const [seen, stop] = await drive('node2', {deadlineMs: 5_000}, 'probe disk#1', 'stop disk#1');
     expect(seen?.state).toBe('unknown');
-    expect(seen?.detail).toEqual(naming('not be used', 'Reconnect'));
+    expect(seen?.detail).toEqual(naming('cannot be used', 'Reconnect'));
     expect(stop?.kind).toBe('unknown');
     expect(stop?.detail).toEqual(naming('reboot'));
     expect(await folder.read('world.calls')).toBe('node2: zpool export tank\n');

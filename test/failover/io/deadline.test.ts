@@ -32,11 +32,12 @@ async function startedBy(start: Driver['start']): Promise<string> {
 
 describe('the deadline of an action', () => {
   test('ends what its driver waits for without a deadline of its own', async () => {
+    const said = 'it was cancelled in time';
     const detail = await startedBy(async (_, {signal}) => {
       await sleep(600_000, undefined, {signal}).catch(() => undefined);
-      return ended('it was cancelled in time');
+      return ended(said);
     });
-    expect(detail).toContain('it was cancelled in time');
+    expect(detail).toContain(said);
   });
 
   test('ends a program that was given the whole of it once more', async () => {

@@ -76,7 +76,7 @@ export async function formOf(route: Route, {path}: DatasetPlan): Promise<Form | 
     const aside = commandLine(['zfs', 'rename', to, `${to}.old`]);
     const anew = replica === undefined ? '' : `. For a new, encrypted copy, run "${aside}" there`;
     return (
-      `${from} is encrypted, but ${why}. If its data may be stored in clear on other nodes, run ` +
+      `${from} is encrypted, but ${why}. If its data may be unencrypted on other nodes, run ` +
       `"${marking(from)}" on ${job.host.node}${anew}`
     );
   }
@@ -116,7 +116,7 @@ export async function warningsOf(route: Route, tree: Tree): Promise<readonly str
     ),
     ...said(
       clear.filter((path) => isPlainOnPurpose(route, path)),
-      (name) => `${name} is stored in clear, like its original`,
+      (name) => `${name} is stored unencrypted, like its original`,
     ),
     ...said(
       typeof unmarked === 'string' ? [] : [...unmarked],
