@@ -197,7 +197,8 @@ describe.runIf(canMount)('a state directory whose disk', {timeout: 60_000}, () =
       });
       expect(site.calls('db')).toEqual([]);
       await node1.command({verb: 'stop', service: web});
-      await eventually(() => expect(site.calls()).toEqual(['start by node1', 'stop by node1']));
+      const calls = ['start by node1', 'stop by node1'];
+      await eventually(() => expect(site.calls(), node1.stdout + node1.stderr).toEqual(calls));
       rmSync(join(disk.path, 'ballast'));
       await node1.says('the state directory is writable again');
       const gap = (await node1.records()).find((record) => record.cause.detail.includes('lost'));
