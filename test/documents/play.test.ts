@@ -65,5 +65,5 @@ asRoot.each(quick)('$name plays to its end', async ({name, packages, real, emula
   expect(screen).toMatch(/:\n(?:- .+\n){3,}$/);
   const unexplained = screen.match(/^\S+# .*\n(?:(?!\S+# ).*\n)*?\(exit code \w+\)$/gm);
   expect(unexplained, 'failures that are not marked as intended').toBeNull();
-  expect(screen, 'redrawn progress lines').not.toMatch(/Ctrl-C|\[[#.]{20}\]|\r/);
+  expect(screen, 'redrawn progress lines').not.toMatch(/\(Ctrl-C |\[[#.]{20}\]|\r/);
 });

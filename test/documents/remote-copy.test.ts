@@ -9,7 +9,7 @@ import {describe, expect} from 'vitest';
 import type {Cluster} from '../cluster/harness/cluster.ts';
 import {clusterTest} from '../cluster/harness/cluster-test.ts';
 import type {ClusterNode} from '../cluster/harness/node.ts';
-import {chapter, checked, happens, unseen} from '../cluster/harness/session.ts';
+import {chapter, checked, happens, intended, unseen} from '../cluster/harness/session.ts';
 import {waitFor} from '../cluster/harness/wait-for.ts';
 import {askStatus} from '../cluster/kit/status.ts';
 import {Terminal} from '../cluster/kit/terminal.ts';
@@ -124,7 +124,11 @@ async function relocation(cluster: Cluster): Promise<void> {
   await moveIn(cluster);
   await untilTree(node1, 'up', 'MYRCG');
   await untilTree(node2, 'down', 'MYRCG.r12345');
-  expect((await type(node2, 'ha report --platform')).stdout).toMatch(/^as expected .* sync#1: /m);
+  const report = await intended(
+    'The report finds that the emulated LVM differs from the real one.',
+    () => type(node2, 'ha report --platform'),
+  );
+  expect(report.stdout).toMatch(/^as expected .* sync#1: /m);
   await note(node1, 'one');
   await sites.mapPartition(node1);
 
