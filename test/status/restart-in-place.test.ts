@@ -9,7 +9,7 @@ function restartText(isUnwell: boolean): string | undefined {
   const {local} = starting()
     .services.flatMap(({instances}) => instances)
     .find((one) => one.local?.progress)!;
-  const instances = [own('STARTED', {local, isUnwell}), other('STOPPED')];
+  const instances = [own('STARTED', {local, ...(isUnwell && {isUnwell})}), other('STOPPED')];
   const items = abnormal(healthy({services: [service('web', {instances})]}));
   return items.find(({code}) => code === 'RESTARTING')?.sentences.join(' ');
 }
