@@ -14,6 +14,7 @@ export interface Figure {
   readonly at: string;
   /** Of several runs the median, unless `what` says otherwise. null: above `limit`. */
   readonly value: number | null;
+  readonly best?: number;
   readonly worst?: number | null;
   /** Where the measurement gives up. */
   readonly limit?: number;
@@ -60,9 +61,11 @@ function stored(value: number): number | null {
  * run here has no rows, and changes nothing.
  */
 export function publish(name: string, method: string, rows: readonly Row[], path = file): void {
-  const figures = rows.flatMap(({what, at, value, worst, limit, counts, unit, runs}): Figure[] => {
+  const figures = rows.flatMap((one): Figure[] => {
+    const {what, at, value, best, worst, limit, counts, unit, runs} = one;
     if (runs === undefined) return [];
     const more = {
+      ...(best !== undefined && {best: stored(best)!}),
       ...(worst !== undefined && {worst: stored(worst)}),
       ...(limit !== undefined && {limit}),
       ...(counts !== undefined && {counts}),

@@ -6,15 +6,17 @@
  *   npm run bench -- [PART...] [--all] [--json FILE] [--idle SECONDS] [--runs CRASHES]
  *                    [--only keepalived,clients,engine,codec,journal,cli,daemon,starts,
  *                            parallel,cluster,many,proof,guard,arrays,luns,replication,hast,carp,
- *                            reload,growth,soak,web,ready,hiccups,regressions]
- *                    [--commands "status,explain SVC"] [--events timed,switch,last-path]
+ *                            reload,growth,soak,web,ready,hiccups,comparison,regressions]
+ *                    [--commands "status,explain SVC"] [--events idle,switch,last-path]
+ *                    [--setups address,lease,fencing,postgresql]
  *                    [--products understudy,keepalived,pacemaker,lone,postgresql,patroni]
  *                    [--minutes OF_THE_SOAK]
  *
- * `growth`, `reload`, `soak`, `hiccups` and `regressions` take long and run only if named, or with
- * `--all`. `--commands` selects lines of `growth` and of `regressions`, `--events` and `--products`
- * those of `hiccups`. If any part misses a target, the exit code is 1. With `PUBLISH=1` a whole run
- * of `hiccups` or `clients` replaces its figures in docs/figures.json.
+ * `growth`, `reload`, `soak`, `hiccups`, `comparison` and `regressions` take long and run only if
+ * named, or with `--all`. `--commands` selects lines of `growth` and of `regressions`, `--events`
+ * and `--products` those of `hiccups`, and `--events` and `--setups` those of `comparison`. If any
+ * part misses a target, the exit code is 1. With `PUBLISH=1`, a run of `comparison`, or a whole run
+ * of `hiccups` or `clients`, replaces its figures in docs/figures.json.
  */
 
 import {writeFileSync} from 'node:fs';
@@ -28,6 +30,7 @@ import {carpBench} from './carp-bench.ts';
 import {cliBench} from './cli-bench.ts';
 import {clusterBench, manyBench} from './cluster-bench.ts';
 import {codecBench} from './codec-bench.ts';
+import {comparisonBench} from './comparison/comparison-bench.ts';
 import {daemonBench} from './daemon-bench.ts';
 import {engineBench} from './engine-bench.ts';
 import {isPublishing, machine, publish, withRepeated} from './figures.ts';
@@ -39,7 +42,7 @@ import {journalBench} from './journal-bench.ts';
 import {lunsBench} from './luns-bench.ts';
 import {busyCores, exitCodeOf, table, type Row} from './measure.ts';
 import {memoryBench} from './memory-bench.ts';
-import {methodOf} from './methods.ts';
+import {comparisonMethod, methodOf} from './methods.ts';
 import {parallelBench} from './parallel-bench.ts';
 import {readyBench} from './ready-bench.ts';
 import {proofBench} from './proof-bench.ts';
@@ -69,6 +72,7 @@ const {values, positionals} = parseArgs({
     commands: {type: 'string'},
     events: {type: 'string'},
     products: {type: 'string'},
+    setups: {type: 'string'},
   },
 });
 const idleMs = Number(values.idle ?? idleSecondsDefault) * 1_000;
@@ -77,7 +81,7 @@ const minutes = Number(values.minutes ?? minutesDefault);
 
 const [events, products] = [values.events?.split(',') ?? null, values.products?.split(',') ?? null];
 
-const long: ReadonlySet<string> = new Set(['growth', 'reload', 'soak', 'hiccups', 'regressions']);
+const long = new Set(['growth', 'reload', 'soak', 'hiccups', 'comparison', 'regressions']);
 
 type Bench = () => Promise<readonly Row[]> | readonly Row[];
 
@@ -108,7 +112,16 @@ const benches: Readonly<Record<string, Bench>> = {
   reload: () => reloadBench(),
   web: webBench,
   growth: () => growthBench(values.commands?.split(',') ?? null, idleMs),
-  hiccups: () => hiccupsBench({runs: Math.ceil(runs / 6), idleMs, events, products}),
+  hiccups: () => hiccupsBench({idleMs, events, products}),
+  comparison: () =>
+    comparisonBench({
+      runs: Math.ceil(runs / 3),
+      setUps: values.setups?.split(',') ?? null,
+      faults: events,
+      async record(part, rows) {
+        if (isPublishing()) publish(part, await comparisonMethod(), rows);
+      },
+    }),
   regressions: () =>
     regressionsBench(values.commands?.split(',') ?? null, Math.ceil(runs / 10), idleMs),
 };

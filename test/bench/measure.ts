@@ -8,6 +8,8 @@ interface Published {
   readonly runs?: number;
   /** The largest of them, where the value is their median. */
   readonly worst?: number;
+  /** The smallest of them. */
+  readonly best?: number;
   /** Where the measurement gives up. Beyond it a value is Infinity. */
   readonly limit?: number;
   /** What else the same measurement has found. */
@@ -126,4 +128,16 @@ export function figure(value: number): string {
   if (!Number.isFinite(value)) return 'none';
   if (value === 0 || Math.abs(value) >= 100) return Math.round(value).toLocaleString('en');
   return String(Number(value.toPrecision(3)));
+}
+
+/** Returns the names that an option selects. Without the option, it selects all. */
+export function chosen(
+  option: string,
+  wanted: readonly string[] | null,
+  known: readonly string[],
+): Set<string> {
+  if (wanted?.some((name) => !known.includes(name))) {
+    throw new Error(`expected --${option} of ${known.join(', ')}`);
+  }
+  return new Set(wanted ?? known);
 }

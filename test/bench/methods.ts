@@ -2,8 +2,9 @@
 
 import {runCommand} from '../cluster/harness/command.ts';
 import {agesMs} from './address/clients-bench.ts';
-import {everyMs} from './hiccups/clients.ts';
-import {gapMsMin} from './hiccups/verdict.ts';
+import {partitionMs} from './comparison/names.ts';
+import {everyMs} from './sites/clients.ts';
+import {gapMsMin} from './sites/silence.ts';
 
 const packages = ['keepalived', 'pacemaker', 'corosync', 'patroni'];
 
@@ -14,14 +15,20 @@ async function versions(): Promise<string> {
   return [...found].map(([, name, version]) => `${name} ${version}`).join(', ');
 }
 
+export async function comparisonMethod(): Promise<string> {
+  return (
+    `The other products are Debian's ${await versions()}. The client sends a request every ` +
+    `${everyMs.server} ms, or every ${everyMs.database} ms for PostgreSQL. The partition lasts ` +
+    `${partitionMs / 1_000} s.`
+  );
+}
+
 /** Null: the part is not published. `idleMs`: for how long it has watched idle daemons. */
 export async function methodOf(part: string, idleMs: number): Promise<string | null> {
   switch (part) {
     case 'hiccups':
       return (
-        `The other products are Debian's ${await versions()}. During a crash, panic or ` +
-        `switchover the client sends a request every ${everyMs.server} ms, or every ` +
-        `${everyMs.database} ms for PostgreSQL. During a transient fault it sends one every ` +
+        `The other products are Debian's ${await versions()}. The client sends a request every ` +
         `${everyMs.event} ms, and only gaps of at least ${gapMsMin} ms count. The idle cost is ` +
         `measured for ${idleMs / 1_000} s without a client, soon after the start.`
       );

@@ -2,7 +2,8 @@
 
 import type {Figure, Figures, Part} from '../bench/figures.ts';
 import {upTo} from '../bench/measure.ts';
-import {compared, names} from '../bench/products/names.ts';
+import {names} from '../bench/products/names.ts';
+import {detailsOf, summaryOf, targetsOf} from './comparison-parts.ts';
 import {paragraph} from './paragraph.ts';
 import {placeOf} from './recipes.ts';
 
@@ -73,60 +74,21 @@ function harmOf(one: Figure): string {
   return [one.value?.toFixed(1) ?? 'no service', ...said].join(', ');
 }
 
-/** The event in which clients had no answer for longest, beyond the time of the fault itself. */
-function worstOf(events: readonly Figure[]): string {
-  const addedOf = ({value, counts}: Figure): number =>
-    (value ?? Number.MAX_VALUE) - Number(counts?.['faultMs']) / 1_000;
-  const played = events.filter((one) => !has(one, 'failed'));
-  const [worst] = played.toSorted((one, other) => addedOf(other) - addedOf(one));
-  if (worst === undefined) return 'failed';
-  const added = worst.value === null ? 'needs an operator' : `+${addedOf(worst).toFixed(1)} s`;
-  const failed = events.length - played.length;
-  return `${added} (${worst.what})${failed === 0 ? '' : `; ${failed} failed`}`;
-}
-
-function readme(part: Part): string {
-  const rows = [...ofServer, ...ofDatabase].map((product) => {
-    const own = part.figures.filter(({at}) => at === product);
-    const cell = (name: string): string => {
-      const found = own.find(({what}) => what === name);
-      return found === undefined ? '-' : valueOf(found);
-    };
-    const {crash, byDefault, panic, planned, cpu, memory} = compared;
-    const worst = worstOf(own.filter(isEvent));
-    const times = [crash, byDefault, panic, planned].map(cell);
-    return [product, ...times, worst, cell(cpu), cell(memory)];
-  });
-  const head = [
-    '',
-    'crash',
-    'crash, defaults',
-    'panic',
-    'switchover',
-    'worst transient fault',
-    'idle CPU',
-    'idle memory',
-  ];
-  return table(head, rows) + paragraph(sourceOf(part));
-}
-
 function benchmarks({hiccups, clients}: Figures): Readonly<Record<string, string>> {
   const method = (part: Part): string => paragraph(`${part.method} ${sourceOf(part)}`);
   const waiting =
     sideBySide(['median', names.understudy, names.keepalived], clients!.figures, withWorst) +
     method(clients!);
   if (hiccups === undefined) {
-    return {peers: unmeasured, hiccups: unmeasured, patroni: unmeasured, clients: waiting};
+    return {idle: unmeasured, hiccups: unmeasured, patroni: unmeasured, clients: waiting};
   }
   const events = hiccups.figures.filter(isEvent);
-  const times = hiccups.figures.filter((one) => !isEvent(one));
+  const costs = hiccups.figures.filter((one) => !isEvent(one));
   const corner = 'seconds without an answer';
   return {
-    peers: sideBySide(['median', ...ofServer], times, withWorst) + method(hiccups),
-    hiccups: sideBySide([corner, ...ofServer, names.lone], events, harmOf),
-    patroni:
-      sideBySide(['median', ...ofDatabase], times, withWorst) +
-      sideBySide([corner, ...ofDatabase], events, harmOf),
+    idle: sideBySide(['', ...ofServer, ...ofDatabase], costs, withWorst),
+    hiccups: sideBySide([corner, ...ofServer, names.lone], events, harmOf) + method(hiccups),
+    patroni: sideBySide([corner, ...ofDatabase], events, harmOf),
     clients: waiting,
   };
 }
@@ -157,9 +119,10 @@ export function gapOf(figures: Figures, name: string): string {
 
 export function madeParts(figures: Figures): readonly MadePart[] {
   const page = 'docs/benchmarks.md';
-  const {hiccups} = figures;
   return [
-    {page: 'README.md', name: 'peers', text: hiccups === undefined ? unmeasured : readme(hiccups)},
+    {page: 'README.md', name: 'comparison', text: summaryOf(figures)},
+    {page, name: 'comparison', text: detailsOf(figures)},
+    {page, name: 'targets', text: targetsOf(figures)},
     ...Object.entries(benchmarks(figures)).map(([name, text]) => ({page, name, text})),
     ...Object.entries(figures)
       .filter(([name]) => name.startsWith(recipes))

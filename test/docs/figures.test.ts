@@ -75,17 +75,6 @@ describe('the pages', () => {
 });
 
 test.each([
-  [[{value: 21}, {value: 3, counts: {faultMs: 0}}], '| +3.0 s (event 1) |'],
-  [[{value: 50}, {value: null}], '| needs an operator (event 1) |'],
-  [[{value: 21}, {value: null, counts: {failed: true}}], '| +1.0 s (event 0); 1 failed |'],
-])('the worst of the hiccups %j is %s', (events, cell) => {
-  const common = {at: 'Pacemaker', unit: 's', runs: 1, counts: {faultMs: 20_000}};
-  const own = events.map((one, index) => ({...common, what: `event ${index}`, ...one}));
-  const [readme] = madeParts({...figures, hiccups: {...figures['clients']!, figures: own}});
-  expect(readme?.text).toContain(cell);
-});
-
-test.each([
   [{runs: 1, counts: {verifiedWrites: 40}}, true],
   [{runs: 20, counts: {verifiedWrites: 40}}, true],
   [{runs: 1, counts: {verifiedWrites: 0}}, false],

@@ -198,6 +198,13 @@ export const slices: readonly Slice[] = [
     {name: 'bench/regressions-addresses', steps: ['bench regressions --commands addresses']},
     {name: 'bench/regressions-reload', steps: ['bench regressions --commands reload']},
     {name: 'bench/hiccups', steps: ['bench hiccups']},
+    {name: 'bench/keepalived', steps: ['bench comparison --setups address,lease']},
+    ...['fencing', 'postgresql'].flatMap((setUp) =>
+      ['crash,panic', 'switchover,partition'].map((faults, index) => ({
+        name: `bench/${setUp}-${index + 1}`,
+        steps: [`bench comparison --setups ${setUp} --events ${faults}`],
+      })),
+    ),
   ].map(alone),
 ];
 

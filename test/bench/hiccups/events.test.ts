@@ -2,7 +2,7 @@ import {afterEach, expect, test, vi} from 'vitest';
 import type {ClusterNode} from '../../cluster/harness/node.ts';
 import {naming} from '../../naming.ts';
 import {hiccups} from './events.ts';
-import type {Site} from './site.ts';
+import type {Site} from '../sites/site.ts';
 
 vi.mock('node:timers/promises', () => ({setTimeout: () => Promise.resolve()}));
 afterEach(() => vi.restoreAllMocks());

@@ -3,7 +3,7 @@
 import {setTimeout as sleep} from 'node:timers/promises';
 import type {ClusterNode} from '../../cluster/harness/node.ts';
 import {script} from '../products/web.ts';
-import {bootMs, type Site} from './site.ts';
+import {bootMs, type Site} from '../sites/site.ts';
 
 export interface Hiccup {
   /** For `--events`. */

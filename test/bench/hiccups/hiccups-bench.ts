@@ -1,33 +1,28 @@
 /**
- * understudy, its peers and a lone machine in one run: what a crash, a planned switch and ordinary
- * events cost their clients, and what they cost when idle. All of it mostly waits, so the products
- * run side by side. What is timed comes first, because the events keep the processors busy.
+ * Measures what transient faults cost the clients of understudy, its peers and a lone machine, and
+ * what the products cost when idle. The trials mostly wait, so the products run side by side.
  */
 
-import {mkdirSync, rmSync} from 'node:fs';
 import {setTimeout as sleep} from 'node:timers/promises';
-import {sweepDeadRuns} from '../../cluster/harness/sweep.ts';
 import {canCompare} from '../address/site.ts';
-import {row, spreadOf, type Row} from '../measure.ts';
+import {chosen, row, type Row} from '../measure.ts';
 import {idleRows} from '../products/idle.ts';
-import {keepalived, keepalivedByDefault} from '../products/keepalived.ts';
-import {compared, names} from '../products/names.ts';
-import {pacemaker, pacemakerByDefault} from '../products/pacemaker.ts';
+import {keepalived} from '../products/keepalived.ts';
+import {names} from '../products/names.ts';
+import {pacemaker} from '../products/pacemaker.ts';
 import {patroni} from '../products/patroni.ts';
-import {understudy, understudyByDefault, understudyForPostgresql} from '../products/understudy.ts';
+import {understudy, understudyForPostgresql} from '../products/understudy.ts';
 import {loneMachine, serviceAddress} from '../products/web.ts';
-import {database, serverAt} from './clients.ts';
+import {database, serverAt} from '../sites/clients.ts';
 import {hiccups, type Hiccup} from './events.ts';
-import {Lane, logs, say} from './lane.ts';
-import {crash, panic, patienceMs, plannedSwitch, play} from './play.ts';
-import type {Entrant} from './site.ts';
+import {beginRun, Lane} from '../sites/lane.ts';
+import {patienceMs, play} from './play.ts';
+import type {Entrant} from '../sites/site.ts';
 import {isHarmless, type Harm} from './verdict.ts';
 
 export interface Choice {
-  /** Of the crash, and of the planned switch. */
-  readonly runs: number;
   readonly idleMs: number;
-  /** Null: all. `timed` stands for idle cost, planned switch, crash and panic. */
+  /** Null: all. `idle` stands for the cost of an idle node. */
   readonly events: readonly string[] | null;
   /** Null: all. */
   readonly products: readonly string[] | null;
@@ -41,8 +36,6 @@ const entrants: Readonly<Record<string, Entrant>> = {
   postgresql: {product: understudyForPostgresql, plug: database},
   patroni: {product: patroni, plug: database},
 };
-
-const byDefault = [understudyByDefault, keepalivedByDefault, pacemakerByDefault];
 
 /** Each lane is a site of its own. Two cores carry about ten. */
 const eventsPerLane = 13;
@@ -62,7 +55,7 @@ function builtLanes(entrant: Entrant, eventCount: number, turn: number): Promise
   const build = async (index: number): Promise<Lane> => {
     await sleep(staggerMs * (turn + index * Object.keys(entrants).length));
     const lane = new Lane(entrant, {isTimed: false});
-    await lane.run('ready', (site) => site.moveHome());
+    await lane.run('ready', (site) => site.moveTo(site.first));
     return lane;
   };
   const length = Math.ceil(eventCount / eventsPerLane);
@@ -109,73 +102,25 @@ function eventRows(all: ReadonlyMap<string, Harms>): Row[] {
   );
 }
 
-/** A run that has failed counts as the longest, and is the last: the others would wait for more. */
-async function timeRow(lane: Lane, what: string, trial: typeof crash, runs: number): Promise<Row> {
-  const times: number[] = [];
-  while (times.length < runs && !times.includes(Infinity)) {
-    times.push((await lane.run(what, trial)) ?? Infinity);
-  }
-  const {p50, max, count} = spreadOf(times);
-  return row({what, at: lane.name, value: p50, worst: max, unit: 'ms', runs: count});
-}
-
-async function defaultRows(lanes: readonly Lane[], runs: number): Promise<Row[]> {
-  const products = byDefault.filter(({name}) => lanes.some((lane) => lane.name === name));
-  const rows = products.map(async (product) => {
-    const lane = new Lane({product, plug: serverAt(serviceAddress)}, {isTimed: true});
-    const found = await timeRow(lane, compared.byDefault, crash, runs);
-    await lane.close();
-    return found;
-  });
-  return Promise.all(rows);
-}
-
-/** What would be disturbed by other work: the idle cost, planned switches, crashes and panics. */
-async function quietRows(lanes: readonly Lane[], {runs, idleMs}: Choice): Promise<Row[]> {
-  await Promise.all(lanes.map((lane) => lane.run('ready', (site) => site.moveHome())));
+async function idleCosts(lanes: readonly Lane[], idleMs: number): Promise<Row[]> {
+  await Promise.all(lanes.map((lane) => lane.run('ready', (site) => site.moveTo(site.first))));
   const idle = await Promise.all(
-    lanes.map((lane) =>
-      lane.run('idle', async (site) => idleRows(lane.name, await site.untilReady(), idleMs)),
-    ),
+    lanes.map((lane) => lane.run('idle', (site) => idleRows(lane.name, site.first, idleMs))),
   );
-  const switches: Row[] = [];
-  // The switch of a database keeps a processor busy. That of the server would wait for it.
-  for (const group of Map.groupBy(lanes, ({plug}) => plug === database).values()) {
-    const rows = group.map((lane) => timeRow(lane, compared.planned, plannedSwitch, runs));
-    switches.push(...(await Promise.all(rows)));
-  }
-  const crashes = await Promise.all(lanes.map((one) => timeRow(one, compared.crash, crash, runs)));
-  const panics = await Promise.all(lanes.map((one) => timeRow(one, compared.panic, panic, runs)));
   await Promise.all(lanes.map((lane) => lane.close()));
-  return [
-    ...crashes,
-    ...(await defaultRows(lanes, runs)),
-    ...panics,
-    ...switches,
-    ...idle.flatMap((rows) => rows ?? []),
-  ];
-}
-
-function chosen(option: string, wanted: readonly string[] | null, known: string[]): Set<string> {
-  if (wanted?.some((name) => !known.includes(name))) {
-    throw new Error(`expected --${option} of ${known.join(', ')}`);
-  }
-  return new Set(wanted ?? known);
+  return idle.flatMap((rows) => rows ?? []);
 }
 
 export async function hiccupsBench(choice: Choice): Promise<readonly Row[]> {
-  const events = chosen('events', choice.events, ['timed', ...hiccups.map(({name}) => name)]);
+  const events = chosen('events', choice.events, ['idle', ...hiccups.map(({name}) => name)]);
   const products = chosen('products', choice.products, Object.keys(entrants));
   if (!canCompare()) return [];
-  await sweepDeadRuns();
-  rmSync(logs, {recursive: true, force: true});
-  mkdirSync(logs, {recursive: true});
-  say(`the logs are in ${logs}`);
+  await beginRun();
   const field = [...products].map((name) => entrants[name]!);
   const lanes = field
-    .filter(({product}) => events.has('timed') && product !== loneMachine)
+    .filter(({product}) => events.has('idle') && product !== loneMachine)
     .map((entrant) => new Lane(entrant, {isTimed: true}));
-  const quiet = await quietRows(lanes, choice);
+  const idle = await idleCosts(lanes, choice.idleMs);
   const built = field.map(async (entrant, turn) => {
     const own = hiccups.filter((one) => events.has(one.name) && plays(entrant, one));
     return {name: entrant.product.name, own, sites: await builtLanes(entrant, own.length, turn)};
@@ -184,5 +129,5 @@ export async function hiccupsBench(choice: Choice): Promise<readonly Row[]> {
   const played = (await Promise.all(built)).map(
     async ({name, own, sites}) => [name, await playAll(sites, own)] as const,
   );
-  return [...quiet, ...eventRows(new Map(await Promise.all(played)))];
+  return [...idle, ...eventRows(new Map(await Promise.all(played)))];
 }

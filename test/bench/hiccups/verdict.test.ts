@@ -1,5 +1,5 @@
 import {expect, test} from 'vitest';
-import {isHarmless, silenceOf, type Harm} from './verdict.ts';
+import {isHarmless, type Harm} from './verdict.ts';
 
 const lone: Harm = {
   silentMs: 4_000,
@@ -23,12 +23,4 @@ test.each<[Partial<Harm>, boolean]>([
   [{...moved, unsafe: true}, false],
 ])('an event that costs %j meets the goal: %s', (more, isMet) => {
   expect(isHarmless({...lone, ...more}, lone, 1_000)).toBe(isMet);
-});
-
-test.each([
-  [[1_100, 1_350], 1_400, {silentMs: 0, longestMs: 250, isServed: true}],
-  [[100, 3_000, 2_000, 3_100], 3_200, {silentMs: 2_000, longestMs: 1_000, isServed: true}],
-  [[1_100], 6_100, {silentMs: 5_000, longestMs: 5_000, isServed: false}],
-])('answers at %j, seen from 1000 to %i', (answersMs, toMs, silence) => {
-  expect(silenceOf(answersMs, 1_000, toMs)).toEqual(silence);
 });

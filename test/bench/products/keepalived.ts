@@ -23,8 +23,9 @@ vrrp_script web {
 }
 `;
 
-function confOf(node: ClusterNode, address: string, kind: keyof typeof advertMs): string {
+function confOf(number: number, address: string, kind: keyof typeof advertMs): string {
   const [head, track] = kind !== 'address' ? [check, 'track_script {\n    web\n  }'] : ['', ''];
+  const priority = kind === 'default' ? '' : `priority ${number === 1 ? 210 : 200}`;
   return `${head}track_file leave {
   file ${leaveFile}
   init_file 0
@@ -35,7 +36,7 @@ vrrp_instance site {
   nopreempt
   interface eth0
   virtual_router_id 51
-  priority ${node.number === 1 ? 210 : 200}
+  ${priority}
   advert_int ${advertMs[kind] / 1_000}
   virtual_ipaddress {
     ${address}
@@ -47,6 +48,9 @@ vrrp_instance site {
 }
 `;
 }
+
+/** Both nodes have this file in the comparison. */
+export const defaultConf = confOf(1, serviceAddress, 'default');
 
 function install(cluster: Cluster, address: string, kind: keyof typeof advertMs): Installed {
   const {nodes} = cluster;
@@ -60,7 +64,7 @@ function install(cluster: Cluster, address: string, kind: keyof typeof advertMs)
   return {
     start: async (node) => {
       if (kind !== 'address') await node.must([script, 'start']);
-      writeFileSync(node.path(conf), confOf(node, address, kind));
+      writeFileSync(node.path(conf), confOf(node.number, address, kind));
       await daemon.start(node);
     },
     active: async () => {

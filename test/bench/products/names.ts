@@ -11,8 +11,6 @@ export const names = {
 
 export const compared = {
   crash: 'crash: the client gets no answer for',
-  byDefault: 'crash with its own default times',
-  panic: 'panic: the client gets no answer for',
   planned: 'switchover: the client gets no answer for',
   cold: 'both nodes start: until the first answer',
   cpu: 'idle: processor time of the active node',

@@ -22,13 +22,13 @@ const member = (number: number): string => `  node {
   }`;
 
 /** As `pcs cluster setup` writes it, but no daemon may take the processors from the clients. */
-const corosyncConf = (token: string): string => `totem {
+export const corosyncConf = `totem {
   version: 2
   cluster_name: bench
   transport: knet
   crypto_cipher: aes256
   crypto_hash: sha256
-  ${token}
+  token: ${tokenMs}
 }
 nodelist {
 ${member(1)}
@@ -64,7 +64,7 @@ const primitive = (id: string, agent: string, interval: string, values: Values):
   <op id="${id}-monitor" name="monitor" interval="${interval}" timeout="20s"/>
   </operations></primitive>`;
 
-/** One device waits, or both nodes would fence each other. The events strike node1: no wait. */
+/** The device that fences node2 waits, because both nodes would otherwise fence each other. */
 const fence = (number: number): string =>
   primitive(`ipmi${number}`, 'class="stonith" type="fence_ipmilan"', '60s', {
     ip: `10.50.0.20${number}`,
@@ -90,7 +90,7 @@ const properties = {
 const away = (number: number): string =>
   `<rsc_location id="away${number}" rsc="ipmi${number}" node="node${number}" score="-INFINITY"/>`;
 
-const cib = `<cib validate-with="pacemaker-3.5" epoch="1" num_updates="0" admin_epoch="0">
+export const cib = `<cib validate-with="pacemaker-3.5" epoch="1" num_updates="0" admin_epoch="0">
 <configuration>
 <crm_config>${set('cluster_property_set', 'cib-bootstrap-options', properties)}</crm_config>
 <nodes/>
@@ -130,14 +130,14 @@ async function activeOf(nodes: readonly ClusterNode[]): Promise<ClusterNode> {
   return found;
 }
 
-function install(cluster: Cluster, token: string): Installed {
+function install(cluster: Cluster): Installed {
   const {nodes} = cluster;
   const corosync = new Unit('corosync', ['corosync', '-f']);
   const daemon = new Unit('pacemakerd', ['pacemakerd']);
   const authkey = randomBytes(128).toString('hex');
   installScript(cluster);
   for (const node of nodes)
-    node.configure({'corosync.conf': corosyncConf(token), 'cib.xml': cib, authkey});
+    node.configure({'corosync.conf': corosyncConf, 'cib.xml': cib, authkey});
   const setMaintenance = async (node: ClusterNode, value: string): Promise<void> => {
     await node.must(['crm_attribute', '--name', 'maintenance-mode', '--update', value]);
     await node.must(['crm_resource', '--wait'], patient);
@@ -175,7 +175,5 @@ export const pacemaker: Product = {
   hardware: {disk: 'none', bmcs: true},
   // At least one round of the token in an idle ring.
   beatMs: 1_000,
-  install: (cluster) => install(cluster, `token: ${tokenMs}`),
+  install,
 };
-
-export const pacemakerByDefault: Product = {...pacemaker, install: (one) => install(one, '')};

@@ -22,13 +22,15 @@ export const patroniSettings = {
 };
 
 /** JSON is YAML. */
-function patroniConf(name: string, address: string): string {
+export function patroniConf(name: string, address: string): string {
   const parameters = {wal_retrieve_retry_interval: '1s'};
   return JSON.stringify({
     scope: 'db',
     name,
     restapi: {listen: `${address}:8008`, connect_address: `${address}:8008`},
-    etcd3: {hosts: [91, 92, 93].map((number) => `10.50.0.${number}:2379`)},
+    // With `etcd3`, Patroni 3.0.2 overwrites its successor's leader key when it resumes from a
+    // pause. That is a defect of this version, and must not count against the product.
+    etcd: {hosts: [91, 92, 93].map((number) => `10.50.0.${number}:2379`)},
     watchdog: {mode: 'off'},
     bootstrap: {dcs: {...patroniSettings, postgresql: {use_pg_rewind: true, parameters}}},
     postgresql: {
@@ -78,7 +80,7 @@ async function setPause(nodes: readonly ClusterNode[], pause: boolean): Promise<
 
 async function install(cluster: Cluster): Promise<Installed> {
   const {nodes} = cluster;
-  await EtcdMembers.start(cluster);
+  await EtcdMembers.start(cluster, ['--enable-v2']);
   const setup = ['install -d -o postgres -g postgres /run/postgresql'];
   const machines = await Machine.install(cluster, {}, {setup});
   const daemon = new Unit('patroni', [...asPostgres, 'patroni', conf]);

@@ -13,6 +13,7 @@ import {waitFor} from '../../cluster/harness/wait-for.ts';
 import {
   gapOf,
   lostOf,
+  missingOf,
   nowMs,
   overlapsOf,
   withoutWaking,
@@ -79,15 +80,29 @@ export class Clients {
     return this.#read().write.map(({answeredMs}) => answeredMs);
   }
 
+  /** Returns the times at which that node has answered as a primary. */
+  primaryMs(node: ClusterNode): readonly number[] {
+    const own = this.#read().watch.filter(({host}) => host === addressOf(node));
+    return own.map(({answeredMs}) => answeredMs);
+  }
+
   gapSince(momentMs: number): number {
     return gapOf(this.#read().write, momentMs);
   }
 
   /** The commits that were confirmed before this call, and that the host lacks. */
   async lost(host: string): Promise<readonly string[]> {
+    return lostOf(...(await this.#confirmedAndStored(host)));
+  }
+
+  async lostCount(host: string): Promise<number> {
+    return missingOf(...(await this.#confirmedAndStored(host))).length;
+  }
+
+  async #confirmedAndStored(host: string): Promise<[Sighting[], number[]]> {
     const commits = [...this.#read().write];
     const stored = await waitFor(`${host} answers`, () => this.query(host, 'table numbers'));
-    return lostOf(commits, stored.split('\n').map(Number));
+    return [commits, stored.split('\n').map(Number)];
   }
 
   overlaps(): readonly string[] {

@@ -14,9 +14,13 @@ export interface Sighting {
 /** The same in all processes of this machine. */
 export const nowMs = (): number => Number(process.hrtime.bigint() / 1_000n) / 1_000;
 
-export function lostOf(commits: readonly Sighting[], stored: readonly number[]): readonly string[] {
+export function missingOf(commits: readonly Sighting[], stored: readonly number[]): Sighting[] {
   const there = new Set(stored);
-  const lost = commits.filter(({number}) => !there.has(number));
+  return commits.filter(({number}) => !there.has(number));
+}
+
+export function lostOf(commits: readonly Sighting[], stored: readonly number[]): readonly string[] {
+  const lost = missingOf(commits, stored);
   return [...Map.groupBy(lost, ({host}) => host)].map(
     ([host, all]) => `lost: ${all.length} commits of ${host}, the first is ${all[0]!.number}`,
   );

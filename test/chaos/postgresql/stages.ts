@@ -86,11 +86,11 @@ export const postgresqlStages: readonly PostgresqlStage[] = [
   },
 ];
 
-const afterInit = (blocks: Blocks, commands: string): Blocks =>
+export const afterInit = (blocks: Blocks, commands: string): Blocks =>
   replaced(blocks, /^ha init$/gm, `$&\n${commands.replaceAll('$', '$$$$')}\n`);
 
 /** Sets up a witness, and returns the commands that make the cluster use it. */
-async function plugWitness(cluster: Cluster): Promise<string> {
+export async function plugWitness(cluster: Cluster): Promise<string> {
   const witness = await Witness.plug(cluster);
   await witness.setUp('create', witnessAddress);
   const code = (await witness.must('witness', 'add', 'blue')).trim();

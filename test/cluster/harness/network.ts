@@ -103,10 +103,10 @@ export class Network {
   }
 
   /** Adds to what is impaired already. Carrier stays: nobody notices it but by silence. */
-  async impair(impairment: Partial<Impairment>): Promise<void> {
+  async impair(...impairments: readonly Partial<Impairment>[]): Promise<void> {
     const all = {from: null, to: null, link: null, lossPercent: 100};
     const kind = {udpOnly: false, multicastOnly: false};
-    this.#impairments.push({...all, ...kind, ...impairment});
+    this.#impairments.push(...impairments.map((one) => ({...all, ...kind, ...one})));
     await this.#apply();
   }
 

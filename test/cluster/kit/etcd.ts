@@ -25,14 +25,16 @@ export function arbitratorSection(ttl: string): readonly string[] {
 export class EtcdMembers {
   readonly #cluster: Cluster;
   readonly #children: ChildProcess[] = [];
+  readonly #flags: readonly string[];
 
-  private constructor(cluster: Cluster) {
+  private constructor(cluster: Cluster, flags: readonly string[]) {
+    this.#flags = flags;
     this.#cluster = cluster;
   }
 
   /** All members answer when this ends; they and their data go with the cluster. */
-  static async start(cluster: Cluster): Promise<EtcdMembers> {
-    const members = new EtcdMembers(cluster);
+  static async start(cluster: Cluster, flags: readonly string[] = []): Promise<EtcdMembers> {
+    const members = new EtcdMembers(cluster, flags);
     for (const index of indexes) await cluster.network.plug(stationOf(index), 91 + index);
     for (const index of indexes) members.#children.push(members.#spawn(index));
     for (const index of indexes) await members.#untilAnswers(index);
@@ -114,7 +116,7 @@ export class EtcdMembers {
     };
     const words = Object.entries(options).flatMap(([name, value]) => [`--${name}`, value]);
     const namespace = this.#cluster.network.namespaceOf(stationOf(index));
-    const argv = ['netns', 'exec', namespace, '/usr/bin/etcd', ...words];
+    const argv = ['netns', 'exec', namespace, '/usr/bin/etcd', ...words, ...this.#flags];
     const log = openSync(join(this.#cluster.shared, `${stationOf(index)}.etcd`), 'a');
     const child = spawn('ip', argv, {stdio: ['ignore', log, log]});
     // In a group of the run: its sweep ends the process.

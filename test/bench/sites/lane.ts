@@ -1,21 +1,30 @@
 /** Trials of one product, one after the other. A site that one has spoilt is built anew. */
 
+import {mkdirSync, rmSync} from 'node:fs';
 import {join} from 'node:path';
 import {projectRoot} from '../../cluster/harness/node.ts';
+import {sweepDeadRuns} from '../../cluster/harness/sweep.ts';
 import {Site, type Entrant} from './site.ts';
 
-export const logs = join(projectRoot, 'node_modules/.cache/hiccups');
+const logs = join(projectRoot, 'node_modules/.cache/bench-sites');
 
 const beganMs = performance.now();
-export function say(text: string): void {
+function say(text: string): void {
   process.stderr.write(`bench: ${((performance.now() - beganMs) / 1_000).toFixed(0)} s: ${text}\n`);
+}
+
+/** Removes the sites and logs that an earlier run has left behind. */
+export async function beginRun(): Promise<void> {
+  await sweepDeadRuns();
+  rmSync(logs, {recursive: true, force: true});
+  mkdirSync(logs, {recursive: true});
+  say(`the logs are in ${logs}`);
 }
 
 let siteCount = 0;
 
 export class Lane {
   readonly name: string;
-  readonly plug: Entrant['plug'];
   readonly #entrant: Entrant;
   readonly #isTimed: boolean;
   #site: Site | null = null;
@@ -23,7 +32,6 @@ export class Lane {
 
   constructor(entrant: Entrant, {isTimed}: {readonly isTimed: boolean}) {
     this.name = entrant.product.name;
-    this.plug = entrant.plug;
     this.#entrant = entrant;
     this.#isTimed = isTimed;
   }
@@ -34,9 +42,9 @@ export class Lane {
       const site = this.#site ?? (await this.#build());
       site.note(what);
       const value = await trial(site);
-      const said = typeof value === 'number' ? `${value.toFixed(0)} ms` : 'done';
-      site.note(JSON.stringify(value ?? null));
-      say(`${this.name}: ${what}: ${said} (${this.#log})`);
+      const said = JSON.stringify(value ?? 'done').replaceAll(/(?<=\.\d\d)\d+/g, '');
+      site.note(said);
+      say(`${this.name}: ${what}: ${said.slice(0, 200)} (${this.#log})`);
       return value;
     } catch (error) {
       this.#site?.note(String(error));

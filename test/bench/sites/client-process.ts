@@ -1,6 +1,7 @@
 /**
- * The client of the server: `ADDRESS PORT EVERY_MS`. It answers each message of its parent with
- * what it has seen, and ends with that parent.
+ * The client of the server: `ADDRESS PORT EVERY_MS [SOURCE]`. It answers each message of its parent
+ * with what it has seen, and ends with that parent. With a source address, it can connect only
+ * while its own machine has that address.
  *
  * Only new connections measure time. Each begins whatever has become of the one before, so the
  * back-off of TCP plays no part. The long-lived ones only tell whether they have survived.
@@ -22,10 +23,11 @@ const giveUpMs = 900;
 const keptCount = 5;
 const keptPauseMs = 300;
 
-const [host = '', port, everyMs] = process.argv.slice(2);
+const [host = '', port, everyMs, localAddress] = process.argv.slice(2);
 
+const source = localAddress === undefined ? {} : {localAddress};
 const open = (): Socket =>
-  connect({host, port: Number(port), noDelay: true}).on('error', () => undefined);
+  connect({host, port: Number(port), noDelay: true, ...source}).on('error', () => undefined);
 
 /** Asks again and again on one connection. */
 function keep(): () => 'well' | 'waits' | 'ended' {

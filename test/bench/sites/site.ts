@@ -12,6 +12,10 @@ import type {Client, Plug} from './clients.ts';
 
 /** From a power cut or a reset until the machine starts its programs. */
 export const bootMs = 20_000;
+/** The same on a timed site, where no figure includes the boot. */
+const quickBootMs = 5_000;
+/** The stations that store leases: our witness, and the members of Patroni's etcd. */
+const arbiters = ['witness', 'etcd1', 'etcd2', 'etcd3'];
 
 export interface Entrant {
   readonly product: Product;
@@ -21,7 +25,7 @@ export interface Entrant {
 export class Site {
   readonly product: Product;
   readonly cluster: Cluster;
-  /** Every fault strikes it, and it has the service before. */
+  /** The node that transient faults strike. */
   readonly first: ClusterNode;
   /** The other node was shut down. */
   isAlone = false;
@@ -90,12 +94,12 @@ export class Site {
     await until(`${node.name} has the service`, async () => (await this.active()) === node);
   }
 
-  /** Brings the service back to the first node. */
-  async moveHome(): Promise<void> {
+  /** Switches the service over to that node, unless it already runs there. */
+  async moveTo(node: ClusterNode): Promise<void> {
     const active = await this.untilReady();
-    if (active === this.first) return;
-    await this.installed.move(active, this.first);
-    await this.untilOn(this.first);
+    if (active === node) return;
+    await this.installed.move(active, node);
+    await this.untilOn(node);
   }
 
   async connect(): Promise<Client> {
@@ -117,6 +121,23 @@ export class Site {
     this.#meantOff.add(node);
     await node.freeze();
     await this.cluster.network.impair({from: node.name});
+  }
+
+  /** Lets a node that hangs continue, as a paused virtual machine does. */
+  async resume(node: ClusterNode): Promise<void> {
+    await this.cluster.network.unimpair();
+    node.thaw();
+    this.#meantOff.delete(node);
+  }
+
+  /** Separates the node from its peer and the arbiters. Clients and fencing still reach it. */
+  async partition(node: ClusterNode): Promise<void> {
+    const others = [this.otherThan(node).name, ...arbiters];
+    const both = (other: string) => [
+      {from: node.name, to: other},
+      {from: other, to: node.name},
+    ];
+    await this.cluster.network.impair(...others.flatMap(both));
   }
 
   /** Boots a node that hangs, or that was fenced meanwhile. */
@@ -166,7 +187,7 @@ export class Site {
       await this.cluster.network.cut(node.name);
       await this.#silence(node);
       await node.untilOff();
-      await sleep(bootMs, undefined, {signal});
+      await sleep(this.#isTimed ? quickBootMs : bootMs, undefined, {signal});
       await this.boot(node);
     }
   }
