@@ -67,6 +67,7 @@ export async function trial(site: Site, fault: Fault, node: number): Promise<Out
     const gapMs = await strikes[fault](site, active, look);
     const owner = await site.untilReady();
     const [one = [], other = []] = await client.answersByNode();
+    if (Math.max(one.length, other.length) === 0) throw new Error('no probe has got an answer');
     const splitMs = overlapMs(one, other, fromMs);
     return {node, gapMs, splitMs, lostCommits: await client.newlyLost(owner)};
   });

@@ -1,12 +1,14 @@
 /** The client of the server, and that of PostgreSQL. All products of a service have the same. */
 
-import {fork} from 'node:child_process';
+import {fork, spawn} from 'node:child_process';
 import {once} from 'node:events';
+import {readFileSync, writeFileSync} from 'node:fs';
 import {join} from 'node:path';
 import {addressOf, Clients} from '../../chaos/postgresql/clients.ts';
-import {nowMs} from '../../chaos/postgresql/sightings.ts';
+import {nowMs, type Sighting} from '../../chaos/postgresql/sightings.ts';
 import type {Cluster} from '../../cluster/harness/cluster.ts';
 import {must} from '../../cluster/harness/command.ts';
+import {freezer} from '../../cluster/harness/freezer.ts';
 import type {ClusterNode} from '../../cluster/harness/node.ts';
 import {port} from '../products/web.ts';
 import type {Seen} from './client-process.ts';
@@ -72,20 +74,45 @@ export const serverAt =
     };
   };
 
+/**
+ * Asks a server for its role from inside its machine, so that the session survives a pause. A
+ * client outside would have to reconnect, and would miss the stale answers of the first second.
+ */
+function watchRole({network, shared}: Cluster, node: ClusterNode) {
+  const file = join(shared, `${node.name}.role`);
+  writeFileSync(file, '');
+  const program = join(import.meta.dirname, '../../chaos/postgresql/client-process.ts');
+  const words = [program, 'watch', addressOf(node), String(everyMs.node), file];
+  const inside = ['netns', 'exec', network.namespaceOf(node.name), process.execPath];
+  const child = spawn('ip', [...inside, ...words], {stdio: 'ignore'});
+  // In a group of the run, the process ends with the cluster in any case.
+  writeFileSync(freezer(network.namespaceOf('client')).procsFile, String(child.pid));
+  const answersMs = (): readonly number[] => {
+    const lines = readFileSync(file, 'utf8').split('\n').slice(0, -1);
+    return lines.map((line) => (JSON.parse(line) as Sighting).answeredMs);
+  };
+  return {answersMs, close: () => void child.kill('SIGKILL')};
+}
+
 /** It is connected to both nodes and commits wherever it can, so it needs no load balancer. */
 export const database: Plug = async (cluster, active, isTimed) => {
   const pauseMs = isTimed ? everyMs.database : everyMs.event;
   const clients = await Clients.start(cluster, addressOf(active), pauseMs);
   let knownLost = 0;
-  return () => ({
-    look: async () => ({answersMs: clients.answersMs(), atMs: nowMs(), waits: false, lost: 0}),
-    faults: async (node) => [...(await clients.lost(addressOf(node))), ...clients.overlaps()],
-    answersByNode: () => Promise.resolve(cluster.nodes.map((node) => clients.primaryMs(node))),
-    async newlyLost(node) {
-      const before = knownLost;
-      knownLost = await clients.lostCount(addressOf(node));
-      return knownLost - before;
-    },
-    close: () => undefined,
-  });
+  return () => {
+    const inside = (isTimed ? cluster.nodes : []).map((node) => watchRole(cluster, node));
+    return {
+      look: async () => ({answersMs: clients.answersMs(), atMs: nowMs(), waits: false, lost: 0}),
+      faults: async (node) => [...(await clients.lost(addressOf(node))), ...clients.overlaps()],
+      answersByNode: () => Promise.resolve(inside.map(({answersMs}) => answersMs())),
+      async newlyLost(node) {
+        const before = knownLost;
+        knownLost = await clients.lostCount(addressOf(node));
+        return knownLost - before;
+      },
+      close() {
+        for (const {close} of inside) close();
+      },
+    };
+  };
 };

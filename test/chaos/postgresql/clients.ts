@@ -80,12 +80,6 @@ export class Clients {
     return this.#read().write.map(({answeredMs}) => answeredMs);
   }
 
-  /** Returns the times at which that node has answered as a primary. */
-  primaryMs(node: ClusterNode): readonly number[] {
-    const own = this.#read().watch.filter(({host}) => host === addressOf(node));
-    return own.map(({answeredMs}) => answeredMs);
-  }
-
   gapSince(momentMs: number): number {
     return gapOf(this.#read().write, momentMs);
   }
