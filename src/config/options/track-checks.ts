@@ -28,7 +28,7 @@ export const trackCheckKeys = {
   ...urlKeys,
   required: key.boolean(
     'With `yes`, a node on which the check fails stops the service immediately and does not ' +
-      'start it, even if the service then runs nowhere. A frozen service keeps running.',
+      'start it, even if the service is then down. A frozen service keeps running.',
     {default: false, scoped: true},
   ),
   interval: key.duration(

@@ -159,7 +159,7 @@ function whyNotMoved(engine: Engine, service: ServiceRuntime): string {
   const isClone = config.flex !== undefined;
   if (isClone && state === 'STARTED')
     return `${config.name} stays: ${whyInstanceStays(engine, service)}`;
-  const lack = isClone ? 'has too few instances' : 'runs nowhere';
+  const lack = isClone ? 'has too few instances' : 'is not running on any node';
   const what = state === 'STOPPED' ? lack : `is ${state} here`;
   return `${config.name} ${what}. To see why, run: ha explain ${config.name}`;
 }

@@ -185,7 +185,7 @@ function whyServiceInFlux(service: ServiceView): string | null {
     orchestrate !== 'ha' ||
     service.flex?.min === 0 ||
     instances.every(({state}) => state === 'FROZEN_STOP');
-  return mayStayDown || firstNodeRunning(service) !== undefined ? null : `${name} runs nowhere`;
+  return mayStayDown || firstNodeRunning(service) !== undefined ? null : `${name} is down`;
 }
 
 /** Returns why the instance's node could not start the service now, or null if it is ready. */

@@ -213,10 +213,10 @@ function whyFenceUnreachable(engine: Engine, {service, peer, reading}: FencingCa
   // Go on only if the rules call for fencing, or if an earlier attempt has failed.
   if (decision !== 'fence' && found.reason !== 'fence-failed') return null;
   if (isStartedOrStarting(service))
-    return `is silent and might start ${name}, which already runs here`;
+    return `is unreachable and might start ${name}, which already runs here`;
   const waits = isWaitingFor(engine, service, ['fencing', 'fence-failed', 'fenced-recently']);
   return waits
-    ? `is silent, and ${name} cannot start here until ${peer.name} is known to be off`
+    ? `is unreachable, and ${name} cannot start here until ${peer.name} is known to be off`
     : null;
 }
 

@@ -177,7 +177,7 @@ export class DataCopies {
     const key = `${service.name}/${resource.rid}`;
     if (!this.#ports.isUp(service.name)) {
       const owner = this.#ports.ownerOf(service.name);
-      const where = owner === null ? 'it runs nowhere' : `it runs on ${owner}`;
+      const where = owner === null ? 'it is not running on any node' : `it runs on ${owner}`;
       const text = `${resource.rid}: won't sync this resource for a service not up: ${where}`;
       return {exit: exitCodes.unsafe, text};
     }
