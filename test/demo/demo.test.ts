@@ -4,13 +4,14 @@ import {tmpdir} from 'node:os';
 import {join} from 'node:path';
 import {fileURLToPath} from 'node:url';
 import {expect, onTestFinished, test} from 'vitest';
+import {hangMs} from '../../src/tools/demo/patience.ts';
 import {naming} from '../naming.ts';
 
 const pathOf = (file: string): string => fileURLToPath(new URL(`../../${file}`, import.meta.url));
 const demo = [pathOf('bin/ha'), 'demo'];
 const npmStart = [process.execPath, pathOf('scripts/run.mjs'), 'start'];
-/** The story has a deadline for each step; this only ends a demo that hangs. */
-const demoMs = 150_000;
+/** This limit is longer than the demo's own, so that a demo that hangs can say at which step. */
+const demoMs = 2 * hangMs;
 
 interface Played {
   readonly exit: number | null;
@@ -80,6 +81,29 @@ test('the demo plays its takeover and sees each step from outside', {timeout: de
   expect(steps).toMatchSnapshot();
   const frozen = played.text.slice(0, played.text.indexOf('\n2. '));
   expect(frozen, 'nothing moves while it is frozen').not.toMatch(/START_READY|STARTING|STARTED/);
+  expectNothingLeft(played);
+});
+
+test('the demo succeeds if it is paused during the whole outage', {timeout: demoMs}, async () => {
+  let text = '';
+  const {child, ended} = play([...demo, '--once'], (soFar) => (text = soFar));
+  onTestFinished(() => void child.kill('SIGCONT'));
+  const patiently = {timeout: hangMs, interval: 10};
+  await expect.poll(() => text, patiently).toMatch(/^4\. /m);
+  const directory = /files are in (\S+)/.exec(text)![1]!;
+  const [, port] = /web-server\.js'? (\d+)/.exec(
+    readFileSync(join(directory, 'node1/conf/web.d/web'), 'utf8'),
+  )!;
+  const server = (): Promise<string> =>
+    fetch(`http://127.0.0.1:${port}/`)
+      .then((response) => response.text())
+      .catch(() => '');
+  await expect.poll(server, patiently).not.toBe('node1\n');
+  child.kill('SIGSTOP');
+  await expect.poll(server, patiently).toBe('node2\n');
+  child.kill('SIGCONT');
+  const played = await ended;
+  expectExit(played, 0);
   expectNothingLeft(played);
 });
 

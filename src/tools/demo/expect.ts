@@ -1,12 +1,16 @@
 /**
  * The conditions that must hold before a step of the demo counts as successful. For the error
  * message of a failed step, each condition can also describe what was observed instead.
+ *
+ * On a busy machine, seconds can pass between two observations. A condition must therefore be about
+ * a state that lasts until the demo's next action, or about an event that has been recorded.
  */
 
 import {formatAge} from '../../base/common/duration.ts';
 import {plainStates, type ServiceState} from '../../base/common/words.ts';
+import type {RecordEntry} from '../../state/effects.ts';
 import type {DemoNodeName} from './layout.ts';
-import {instanceOf, peerOf, webServersIn, type Sight} from './sight.ts';
+import {instanceOf, webServersIn, type Sight} from './sight.ts';
 
 export interface Expectation {
   /** What is expected, as part of a sentence. */
@@ -31,17 +35,27 @@ export function answers(node: DemoNodeName | null): Expectation {
 }
 
 function silence({http}: Sight): string {
-  return http.silenceMs === 0 ? 'without a pause' : `after a gap of ${formatAge(http.silenceMs)}`;
+  return http.silenceMs === 0 ? 'no request failed' : `after a gap of ${formatAge(http.silenceMs)}`;
+}
+
+/** Expects that the node serves no longer, whether or not its peer has already taken over. */
+export function servesNoLonger(node: DemoNodeName): Expectation {
+  return {
+    what: `the web server of ${node} has exited and no longer answers`,
+    holds: ({nodes, http}) => nodes[node].webPids.length === 0 && http.node !== node,
+    seen: ({nodes, http}) =>
+      `${http.node ?? 'nobody'} answers, and its pid is ${nodes[node].webPids[0] ?? 'gone'}`,
+  };
 }
 
 /** Expects that every request during this step was answered, and only by this node. */
 export function answersThroughout(node: DemoNodeName): Expectation {
   return {
     what: `every request was answered by ${node}`,
-    holds: ({http}) => http.silenceMs === 0 && http.answered.join(' ') === node,
+    holds: ({http}) => http.node === node && http.failed === 0 && http.answered.join(' ') === node,
     seen: ({http}) => {
       const who = http.answered.join(' and ') || 'nobody';
-      return `answers came from ${who}, and the longest gap was ${formatAge(http.silenceMs)}`;
+      return `answers came from ${who}, and ${http.failed} requests failed`;
     },
   };
 }
@@ -87,30 +101,55 @@ export function stateIs(node: DemoNodeName, state: ServiceState): Expectation {
  * not the current status, because the state may have been very brief.
  */
 export function passedThrough(node: DemoNodeName, state: ServiceState): Expectation {
+  const passed = (sight: Sight): readonly string[] => changes(sight, node, 'transition');
   return {
     what: `${node} went through ${state}`,
-    holds: (sight) => sight.nodes[node].passed.includes(state),
-    seen: (sight) => sight.nodes[node].passed.join(', ') || 'no change of state',
+    holds: (sight) => passed(sight).includes(state),
+    seen: (sight) => passed(sight).join(', ') || 'no change of state',
   };
 }
 
-export function peerIs(node: DemoNodeName, state: 'alive' | 'silent'): Expectation {
-  const peer = node === 'node1' ? 'node2' : 'node1';
+/** Expects that the node has recorded this state of its peer since the demo's last action. */
+export function foundPeer(node: DemoNodeName, state: 'alive' | 'silent'): Expectation {
+  const passed = (sight: Sight): readonly string[] => changes(sight, node, 'peer');
   return {
-    what: `${node} sees ${peer} ${state}`,
-    holds: (sight) => peerOf(sight.nodes[node])?.state === state,
-    seen: (sight) => peerOf(sight.nodes[node])?.state ?? 'no answer from its daemon',
+    what: `${node} found ${otherThan(node)} ${state === 'alive' ? 'alive' : 'unreachable'}`,
+    holds: (sight) => passed(sight).includes(state),
+    seen: (sight) => passed(sight).join(', ') || 'no change of state',
   };
 }
 
 /**
- * Expects that the node has waited at least once since the demo's last action, with `reason` as the
- * reason code. `words` describes that reason for the display.
+ * Expects that the node's journal has the expiry of its peer's disk lease before any start of the
+ * service. The wait itself is not required, because a daemon that gets little CPU time may find the
+ * lease expired at its first check.
  */
-export function waitedFor(node: DemoNodeName, reason: string, words: string): Expectation {
+export function leaseExpiredBeforeStart(node: DemoNodeName): Expectation {
+  const isStart = ({kind, data}: RecordEntry): boolean =>
+    kind === 'transition' && data['to'] === 'STARTING';
+  const first = (sight: Sight): RecordEntry | undefined =>
+    sight.nodes[node].journal.find((record) => record.kind === 'verdict' || isStart(record));
   return {
-    what: `${node} waited for ${words}`,
-    holds: (sight) => sight.nodes[node].waited.includes(reason),
-    seen: (sight) => sight.nodes[node].waited.join(', ') || 'it did not wait',
+    what: `${node} started nothing until the disk lease of ${otherThan(node)} had expired`,
+    holds(sight) {
+      const record = first(sight);
+      return record?.kind === 'verdict' && record.cause.reason === 'disk-lease-expired';
+    },
+    seen(sight) {
+      const record = first(sight);
+      if (record === undefined) return 'no decision to take over';
+      return `${isStart(record) ? 'a start' : 'a decision'} with the reason ${record.cause.reason}`;
+    },
   };
+}
+
+/** Returns the states that the service or the peer has entered, according to the node's journal. */
+function changes(sight: Sight, node: DemoNodeName, kind: 'transition' | 'peer'): readonly string[] {
+  return sight.nodes[node].journal.flatMap(({kind: found, data: {to}}) =>
+    found === kind && typeof to === 'string' ? [to] : [],
+  );
+}
+
+function otherThan(node: DemoNodeName): DemoNodeName {
+  return node === 'node1' ? 'node2' : 'node1';
 }

@@ -7,10 +7,10 @@ import {get} from 'node:http';
 
 const intervalMs = 50;
 /**
- * A server that does not answer within this time counts as down. The server runs on this machine,
- * so a healthy one answers much faster.
+ * After this time without a response, the client reports that nobody answers. It keeps waiting,
+ * because a slow response on a busy machine is not a failed request.
  */
-const answerMsMax = 1_000;
+const slowMs = 1_000;
 const bodyBytesMax = 256;
 
 export interface HttpSeen {
@@ -20,9 +20,11 @@ export interface HttpSeen {
   readonly ageMs: number;
   /**
    * Longest time without an answer since the last call of `mark`, in ms. 0 if every request was
-   * answered.
+   * answered promptly.
    */
   readonly silenceMs: number;
+  /** The number of requests that were refused or cut off since the last call of `mark`. */
+  readonly failed: number;
   /** All nodes that answered since the last call of `mark`. */
   readonly answered: readonly string[];
 }
@@ -32,10 +34,11 @@ export class HttpWatch {
   #node: string | null = null;
   #sinceMs = performance.now();
   #silenceMs = 0;
+  #failed = 0;
   #silentSinceMs: number | null = null;
   readonly #answered = new Set<string>();
   #timer: NodeJS.Timeout | null = null;
-  #closed = false;
+  readonly #closing = new AbortController();
 
   constructor(port: number) {
     this.#port = port;
@@ -49,26 +52,33 @@ export class HttpWatch {
       node: this.#node,
       ageMs: nowMs - this.#sinceMs,
       silenceMs: Math.max(this.#silenceMs, silentMs),
+      failed: this.#failed,
       answered: [...this.#answered],
     };
   }
 
-  /** Forgets which nodes have answered, and the longest time without an answer. */
+  /** Forgets which nodes have answered, the failed requests and the longest gap. */
   mark(): void {
     this.#silenceMs = 0;
+    this.#failed = 0;
     if (this.#silentSinceMs !== null) this.#silentSinceMs = performance.now();
     this.#answered.clear();
   }
 
   close(): void {
-    this.#closed = true;
+    this.#closing.abort();
     if (this.#timer !== null) clearTimeout(this.#timer);
   }
 
   async #ask(): Promise<void> {
     const askedMs = performance.now();
-    this.#note(await answer(this.#port), askedMs);
-    if (this.#closed) return;
+    const {signal} = this.#closing;
+    const slow = setTimeout(() => this.#note(null, askedMs), slowMs);
+    const node = await answer(this.#port, signal);
+    clearTimeout(slow);
+    if (signal.aborted) return;
+    if (node === null) this.#failed += 1;
+    this.#note(node, askedMs);
     const restMs = Math.max(0, intervalMs - (performance.now() - askedMs));
     this.#timer = setTimeout(() => void this.#ask(), restMs);
   }
@@ -89,10 +99,9 @@ export class HttpWatch {
   }
 }
 
-/** Returns the first line of the answer, or null if there was none in time. */
-function answer(port: number): Promise<string | null> {
+/** Returns the first line of the answer, or null if the request has failed. */
+function answer(port: number, signal: AbortSignal): Promise<string | null> {
   return new Promise((resolve) => {
-    const signal = AbortSignal.timeout(answerMsMax);
     const request = get({host: '127.0.0.1', port, agent: false, signal}, (response) => {
       let body = '';
       response.setEncoding('utf8');

@@ -166,7 +166,7 @@ start = yes
 stop = yes
 check = yes
 timeout_fails = yes
-timeout = 10s
+timeout = 60s
 `;
 
 // The launcher script for the service of the demo, as an operator would write it for a real server.

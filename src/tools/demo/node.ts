@@ -11,11 +11,11 @@ import {run} from '../../base/host/run.ts';
 import {startProgram} from '../../base/host/start-program.ts';
 import {serviceName} from '../../base/common/ids.ts';
 import type {DemoNodeName, NodePaths} from './layout.ts';
+import {hangMs} from './patience.ts';
 import {demoService} from './sight.ts';
 
+/** A daemon that does not answer a poll within this time is shown as not responding. */
 const answerMs = 2_000;
-/** Timeout for an `ha` command in the demo. It is longer than all timeouts of the demo service. */
-const verbMs = 60_000;
 const recordsMax = 500;
 
 export interface DemoNodeOptions {
@@ -68,7 +68,6 @@ export class DemoNode {
     const {pid, ended} = started.value;
     this.#pid = pid;
     this.#ended = null;
-    this.#seq = 0;
     void ended.then((how) => {
       if (this.#pid === pid) this.#ended = {how, atMs: performance.now()};
     });
@@ -82,7 +81,7 @@ export class DemoNode {
   /** Runs a command as an operator would type it. */
   async ha(args: readonly string[]): Promise<VerbResult> {
     const argv = [...this.#program, ...args, ...this.#flags()];
-    const result = await run({argv, deadlineMs: verbMs});
+    const result = await run({argv, deadlineMs: hangMs});
     return {exit: result.code, text: `${result.stdout}${result.stderr}`.trim()};
   }
 
@@ -110,15 +109,17 @@ export class DemoNode {
     return view;
   }
 
-  /** Journal records of the service since the last call, oldest first. */
+  /** Returns the journal records that no earlier call has returned, oldest first. */
   async news(): Promise<readonly RecordEntry[]> {
     const records: (RecordEntry & {readonly seq: number})[] = [];
-    const question = {op: 'events', service: serviceName(demoService), limit: recordsMax} as const;
+    const question = {op: 'events', service: null, limit: recordsMax} as const;
     await this.#ask({...question, sinceSeq: this.#seq, follow: false}, (record) =>
       records.push(record as RecordEntry & {readonly seq: number}),
     );
-    this.#seq = records.at(-1)?.seq ?? this.#seq;
-    return records;
+    // A concurrent call may have returned some of these records in the meantime.
+    const fresh = records.filter(({seq}) => seq > this.#seq);
+    this.#seq = fresh.at(-1)?.seq ?? this.#seq;
+    return fresh;
   }
 
   async #ask(
@@ -130,7 +131,8 @@ export class DemoNode {
       socketPath: controlSocketPath(this.paths.run),
       request: {...base, ...question},
       onEvent,
-      silenceMs: answerMs,
+      // A poll is repeated if it gets no answer, but a command is sent only once.
+      silenceMs: question.op === 'command' ? hangMs : answerMs,
     });
     return result.ok && result.value.exit === 0 ? result.value : null;
   }

@@ -8,6 +8,7 @@ import {messageOf} from '../../base/common/result.ts';
 import type {Expectation} from './expect.ts';
 import {demoNodes} from './layout.ts';
 import {instanceOf, type NodeSight, type Sight} from './sight.ts';
+import {hangMs} from './patience.ts';
 import type {Step} from './steps.ts';
 import type {World} from './world.ts';
 
@@ -51,14 +52,17 @@ async function playStep(
 ): Promise<Failure | {readonly seen: readonly string[]}> {
   const fault = await act(options.world, step);
   if (fault !== null) return {missing: [fault]};
-  const deadlineMs = performance.now() + step.withinMs;
+  const deadlineMs = performance.now() + hangMs;
   for (;;) {
+    // Only an observation that begins after the deadline can fail the step. An earlier one may be
+    // out of date, because this process can be delayed while it observes.
+    const isLast = performance.now() > deadlineMs;
     const sight = await options.nextSight();
     const failed = step.expected.filter(({holds}) => !holds(sight));
     if (failed.length === 0) return {seen: step.expected.map((one) => proven(one, sight))};
-    const over = performance.now() > deadlineMs || options.signal.aborted;
+    const over = isLast || options.signal.aborted;
     if (over || demoNodes.some((name) => isStuck(sight.nodes[name]))) {
-      return {missing: failed.map((one) => missing(one, sight, step.withinMs))};
+      return {missing: failed.map((one) => missing(one, sight))};
     }
   }
 }
@@ -89,6 +93,6 @@ function proven(one: Expectation, sight: Sight): string {
   return one.shown === undefined ? one.what : `${one.what} (${one.shown(sight)})`;
 }
 
-function missing(one: Expectation, sight: Sight, withinMs: number): string {
-  return `expected within ${formatDuration(withinMs)}: ${one.what}; seen: ${one.seen(sight)}`;
+function missing(one: Expectation, sight: Sight): string {
+  return `expected within ${formatDuration(hangMs)}: ${one.what}; seen: ${one.seen(sight)}`;
 }

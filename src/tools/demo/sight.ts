@@ -4,6 +4,7 @@
  */
 
 import type {DaemonView} from '../../operator/control/daemon-view.ts';
+import type {RecordEntry} from '../../state/effects.ts';
 import type {InstanceView} from '../../state/view-services.ts';
 import type {NodeView} from '../../state/view-nodes.ts';
 import type {HttpSeen} from './http-watch.ts';
@@ -18,13 +19,8 @@ export interface NodeSight {
   readonly webPids: readonly number[];
   /** The status from the node's own daemon, or null if it does not answer. */
   readonly view: DaemonView | null;
-  /**
-   * The states that the service has gone through on this node since the demo's last action. They
-   * are read from the node's journal.
-   */
-  readonly passed: readonly string[];
-  /** The reasons for which the node has waited since the last action of the demo. */
-  readonly waited: readonly string[];
+  /** The records that the node has added to its journal since the demo's last action. */
+  readonly journal: readonly RecordEntry[];
 }
 
 export interface Sight {

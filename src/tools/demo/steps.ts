@@ -7,11 +7,12 @@ import {
   answers,
   answersThroughout,
   daemonRuns,
+  foundPeer,
+  leaseExpiredBeforeStart,
   passedThrough,
-  peerIs,
   serverRuns,
+  servesNoLonger,
   stateIs,
-  waitedFor,
   type Expectation,
 } from './expect.ts';
 import type {World} from './world.ts';
@@ -32,11 +33,7 @@ export interface Step {
    * moment.
    */
   readonly expected: readonly Expectation[];
-  readonly withinMs: number;
 }
-
-/** The time limit of a step. It is long, so that no step fails only because the machine is slow. */
-const actionMs = 15_000;
 
 export const story: readonly Step[] = [
   {
@@ -46,14 +43,13 @@ export const story: readonly Step[] = [
     expected: [
       daemonRuns('node1', true),
       daemonRuns('node2', true),
-      peerIs('node1', 'alive'),
-      peerIs('node2', 'alive'),
+      foundPeer('node1', 'alive'),
+      foundPeer('node2', 'alive'),
       stateIs('node1', 'FROZEN_STOP'),
       stateIs('node2', 'FROZEN_STOP'),
       serverRuns(null),
       answers(null),
     ],
-    withinMs: actionMs,
   },
   {
     title: 'ha unfreeze web on node1: web starts there',
@@ -67,7 +63,6 @@ export const story: readonly Step[] = [
       serverRuns('node1'),
       answers('node1'),
     ],
-    withinMs: actionMs,
   },
   {
     title: 'ha unfreeze web on node2: node2 stands by',
@@ -79,7 +74,6 @@ export const story: readonly Step[] = [
       serverRuns('node1'),
       answersThroughout('node1'),
     ],
-    withinMs: actionMs,
   },
   {
     title: 'kill -9: node1 and its service are gone',
@@ -87,8 +81,7 @@ export const story: readonly Step[] = [
       'The daemon and the web server of node1 are killed ' +
       'together. To node2 this looks like a power failure.',
     act: (world) => world.killNode('node1'),
-    expected: [daemonRuns('node1', false), serverRuns(null), answers(null)],
-    withinMs: actionMs,
+    expected: [daemonRuns('node1', false), servesNoLonger('node1')],
   },
   {
     title: 'silence: node2 no longer hears node1',
@@ -96,8 +89,7 @@ export const story: readonly Step[] = [
       'node2 gets no heartbeats over the two networks or the disk. ' +
       'But node1 might just be cut off and still run the service, so node2 waits for proof.',
     act: null,
-    expected: [peerIs('node2', 'silent'), serverRuns(null)],
-    withinMs: actionMs,
+    expected: [foundPeer('node2', 'silent')],
   },
   {
     title: 'proof: node2 waits until the disk lease has expired',
@@ -105,8 +97,7 @@ export const story: readonly Step[] = [
       'A node that cannot renew its lease on the disk stops its services. When the lease of ' +
       'node1 has expired, the service no longer runs on node1, even if that node is only cut off.',
     act: null,
-    expected: [waitedFor('node2', 'disk-wait', 'the disk lease of node1')],
-    withinMs: actionMs,
+    expected: [leaseExpiredBeforeStart('node2')],
   },
   {
     title: 'takeover: the service runs on node2',
@@ -120,7 +111,6 @@ export const story: readonly Step[] = [
       serverRuns('node2'),
       answers('node2'),
     ],
-    withinMs: 2 * actionMs,
   },
   {
     title: 'node1 comes back, and the service stays on node2',
@@ -129,14 +119,13 @@ export const story: readonly Step[] = [
       'stays in STOPPED.',
     act: (world) => world.startDaemon('node1'),
     expected: [
-      peerIs('node1', 'alive'),
-      peerIs('node2', 'alive'),
+      foundPeer('node1', 'alive'),
+      foundPeer('node2', 'alive'),
       stateIs('node1', 'STOPPED'),
       stateIs('node2', 'STARTED'),
       serverRuns('node2'),
       answersThroughout('node2'),
     ],
-    withinMs: actionMs,
   },
   {
     title: 'ha switch web --to node1: back to node1',
@@ -150,6 +139,5 @@ export const story: readonly Step[] = [
       serverRuns('node1'),
       answers('node1'),
     ],
-    withinMs: 2 * actionMs,
   },
 ];

@@ -11,12 +11,14 @@ import type {RecordEntry} from '../../state/effects.ts';
 import {HttpWatch} from './http-watch.ts';
 import {demoNodes, freezeOnStart, type DemoNodeName, type DemoPaths} from './layout.ts';
 import {kill, readPid, type DemoNode} from './node.ts';
-import {instanceOf, type NodeSight, type Sight} from './sight.ts';
+import {hangMs} from './patience.ts';
+import type {NodeSight, Sight} from './sight.ts';
 import type {ProcessLine} from '../../base/os/parts/processes.ts';
 
-const readyMs = 15_000;
 const endMs = 10_000;
 const lookMs = 50;
+/** Limits the memory of a demo that is left running. A step adds far fewer records. */
+const journalMax = 1_000;
 
 export interface WorldOptions {
   readonly paths: DemoPaths;
@@ -29,8 +31,7 @@ export class World {
   readonly #nodes: WorldOptions['nodes'];
   readonly #http: HttpWatch;
   #closed = false;
-  readonly #passed: Record<DemoNodeName, string[]> = {node1: [], node2: []};
-  readonly #waited: Record<DemoNodeName, Set<string>> = {node1: new Set(), node2: new Set()};
+  readonly #journal: Record<DemoNodeName, readonly RecordEntry[]> = {node1: [], node2: []};
 
   constructor(options: WorldOptions) {
     this.#paths = options.paths;
@@ -51,8 +52,7 @@ export class World {
   async mark(): Promise<void> {
     for (const name of demoNodes) {
       await this.#nodes[name].news();
-      this.#passed[name].length = 0;
-      this.#waited[name].clear();
+      this.#journal[name] = [];
     }
     this.#http.mark();
   }
@@ -83,12 +83,12 @@ export class World {
     const node = this.#nodes[name];
     if (this.#closed) throw new Error('the demo is over');
     await node.start();
-    const deadlineMs = performance.now() + readyMs;
-    while ((await node.view()) === null) {
+    const deadlineMs = performance.now() + hangMs;
+    for (;;) {
+      const isLast = performance.now() > deadlineMs;
+      if ((await node.view()) !== null) return;
       if (node.ended !== null) throw new Error(await this.#obituary(node, node.ended.how));
-      if (performance.now() > deadlineMs) {
-        throw new Error(await this.#obituary(node, `no answer within ${readyMs / 1_000} s`));
-      }
+      if (isLast) throw new Error(await this.#obituary(node, `no answer in ${hangMs / 1_000} s`));
       await sleep(lookMs);
     }
   }
@@ -130,8 +130,12 @@ export class World {
 
   /** Kills the daemon, its children, its guard and the service, as a power failure would. */
   async killNode(name: DemoNodeName): Promise<void> {
-    await this.#killDaemon(name);
-    const webPid = await readPid(this.#nodes[name].paths.webPid);
+    const node = this.#nodes[name];
+    // All processes are looked up first and then killed at once. Otherwise, on a busy machine, the
+    // other node could take over while this node's web server still holds the port.
+    const [others, webPid] = await Promise.all([outsideGroup(node), readPid(node.paths.webPid)]);
+    node.kill();
+    for (const pid of others) kill(pid);
     if (webPid !== null) kill(webPid);
   }
 
@@ -159,50 +163,51 @@ export class World {
     await rm(this.#paths.directory, {recursive: true, force: true, maxRetries: 5});
   }
 
-  /** The guard outlives its daemon, and its command line does not name our folder. */
   async #killDaemon(name: DemoNodeName): Promise<void> {
     const node = this.#nodes[name];
     node.kill();
-    const byHand = node.pid === null ? await answeredDaemon(node) : null;
-    if (byHand !== null) kill(byHand);
-    for (const {pid} of await processesNaming('ha-guard')) if (pid === node.guardPid) kill(pid);
+    for (const pid of await outsideGroup(node)) kill(pid);
   }
 
   async #ask(name: DemoNodeName): Promise<(table: readonly ProcessLine[]) => NodeSight> {
     const node = this.#nodes[name];
-    const [view, news] = await Promise.all([node.view(), node.news()]);
-    this.#note(name, news);
+    const [view] = await Promise.all([node.view(), this.#readJournal(name)]);
     const byHand = node.pid === null ? await answeredDaemon(node) : null;
     return (table) => {
       const {conf, webPid} = node.paths;
       const pidsNaming = (text: string): readonly number[] =>
         table.filter(({commandLine}) => commandLine.includes(text)).map(({pid}) => pid);
       const daemonPids = byHand === null ? pidsNaming(`daemon --conf ${conf} `) : [byHand];
-      const sight: NodeSight = {
+      return {
         name,
         daemonPids,
         hasAnswered: daemonPids.some((pid) => pid === node.answeredPid),
         webPids: pidsNaming(` ${webPid}`),
         view,
-        passed: [...this.#passed[name]],
-        waited: [],
+        journal: this.#journal[name],
       };
-      const reason = instanceOf(sight)?.local?.waiting?.reason;
-      if (reason !== undefined) this.#waited[name].add(reason);
-      return {...sight, waited: [...this.#waited[name]]};
     };
   }
 
-  #note(name: DemoNodeName, news: readonly RecordEntry[]): void {
-    for (const record of news) {
-      if (record.kind === 'transition') this.#passed[name].push(String(record.data['to']));
-    }
+  async #readJournal(name: DemoNodeName): Promise<void> {
+    const news = await this.#nodes[name].news();
+    this.#journal[name] = [...this.#journal[name], ...news].slice(-journalMax);
   }
 
   async #obituary(node: DemoNode, how: string): Promise<string> {
     const log = await this.logOf(node.name, 5);
     return `the daemon of ${node.name} did not start: ${how}\n${log.join('\n')}`;
   }
+}
+
+/**
+ * Returns the node's processes that `DemoNode.kill` does not reach: a daemon that the user has
+ * started by hand, and the guard, which outlives its daemon.
+ */
+async function outsideGroup(node: DemoNode): Promise<readonly number[]> {
+  const byHand = node.pid === null ? await answeredDaemon(node) : null;
+  const guards = (await processesNaming('ha-guard')).filter(({pid}) => pid === node.guardPid);
+  return [...(byHand === null ? [] : [byHand]), ...guards.map(({pid}) => pid)];
 }
 
 /**
