@@ -7,6 +7,7 @@ export const pages: readonly TextFile[] = readFiles(
   'README.md',
   'CHANGELOG.md',
   'CONTRIBUTING.md',
+  'SECURITY.md',
   'docs',
 ).filter(({path}) => path.endsWith('.md'));
 
