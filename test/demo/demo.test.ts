@@ -2,6 +2,7 @@ import {spawn} from 'node:child_process';
 import {existsSync, mkdtempSync, readdirSync, readFileSync, rmSync, writeFileSync} from 'node:fs';
 import {tmpdir} from 'node:os';
 import {join} from 'node:path';
+import {setTimeout as sleep} from 'node:timers/promises';
 import {fileURLToPath} from 'node:url';
 import {expect, onTestFinished, test} from 'vitest';
 import {hangMs} from '../../src/tools/demo/patience.ts';
@@ -105,6 +106,18 @@ test('the demo succeeds if it is paused during the whole outage', {timeout: demo
   const played = await ended;
   expectExit(played, 0);
   expectNothingLeft(played);
+});
+
+test('the demo succeeds if the active daemon stalls for 4 s', {timeout: demoMs}, async () => {
+  let text = '';
+  const {ended} = play([...demo, '--once'], (soFar) => (text = soFar));
+  await expect.poll(() => text, {timeout: hangMs, interval: 10}).toMatch(/^8\. /m);
+  const pid = Number(/node2 +pid (\d+)/.exec(text)![1]);
+  // The duration is the fault. With `profile = fast`, node2 would lose its lease and its service.
+  process.kill(pid, 'SIGSTOP');
+  await sleep(4_000);
+  process.kill(pid, 'SIGCONT');
+  expectExit(await ended, 0);
 });
 
 test(

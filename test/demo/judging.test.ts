@@ -5,11 +5,16 @@ import {createServer, type ServerResponse} from 'node:http';
 import type {AddressInfo} from 'node:net';
 import {expect, onTestFinished, test, vi} from 'vitest';
 import type {RecordEntry} from '../../src/state/effects.ts';
-import {answers, answersThroughout, leaseExpiredBeforeStart} from '../../src/tools/demo/expect.ts';
+import {
+  answers,
+  answersThroughout,
+  leaseExpiredBeforeStart,
+  type Expectation,
+} from '../../src/tools/demo/expect.ts';
 import {HttpWatch, type HttpSeen} from '../../src/tools/demo/http-watch.ts';
 import type {DemoNodeName} from '../../src/tools/demo/layout.ts';
 import {hangMs} from '../../src/tools/demo/patience.ts';
-import {play} from '../../src/tools/demo/player.ts';
+import {play, type PlayOptions} from '../../src/tools/demo/player.ts';
 import type {NodeSight, Sight} from '../../src/tools/demo/sight.ts';
 import type {World} from '../../src/tools/demo/world.ts';
 
@@ -29,6 +34,17 @@ function record(
   data: RecordEntry['data'] = {},
 ): RecordEntry {
   return {kind, cause: {reason, detail: ''}, data} as RecordEntry;
+}
+
+function playStep(expected: Expectation, nextSight: PlayOptions['nextSight']) {
+  return play({
+    world: {} as World,
+    steps: [{title: '', why: '', act: null, expected: [expected]}],
+    signal: new AbortController().signal,
+    nextSight,
+    onBegin: () => {},
+    onProof: () => {},
+  });
 }
 
 const wait = record('judged', 'disk-wait');
@@ -71,16 +87,15 @@ test.each([
   const now = vi.spyOn(performance, 'now').mockReturnValue(0);
   onTestFinished(() => now.mockRestore());
   const sights = [sightOf({node: null}), sightOf({node})];
-  const failure = await play({
-    world: {} as World,
-    steps: [{title: '', why: '', act: null, expected: [answers('node1')]}],
-    signal: new AbortController().signal,
-    nextSight() {
-      now.mockReturnValue(hangMs + 1);
-      return Promise.resolve(sights.shift()!);
-    },
-    onBegin: () => {},
-    onProof: () => {},
+  const failure = await playStep(answers('node1'), () => {
+    now.mockReturnValue(hangMs + 1);
+    return Promise.resolve(sights.shift()!);
   });
   expect([failure === null, sights]).toEqual([isMet, []]);
+});
+
+test('a failed request fails its step without a wait for the deadline', async () => {
+  const sights = [sightOf({node: 'node1', answered: ['node1'], failed: 1})];
+  const next = (): Promise<Sight> => Promise.resolve(sights.shift()!);
+  expect((await playStep(answersThroughout('node1'), next))?.missing).toHaveLength(1);
 });

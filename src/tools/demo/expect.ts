@@ -17,6 +17,8 @@ export interface Expectation {
   readonly what: string;
   readonly holds: (sight: Sight) => boolean;
   readonly seen: (sight: Sight) => string;
+  /** True if the expectation can no longer be met, so that the step fails without waiting. */
+  readonly isRefuted?: (sight: Sight) => boolean;
   /** Details that are printed after `what`, such as the pid of the web server. */
   readonly shown?: (sight: Sight) => string;
 }
@@ -53,6 +55,7 @@ export function answersThroughout(node: DemoNodeName): Expectation {
   return {
     what: `every request was answered by ${node}`,
     holds: ({http}) => http.node === node && http.failed === 0 && http.answered.join(' ') === node,
+    isRefuted: ({http}) => http.failed > 0,
     seen: ({http}) => {
       const who = http.answered.join(' and ') || 'nobody';
       return `answers came from ${who}, and ${http.failed} requests failed`;

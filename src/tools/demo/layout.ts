@@ -126,8 +126,8 @@ function clusterConf(directory: string, ports: DemoPorts): string {
 [cluster]
 name = demo
 nodes = node1 node2
-# Beat 200 ms, dead after 1 s.
-profile = fast
+# The timeouts keep their defaults, because a busy machine can stall a daemon for seconds.
+beat = 200ms
 # Only for this demo. By default, a node waits 5 minutes before it repeats a takeover.
 damping = 0
 peer_port@node1 = ${ports.peer.node1}

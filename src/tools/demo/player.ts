@@ -60,7 +60,7 @@ async function playStep(
     const sight = await options.nextSight();
     const failed = step.expected.filter(({holds}) => !holds(sight));
     if (failed.length === 0) return {seen: step.expected.map((one) => proven(one, sight))};
-    const over = isLast || options.signal.aborted;
+    const over = isLast || options.signal.aborted || failed.some((one) => one.isRefuted?.(sight));
     if (over || demoNodes.some((name) => isStuck(sight.nodes[name]))) {
       return {missing: failed.map((one) => missing(one, sight))};
     }

@@ -171,6 +171,7 @@ export class World {
 
   async #ask(name: DemoNodeName): Promise<(table: readonly ProcessLine[]) => NodeSight> {
     const node = this.#nodes[name];
+    const answeredBefore = node.answeredPid;
     const [view] = await Promise.all([node.view(), this.#readJournal(name)]);
     const byHand = node.pid === null ? await answeredDaemon(node) : null;
     return (table) => {
@@ -181,7 +182,7 @@ export class World {
       return {
         name,
         daemonPids,
-        hasAnswered: daemonPids.some((pid) => pid === node.answeredPid),
+        hasAnswered: daemonPids.some((pid) => pid === answeredBefore),
         webPids: pidsNaming(` ${webPid}`),
         view,
         journal: this.#journal[name],
