@@ -1,6 +1,7 @@
-// `npm run test:versions [-- 14 17 18 upgrade glibc]`: the driver of PostgreSQL on the versions
-// that Debian lacks, the upgrade from Debian's version to the newest, and our native calls on the C
-// library of RHEL 8. micromamba installs them once, from conda-forge.
+// `npm run test:versions [-- 14 17 18 upgrade glibc workflows]` tests the driver of PostgreSQL on
+// the versions that Debian lacks, the upgrade from Debian's version to the newest, our native calls
+// on the C library of RHEL 8, and the GitHub workflows. micromamba installs the programs for these
+// tests once, from conda-forge.
 
 import {build} from './build.mjs';
 import {installFromConda} from './conda.mjs';
@@ -34,14 +35,21 @@ async function testGlibc(args) {
   return runTests(['--config', 'test/versions/vitest.config.ts', 'glibc', ...args]);
 }
 
+async function testWorkflows(args) {
+  const folder = '/var/cache/understudy-tests/actionlint';
+  if (!(await installFromConda('actionlint shellcheck', folder))) return 1;
+  return runTests(['--config', 'test/versions/vitest.config.ts', 'workflows', ...args]);
+}
+
 async function testPart(part, args) {
+  if (part === 'workflows') return testWorkflows(args);
   if (part === 'glibc') return testGlibc(args);
   const [major, test] = part === 'upgrade' ? [majors.at(-1), testUpgrade] : [part, testDriver];
   return (await install(major)) ? test(major, args) : 1;
 }
 
 export async function testVersions(words) {
-  const all = [...majors.map(String), 'upgrade', 'glibc'];
+  const all = [...majors.map(String), 'upgrade', 'glibc', 'workflows'];
   const named = all.filter((part) => words.includes(part));
   const args = words.filter((word) => !all.includes(word));
   installPackages();

@@ -141,6 +141,7 @@ export const slices: readonly Slice[] = [
   {name: 'versions/18', steps: ['test:versions 18']},
   {name: 'versions/upgrade', steps: ['test:versions upgrade']},
   {name: 'glibc/2.28', steps: ['test:versions glibc']},
+  {name: 'workflows', steps: ['test:versions workflows']},
   ...numbered('recipes/', 4, (number) => `test:recipes --shard=${number}/4`),
   ...['placement', 'failures'].map((part) => ({
     name: `pacemaker/${part}`,
