@@ -58,6 +58,17 @@ function left(directory: string): readonly string[] {
     });
 }
 
+/** Returns a function that requests a page from the demo, and yields '' if nobody answers. */
+function clientOf(text: string): () => Promise<string> {
+  const directory = /files are in (\S+)/.exec(text)![1]!;
+  const launcher = readFileSync(join(directory, 'node1/conf/web.d/web'), 'utf8');
+  const [, port] = /web-server\.js'? (\d+)/.exec(launcher)!;
+  return () =>
+    fetch(`http://127.0.0.1:${port}/`, {signal: AbortSignal.timeout(10_000)})
+      .then((response) => response.text())
+      .catch(() => '');
+}
+
 /** With all that it said, because nothing else of it is left. */
 function expectExit({exit, text}: Played, wanted: number): void {
   expect(exit, text).toBe(wanted);
@@ -91,14 +102,7 @@ test('the demo succeeds if it is paused during the whole outage', {timeout: demo
   onTestFinished(() => void child.kill('SIGCONT'));
   const patiently = {timeout: hangMs, interval: 10};
   await expect.poll(() => text, patiently).toMatch(/^4\. /m);
-  const directory = /files are in (\S+)/.exec(text)![1]!;
-  const [, port] = /web-server\.js'? (\d+)/.exec(
-    readFileSync(join(directory, 'node1/conf/web.d/web'), 'utf8'),
-  )!;
-  const server = (): Promise<string> =>
-    fetch(`http://127.0.0.1:${port}/`)
-      .then((response) => response.text())
-      .catch(() => '');
+  const server = clientOf(text);
   await expect.poll(server, patiently).not.toBe('node1\n');
   child.kill('SIGSTOP');
   await expect.poll(server, patiently).toBe('node2\n');
@@ -113,10 +117,12 @@ test('the demo succeeds if the active daemon stalls for 4 s', {timeout: demoMs},
   const {ended} = play([...demo, '--once'], (soFar) => (text = soFar));
   await expect.poll(() => text, {timeout: hangMs, interval: 10}).toMatch(/^8\. /m);
   const pid = Number(/node2 +pid (\d+)/.exec(text)![1]);
-  // The duration is the fault. With `profile = fast`, node2 would lose its lease and its service.
+  // The duration is the fault. With `profile = fast`, node2's lease would expire meanwhile.
   process.kill(pid, 'SIGSTOP');
   await sleep(4_000);
+  const answer = await clientOf(text)();
   process.kill(pid, 'SIGCONT');
+  expect(answer).toBe('node2\n');
   expectExit(await ended, 0);
 });
 
