@@ -2,15 +2,17 @@ import {spawn} from 'node:child_process';
 import {existsSync, mkdtempSync, readdirSync, readFileSync, rmSync, writeFileSync} from 'node:fs';
 import {tmpdir} from 'node:os';
 import {join} from 'node:path';
+import {setTimeout as sleep} from 'node:timers/promises';
 import {fileURLToPath} from 'node:url';
 import {expect, onTestFinished, test} from 'vitest';
+import {hangMs} from '../../src/tools/demo/patience.ts';
 import {naming} from '../naming.ts';
 
 const pathOf = (file: string): string => fileURLToPath(new URL(`../../${file}`, import.meta.url));
 const demo = [pathOf('bin/ha'), 'demo'];
 const npmStart = [process.execPath, pathOf('scripts/run.mjs'), 'start'];
-/** The story has a deadline for each step; this only ends a demo that hangs. */
-const demoMs = 150_000;
+/** This limit is longer than the demo's own, so that a demo that hangs can say at which step. */
+const demoMs = 2 * hangMs;
 
 interface Played {
   readonly exit: number | null;
@@ -56,6 +58,17 @@ function left(directory: string): readonly string[] {
     });
 }
 
+/** Returns a function that requests a page from the demo, and yields '' if nobody answers. */
+function clientOf(text: string): () => Promise<string> {
+  const directory = /files are in (\S+)/.exec(text)![1]!;
+  const launcher = readFileSync(join(directory, 'node1/conf/web.d/web'), 'utf8');
+  const [, port] = /web-server\.js'? (\d+)/.exec(launcher)!;
+  return () =>
+    fetch(`http://127.0.0.1:${port}/`, {signal: AbortSignal.timeout(10_000)})
+      .then((response) => response.text())
+      .catch(() => '');
+}
+
 /** With all that it said, because nothing else of it is left. */
 function expectExit({exit, text}: Played, wanted: number): void {
   expect(exit, text).toBe(wanted);
@@ -81,6 +94,36 @@ test('the demo plays its takeover and sees each step from outside', {timeout: de
   const frozen = played.text.slice(0, played.text.indexOf('\n2. '));
   expect(frozen, 'nothing moves while it is frozen').not.toMatch(/START_READY|STARTING|STARTED/);
   expectNothingLeft(played);
+});
+
+test('the demo succeeds if it is paused during the whole outage', {timeout: demoMs}, async () => {
+  let text = '';
+  const {child, ended} = play([...demo, '--once'], (soFar) => (text = soFar));
+  onTestFinished(() => void child.kill('SIGCONT'));
+  const patiently = {timeout: hangMs, interval: 10};
+  await expect.poll(() => text, patiently).toMatch(/^4\. /m);
+  const server = clientOf(text);
+  await expect.poll(server, patiently).not.toBe('node1\n');
+  child.kill('SIGSTOP');
+  await expect.poll(server, patiently).toBe('node2\n');
+  child.kill('SIGCONT');
+  const played = await ended;
+  expectExit(played, 0);
+  expectNothingLeft(played);
+});
+
+test('the demo succeeds if the active daemon stalls for 4 s', {timeout: demoMs}, async () => {
+  let text = '';
+  const {ended} = play([...demo, '--once'], (soFar) => (text = soFar));
+  await expect.poll(() => text, {timeout: hangMs, interval: 10}).toMatch(/^8\. /m);
+  const pid = Number(/node2 +pid (\d+)/.exec(text)![1]);
+  // The duration is the fault. With `profile = fast`, node2's lease would expire meanwhile.
+  process.kill(pid, 'SIGSTOP');
+  await sleep(4_000);
+  const answer = await clientOf(text)();
+  process.kill(pid, 'SIGCONT');
+  expect(answer).toBe('node2\n');
+  expectExit(await ended, 0);
 });
 
 test(
