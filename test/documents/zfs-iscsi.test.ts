@@ -16,6 +16,7 @@ import {askStatus} from '../cluster/kit/status.ts';
 import {illumosBoot} from '../emulators/illumos/boot.ts';
 import {naming} from '../naming.ts';
 import {buildKind} from '../packages/build.ts';
+import {version} from '../packages/version.ts';
 import {Machine} from '../recipes/kit/machine.ts';
 
 const iqn = 'iqn.1986-03.com.sun:02:ss1-zstore0';
@@ -87,7 +88,7 @@ async function install({ss1, ss2, shared}: Sites): Promise<void> {
   const setUp = async (machine: Machine): Promise<void> => {
     await type(
       machine,
-      `cd / && tar -xzf ${shared}/understudy-0.5.0-illumos.tar.gz
+      `cd / && tar -xzf ${shared}/understudy-${version}-illumos.tar.gz
       svccfg import /var/svc/manifest/site/ha.xml
       zpool create sp1 c1t0d0
       (umask 077; printf '${secret}' >/etc/ha/secret.key)
@@ -226,7 +227,7 @@ clusterTest(
   async (cluster) => {
     const {shared} = cluster;
     setClocks(shared, '12:00');
-    await buildKind(shared, {kind: 'illumos', version: '0.5.0'});
+    await buildKind(shared, {kind: 'illumos', version});
     const machines = await Machine.install(cluster, {}, {setup: illumosBoot(`${shared}/ahead`)});
     const sites = {ss1: machines[0]!, ss2: machines[1]!, shared};
     for (const step of [install, tryOnClone, loseSite, goBack]) await step(sites);

@@ -5,6 +5,7 @@ import {readFile, rm, writeFile} from 'node:fs/promises';
 import {join} from 'node:path';
 import {promisify} from 'node:util';
 import {projectRoot} from '../tidy/files.ts';
+import {laterVersion, version as current} from './version.ts';
 
 const call = promisify(execFile);
 const outputMax = 32 * 1024 * 1024;
@@ -13,9 +14,9 @@ const outputMax = 32 * 1024 * 1024;
 export type Release = 'first' | 'next' | 'broken';
 
 const versions: Readonly<Record<Release, string>> = {
-  first: '0.5.0',
-  next: '0.5.1',
-  broken: '0.5.2',
+  first: current,
+  next: laterVersion(1),
+  broken: laterVersion(2),
 };
 
 export const fileOf = (release: Release): string => `understudy_${versions[release]}_amd64.deb`;

@@ -9,8 +9,10 @@ import {afterAll, beforeAll, expect, test} from 'vitest';
 import {debianBase} from './base.ts';
 import {buildKind} from './build.ts';
 import {startPair, until} from './machines.ts';
+import {laterVersion, version} from './version.ts';
 
 const call = promisify(execFile);
+const next = laterVersion(1);
 let folder: string;
 
 /** Runs lines of a shell beside a fresh system in `$root`. What they write is in memory. */
@@ -44,36 +46,36 @@ ${lines}`,
 beforeAll(async () => {
   folder = await mkdtemp(join(tmpdir(), 'ha-rpm-'));
   await debianBase();
-  await buildKind(folder, {kind: 'rpm', version: '0.5.0'});
-  await buildKind(folder, {kind: 'rpm', version: '0.5.1'});
+  await buildKind(folder, {kind: 'rpm', version});
+  await buildKind(folder, {kind: 'rpm', version: next});
 });
 
 afterAll(() => rm(folder, {recursive: true, force: true}));
 
 test('rpm installs it, upgrades it, and removes what it has installed', async () => {
-  const text = await besideRoot(`install understudy-0.5.0.x86_64.rpm
+  const text = await besideRoot(`install understudy-${version}.x86_64.rpm
 chroot $root ha --version
 chroot $root ha init --nodes node1,node2 >/dev/null
 echo '[hb#2]' >>$root/etc/ha/cluster.conf
-install understudy-0.5.1.x86_64.rpm || echo refused
+install understudy-${next}.x86_64.rpm || echo refused
 chroot $root ha --version
 printf 'type = multicast\\niface = lo\\n' >>$root/etc/ha/cluster.conf
-install understudy-0.5.1.x86_64.rpm
+install understudy-${next}.x86_64.rpm
 chroot $root ha --version
 rpm --root $root -e understudy
 ls $root/etc/ha $root/usr/lib | grep -E 'understudy|cluster'`);
   expect(text).toContain('the new version refuses this configuration. Nothing was replaced.');
   expect(text.match(/^(?:ha .*|refused)$/gm)).toEqual([
-    'ha 0.5.0',
+    `ha ${version}`,
     'refused',
-    'ha 0.5.0',
-    'ha 0.5.1',
+    `ha ${version}`,
+    `ha ${next}`,
   ]);
   expect(text.trim().split('\n').at(-1)).toBe('cluster.conf');
 });
 
 test('the unit is enabled where all others are disabled, unless the site forbids it', async () => {
-  const round = `install understudy-0.5.0.x86_64.rpm
+  const round = `install understudy-${version}.x86_64.rpm
 systemctl --root $root is-enabled ha || :
 rpm --root $root -e understudy`;
   const text = await besideRoot(`mkdir -p $root/etc/systemd/system-preset
@@ -87,28 +89,28 @@ ${round}`);
 test('an upgrade that fails in the middle leaves the old version in charge', async () => {
   const pair = await startPair({base: await debianBase(), packages: folder});
   const {node1} = pair;
-  const install = (version: string): string =>
-    `rpm --nodeps --ignoresize -U /packages/understudy-${version}.x86_64.rpm`;
-  const running = async (version: string): Promise<void> =>
-    until(`the daemon is ${version}`, async () => {
+  const install = (wanted: string): string =>
+    `rpm --nodeps --ignoresize -U /packages/understudy-${wanted}.x86_64.rpm`;
+  const running = async (wanted: string): Promise<void> =>
+    until(`the daemon is ${wanted}`, async () => {
       const {text} = await node1.type('ha version; systemctl is-active ha');
-      return text === `ha ${version}\ndaemon ${version}\nactive\n`;
+      return text === `ha ${wanted}\ndaemon ${wanted}\nactive\n`;
     });
   try {
-    await node1.run(`${install('0.5.0')}
+    await node1.run(`${install(version)}
 ha init --nodes node1,node2 && systemctl start ha`);
-    await running('0.5.0');
+    await running(version);
     await node1.run(`free=$(df --output=avail -k / | tail -1)
 head -c $((free - 40000))K /dev/zero >/root/fill`);
-    expect((await node1.type(install('0.5.1'))).code).not.toBe(0);
-    await running('0.5.0');
+    expect((await node1.type(install(next))).code).not.toBe(0);
+    await running(version);
     await node1.run('rm /root/fill');
-    await node1.type(`${install('0.5.1')} &
+    await node1.type(`${install(next)} &
 until [ -e /run/understudy.paused ]; do sleep 0.1; done
 kill -KILL $!`);
-    await running('0.5.0');
-    await node1.run(install('0.5.1'));
-    await running('0.5.1');
+    await running(version);
+    await node1.run(install(next));
+    await running(next);
     expect(await node1.run('ls -d /usr/lib/understudy*')).toBe('/usr/lib/understudy\n');
   } finally {
     await pair.remove();
@@ -119,7 +121,7 @@ test('rpmlint finds no error', async () => {
   const config = join(folder, 'rpmlint.toml');
   // Whoever publishes the file signs it.
   await writeFile(config, 'Filters = ["no-signature"]\n');
-  const file = join(folder, 'understudy-0.5.0.x86_64.rpm');
+  const file = join(folder, `understudy-${version}.x86_64.rpm`);
   // The others take minutes for Node, which is shipped as its makers built it.
   const checks = 'ConfigFilesCheck,DocCheck,FHSCheck,FilesCheck,PostCheck,TagsCheck';
   const answer = call('rpmlint', ['--config', config, '--checks', checks, file]);

@@ -13,6 +13,7 @@ import type {Command} from '../../src/state/commands.ts';
 import type {JournalRecord} from '../../src/journal/types.ts';
 import {exitCodes} from '../../src/base/common/exit-codes.ts';
 import {Place, serve, type Circumstances, type Outcome} from '../cli/cli.ts';
+import {version} from '../packages/version.ts';
 import type {Stage} from '../sim/stage.ts';
 
 export class Console {
@@ -123,7 +124,7 @@ export class Console {
     return {
       ...view,
       at: '2026-01-01T03:00:00Z',
-      version: '0.5.0',
+      version,
       pid: 1,
       startedAt: '2026-01-01T00:00:00Z',
       grade: 'B',

@@ -22,6 +22,8 @@ const released = {
   '0.4': '4664a6e79',
   '0.5': '510ec8f07',
 };
+/** The newest of those releases, such as `0.5`. */
+export const lastRelease = Object.keys(released).at(-1)!;
 const buildMsMax = 500_000;
 
 const {HA_OLD_COMMIT: named} = process.env;

@@ -5,6 +5,7 @@ import {tmpdir} from 'node:os';
 import {join} from 'node:path';
 import {afterAll, afterEach, beforeAll, expect, test} from 'vitest';
 import {buildKind} from '../packages/build.ts';
+import {version} from '../packages/version.ts';
 import {MixedPair} from './harness/mixed-pair.ts';
 import type {System} from './harness/system.ts';
 
@@ -15,7 +16,7 @@ let pair: MixedPair;
 
 beforeAll(async () => {
   folder = await mkdtemp(join(tmpdir(), 'ha-arm-'));
-  await buildKind(folder, {kind: 'arm64', version: '0.5.0'});
+  await buildKind(folder, {kind: 'arm64', version});
   pair = await MixedPair.boot(system, folder);
 }, 3_600_000);
 afterEach(async ({task}) => {
@@ -30,7 +31,7 @@ test('a node with ARM takes a service over when the lease of a dead node has exp
   const {node1, node2} = pair;
   expect(await node2.sh('uname -m')).toBe('aarch64');
   // The packages of this system were only unpacked, so dpkg does not know of them.
-  await node2.sh('dpkg --force-depends --install understudy_0.5.0_arm64.deb');
+  await node2.sh(`dpkg --force-depends --install understudy_${version}_arm64.deb`);
   await pair.start('node1');
   await pair.untilState('node2', 'STOPPED');
   expect(await pair.serviceOnNode2()).toEqual({hasAddress: false, program: 'none'});
