@@ -71,6 +71,8 @@ async function joinInto(file, options) {
   await build({
     entryPoints: [file],
     outdir: dirname(file),
+    // The output names each module's path, which must not contain the temporary name of dist.
+    absWorkingDir: dirname(file),
     allowOverwrite: true,
     bundle: true,
     packages: 'external',
@@ -86,7 +88,7 @@ async function joinInto(file, options) {
 /** The hash in its name keeps a running daemon from getting the data of another version. */
 async function joinReader(folder) {
   const file = join(folder, 'reader-process.js');
-  await joinInto(file, {plugins: [keepPlaces(folder)], absWorkingDir: folder});
+  await joinInto(file, {plugins: [keepPlaces(folder)]});
   const hash = createHash('sha256').update(readFileSync(file)).digest('hex').slice(0, 8);
   const name = `reader-${hash}.js`;
   renameSync(file, join(folder, name));
