@@ -72,6 +72,7 @@ const verbs = {
   'build': () => build(),
   prepare,
   'package': async (args) => (await build()) || run(['node', 'scripts/package/main.mjs', ...args]),
+  'release': (args) => run(['node', 'scripts/package/release.mjs', ...args]),
   'lint': () => lint(),
   'format': () => run(prettier),
   'docs': remakeDocs,

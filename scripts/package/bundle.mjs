@@ -4,6 +4,7 @@
 import {readdirSync, readFileSync} from 'node:fs';
 import {dirname, join, posix} from 'node:path';
 import {keepPlaces} from '../lib/join-modules.mjs';
+import {root} from '../lib/process.mjs';
 
 /** Stays in node_modules, because it loads a library by its path. */
 const external = ['koffi', '*.node'];
@@ -30,6 +31,9 @@ async function bundle(entry, options) {
   const {build} = await import('esbuild');
   return build({
     entryPoints: [entry],
+    // The output names each module's path, which must not depend on where the clone is.
+    absWorkingDir: root,
+    preserveSymlinks: true,
     bundle: true,
     platform: 'node',
     target: 'node24',
@@ -54,4 +58,19 @@ export async function bundlePrograms({dist, target}) {
 /** The whole command `ha` as one file: it checks a configuration before it is installed. */
 export async function bundleChecker({dist, file}) {
   await bundle(join(dist, 'cli/main.js'), {outfile: file, minify: true, lineLimit: 500});
+}
+
+/** Returns the directories of the npm modules that have code in a program or in the web page. */
+export async function bundledModules(dist) {
+  const page = join(root, 'src/operator/web/page/page.tsx');
+  const folders = new Set();
+  for (const entry of [page, ...programsIn(dist).map((program) => join(dist, program))]) {
+    const {metafile} = await bundle(entry, {write: false, metafile: true});
+    const inputs = Object.values(metafile.outputs).flatMap((one) => Object.entries(one.inputs));
+    for (const [path, {bytesInOutput}] of inputs) {
+      const [folder] = /^(?:.*\/)?node_modules\/(?:@[^/]+\/)?[^/]+/.exec(path) ?? [];
+      if (folder !== undefined && bytesInOutput > 0) folders.add(folder);
+    }
+  }
+  return [...folders];
 }

@@ -1,13 +1,12 @@
 // A package for Debian and Ubuntu, made by dpkg-deb.
 
-import {spawnSync} from 'node:child_process';
 import {chmod, cp, mkdir, readFile, readdir, writeFile} from 'node:fs/promises';
 import {createHash} from 'node:crypto';
 import {lstatSync, readdirSync, readFileSync} from 'node:fs';
 import {join} from 'node:path';
 import {root, run} from '../lib/process.mjs';
 import {bundleChecker} from './bundle.mjs';
-import {laySystem, setModes} from './tree.mjs';
+import {laySystem, sayCompressing, setModes, setTimes} from './tree.mjs';
 import {zipped} from './zipped.mjs';
 
 const architectures = {x64: 'amd64', arm64: 'arm64'};
@@ -39,6 +38,15 @@ export function filesBelow(folder) {
     .map(String)
     .filter((name) => !lstatSync(join(folder, name)).isDirectory())
     .sort();
+}
+
+/** Counts like dpkg-gencontrol, because the result of du depends on the builder's file system. */
+function installedKib(folder) {
+  const entries = readdirSync(folder, {recursive: true, withFileTypes: true});
+  const sizes = entries.map((entry) =>
+    entry.isFile() ? Math.ceil(lstatSync(join(entry.parentPath, entry.name)).size / 1024) : 1,
+  );
+  return sizes.reduce((sum, size) => sum + size, 0);
 }
 
 function sums(folder) {
@@ -95,7 +103,7 @@ export async function makeDeb({work, target, cpu, version, date, level}) {
   await laySystem(tree, {cpu, version, work, zsh: 'zsh/vendor-completions'});
   await layDebian(tree, {version, date});
   const control = join(tree, 'DEBIAN');
-  const [kib] = spawnSync('du', ['-sk', tree], {encoding: 'utf8'}).stdout.split('\t');
+  const kib = installedKib(tree);
   const md5sums = sums(tree);
   await mkdir(control);
   await writeFile(join(control, 'control'), controlText({architecture, version, kib}));
@@ -105,6 +113,8 @@ export async function makeDeb({work, target, cpu, version, date, level}) {
   await writeScripts(control);
   await bundleChecker({dist: join(root, 'dist'), file: join(control, 'checker')});
   await setModes(tree);
+  await setTimes(tree, date);
+  sayCompressing(level);
   const file = join(target, `understudy_${version}_${architecture}.deb`);
   const compression = level === 0 ? ['-Zgzip', '-z1'] : ['-Zxz', `-z${level}`];
   const options = ['--root-owner-group', ...compression, '--build'];

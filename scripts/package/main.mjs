@@ -1,82 +1,52 @@
 // `npm run package`: the packages for Linux, FreeBSD and illumos, in release/. It needs no root.
+// They are for local use, so they are unsigned and only lightly compressed.
 
-import {spawnSync} from 'node:child_process';
-import {mkdirSync, mkdtempSync, readFileSync, rmSync} from 'node:fs';
-import {join} from 'node:path';
+import {mkdirSync, mkdtempSync, rmSync} from 'node:fs';
+import {join, resolve} from 'node:path';
 import {parseArgs} from 'node:util';
 import {root, say} from '../lib/process.mjs';
-import {makeDeb} from './deb.mjs';
-import {makeTarball} from './freebsd.mjs';
-import {makeIllumosTarball} from './illumos.mjs';
-import {makeRpm} from './rpm.mjs';
-
-const makers = {
-  amd64: {tool: 'dpkg-deb', make: (order) => makeDeb({...order, cpu: 'x64'})},
-  arm64: {tool: 'dpkg-deb', make: (order) => makeDeb({...order, cpu: 'arm64'})},
-  freebsd: {tool: 'tar', make: makeTarball},
-  illumos: {tool: 'tar', make: makeIllumosTarball},
-  rpm: {tool: 'rpmbuild', make: makeRpm},
-};
+import {checkKinds, isInstalled, makeKinds, makers, manifest, sourceDate} from './kinds.mjs';
 
 const options = {
-  version: {type: 'string'},
+  version: {type: 'string', default: manifest.version},
   target: {type: 'string', default: join(root, 'release')},
-  fast: {type: 'boolean', default: false},
 };
 const help = `npm run package [-- KIND ...]
 
 KIND is ${Object.keys(makers).join(', ')}; without one, all for which this machine has the tools.
   --version VERSION  instead of that of package.json
   --target DIR       instead of release/
-  --fast             larger files in less time, for tests
 `;
-
-/** The time of the last commit: the same sources give the same package. */
-function sourceDate() {
-  const answer = spawnSync('git', ['log', '-1', '--format=%ct'], {cwd: root, encoding: 'utf8'});
-  const seconds = Number(answer.stdout);
-  return new Date(seconds > 0 ? seconds * 1000 : Date.now());
-}
 
 /** Those that were asked for. Else all that can be made here. */
 function kindsFor(asked) {
-  if (asked.length > 0) return asked;
-  const able = Object.keys(makers).filter((kind) => {
+  const able = (asked.length > 0 ? asked : Object.keys(makers)).filter((kind) => {
     const {tool} = makers[kind];
-    const isThere = spawnSync(tool, ['--version']).error === undefined;
-    if (!isThere) say(`not made: ${kind} needs the program ${tool}`);
-    return isThere;
+    if (isInstalled(tool)) return true;
+    const problem = `${kind} needs the program ${tool}`;
+    if (asked.length > 0) throw new Error(`${problem}, which is not installed`);
+    say(`not made: ${problem}`);
+    return false;
   });
   if (able.length === 0) throw new Error('no package can be made here');
   return able;
 }
 
-async function makeAll(kinds, {version, target, fast}) {
+async function makeAll(kinds, {version, target}) {
   mkdirSync(target, {recursive: true});
   const work = mkdtempSync(join(target, '.work-'));
-  const order = {work, target, version, date: sourceDate(), level: fast ? 0 : 6};
   try {
-    for (const [at, kind] of kinds.entries()) {
-      const {tool, make} = makers[kind];
-      if (spawnSync(tool, ['--version']).error !== undefined) {
-        throw new Error(`${kind} needs the program ${tool}, which is not installed`);
-      }
-      say(`[${at + 1}/${kinds.length}] making ${kind} ...`);
-      const startMs = performance.now();
-      const file = await make(order);
-      say(`${file} (${Math.round((performance.now() - startMs) / 1000)} s)`);
-    }
+    await makeKinds(kinds, {work, target, version, date: sourceDate(), level: 0});
   } finally {
     rmSync(work, {recursive: true, force: true});
   }
+  say(`the packages are in ${target}`);
 }
 
-const manifest = JSON.parse(readFileSync(join(root, 'package.json'), 'utf8'));
 try {
   const {values, positionals} = parseArgs({options, allowPositionals: true});
-  const unknown = positionals.find((kind) => !Object.hasOwn(makers, kind));
-  if (unknown !== undefined) throw new Error(`unknown kind "${unknown}"\n${help}`);
-  await makeAll(kindsFor(positionals), {...values, version: values.version ?? manifest.version});
+  checkKinds(positionals, help);
+  await makeAll(kindsFor(positionals), {...values, target: resolve(values.target)});
 } catch (error) {
   say(error.message);
   process.exitCode = 1;

@@ -4,7 +4,7 @@ import {spawnSync} from 'node:child_process';
 import {cp, readFile, rm, writeFile} from 'node:fs/promises';
 import {existsSync, globSync, mkdtempSync, readFileSync} from 'node:fs';
 import {dirname, join} from 'node:path';
-import {root, run} from '../lib/process.mjs';
+import {root, run, say} from '../lib/process.mjs';
 
 /** What of them only builders and readers need. */
 const notNeeded = [
@@ -15,7 +15,7 @@ const notNeeded = [
   '@koromix/*/{README.md,musl_*}',
 ];
 /** For smaller files. Without the program the package is larger, and works as well. */
-const strippers = {x64: 'x86_64-linux-gnu-strip', arm64: 'aarch64-linux-gnu-strip'};
+export const strippers = {x64: 'x86_64-linux-gnu-strip', arm64: 'aarch64-linux-gnu-strip'};
 
 function namesFor({os, cpu}) {
   // koffi has no build for illumos.
@@ -29,6 +29,7 @@ function namesFor({os, cpu}) {
 async function installed(names, {os, cpu, work}) {
   const here = join(root, 'node_modules');
   if (names.every((name) => existsSync(join(here, name, 'package.json')))) return here;
+  say(`  fetching the modules for ${os} ${cpu} ...`);
   const folder = mkdtempSync(join(work, 'npm-'));
   for (const name of ['package.json', 'package-lock.json']) {
     await cp(join(root, name), join(folder, name));
@@ -45,7 +46,8 @@ async function installed(names, {os, cpu, work}) {
 async function licences() {
   const lock = JSON.parse(readFileSync(join(root, 'package-lock.json'), 'utf8'));
   const names = Object.keys(lock.packages).filter(
-    (name) => name !== '' && lock.packages[name].dev !== true,
+    // preact is needed only for the build, but it becomes part of the web page.
+    (name) => name === 'node_modules/preact' || (name !== '' && lock.packages[name].dev !== true),
   );
   const own = await readFile(join(root, 'LICENSE'), 'utf8');
   const texts = names.flatMap((name) =>

@@ -4,7 +4,7 @@ import {mkdir, readFile, rename, writeFile} from 'node:fs/promises';
 import {join} from 'node:path';
 import {root, run} from '../lib/process.mjs';
 import {bundleChecker} from './bundle.mjs';
-import {laySystem, setModes} from './tree.mjs';
+import {laySystem, sayCompressing, setModes, setTimes} from './tree.mjs';
 import {zipped} from './zipped.mjs';
 
 const conf = join(root, 'conf/packages');
@@ -21,8 +21,8 @@ async function specification(work, {tree, version, date, level}) {
       .toString('base64')
       .replaceAll(/.{1,76}/g, '#$&\n')
       .trim(),
-    // Such as "Tue Dec 22 2026".
-    DATE: date.toDateString(),
+    // Such as "Tue Dec 22 2026", in UTC.
+    DATE: date.toUTCString().replace(/^(\w+), (\d+) (\w+) (\d+) .*/, '$1 $3 $2 $4'),
     PAYLOAD: level === 0 ? 'w1.gzdio' : `w${level}.xzdio`,
     TREE: tree,
     VERSION: version,
@@ -39,13 +39,15 @@ export async function makeRpm({work, target, version, date, level}) {
   await mkdir(presets);
   await writeFile(join(presets, '90-understudy.preset'), 'enable ha.service\n');
   await setModes(tree);
+  await setTimes(tree, date);
   const top = join(work, 'rpm');
   await mkdir(top);
   const file = join(work, 'understudy.spec');
   await writeFile(file, await specification(work, {tree, version, date, level}));
   const defines = [`_topdir ${top}`, `_rpmdir ${top}`, '_rpmfilename made.rpm'];
   const options = defines.flatMap((text) => ['--define', text]);
-  const env = {SOURCE_DATE_EPOCH: String(date.getTime() / 1000)};
+  const env = {SOURCE_DATE_EPOCH: String(date.getTime() / 1000), TZ: 'UTC'};
+  sayCompressing(level);
   const code = await run(['rpmbuild', '-bb', '--quiet', '--target=x86_64', ...options, file], env);
   if (code !== 0) throw new Error('rpmbuild failed: its message above says why');
   const made = join(target, `understudy-${version}.x86_64.rpm`);

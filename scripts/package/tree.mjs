@@ -35,8 +35,20 @@ async function put(target, text, mode = 0o644) {
 
 /** Gives every file the same mode on every machine: those of the builder depend on its umask. */
 export async function setModes(tree) {
-  const code = await run(['chmod', '-R', 'u=rwX,go=rX', tree]);
+  const code = await run(['chmod', '-R', 'u=rwX,go=rX,a-s', tree]);
   if (code !== 0) throw new Error('chmod failed: its message above says why');
+}
+
+/** Gives every file the time `date`, so that a package does not record when it was built. */
+export async function setTimes(tree, date) {
+  const touch = ['touch', '--no-dereference', `--date=@${date.getTime() / 1000}`];
+  const code = await run(['find', tree, '-exec', ...touch, '{}', '+']);
+  if (code !== 0) throw new Error('touch failed: its message above says why');
+}
+
+/** Announces the longest step of a build. `level` is that of xz, or 0 for a quick gzip. */
+export function sayCompressing(level) {
+  say(level === 0 ? '  packing ...' : '  compressing with xz, which can take minutes ...');
 }
 
 const needsConfiguration = `# Without a configuration there is nothing to start.

@@ -26,7 +26,7 @@ export async function buildKind(
   target: string,
   {kind, version}: {readonly kind: string; readonly version: string},
 ): Promise<void> {
-  const words = ['--fast', '--target', target, '--version', version, kind];
+  const words = ['--target', target, '--version', version, kind];
   const argv = [join(projectRoot, 'scripts/package/main.mjs'), ...words];
   await call(process.execPath, argv, {maxBuffer: outputMax});
 }

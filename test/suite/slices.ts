@@ -172,6 +172,7 @@ export const slices: readonly Slice[] = [
     install: 'content install npm rpm',
     operations: 'ansible patch',
     debian13: 'debian13',
+    release: 'release',
   }),
   ...[
     ...byFiles('vm', {

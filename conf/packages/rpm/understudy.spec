@@ -2,6 +2,10 @@
 %global __os_install_post %{nil}
 %global _build_id_links none
 %global _binary_payload @PAYLOAD@
+# The package records neither when nor where it was built.
+%global _buildhost localhost
+%global use_source_date_epoch_as_buildtime 1
+%global clamp_mtime_to_source_date_epoch 1
 
 Name: understudy
 Version: @VERSION@

@@ -1,0 +1,78 @@
+// The maintainer's OpenPGP key, and the signatures that gpg and rpmsign make with it.
+
+import {writeFileSync} from 'node:fs';
+import {join} from 'node:path';
+import {outputOf} from './output.mjs';
+
+export const publicKeyName = 'understudy.asc';
+
+/** Returns the fields of each line that gpg prints about the secret keys that match `name`. */
+function recordsOf(name) {
+  try {
+    const listing = outputOf(['gpg', '--batch', '--with-colons', '--list-secret-keys', '--', name]);
+    return listing.split('\n').map((line) => line.split(':'));
+  } catch {
+    return [];
+  }
+}
+
+/**
+ * Finds the key, and checks that it can sign. Every signature will carry the time of the commit,
+ * so that signing the same commit again gives the same bytes. A key that is newer than the commit
+ * uses its own creation time, because a signature must not be older than its key.
+ */
+export function findSigner(name, date) {
+  const records = recordsOf(name);
+  const primaries = records.filter(([type]) => type === 'sec');
+  if (primaries.length !== 1) {
+    const found = primaries.length === 0 ? 'no secret key' : 'several secret keys';
+    throw new Error(
+      `gpg has ${found} for "${name}". Run gpg --list-secret-keys, and pass a fingerprint.`,
+    );
+  }
+  // The capital letter means that the key or one of its subkeys can sign today.
+  if (!primaries[0][11].includes('S') || /[erd]/.test(primaries[0][1])) {
+    throw new Error(
+      `The key "${name}" has expired, is revoked or cannot sign. Renew it, or use another key.`,
+    );
+  }
+  const signing = records.filter((one) => /^s(ec|sb)$/.test(one[0]) && one[11].includes('s'));
+  const seconds = Math.max(date.getTime() / 1000, ...signing.map((one) => Number(one[5])));
+  const signer = {fingerprint: records.find(([type]) => type === 'fpr')[9], seconds};
+  // This asks for the passphrase now rather than after the build.
+  outputOf([...gpgFor(signer), '--armor', '--detach-sign'], {input: ''});
+  return signer;
+}
+
+const timeOption = ({seconds}) => `--faked-system-time=${seconds}!`;
+
+function gpgFor(signer) {
+  const key = ['--local-user', signer.fingerprint];
+  return ['gpg', '--batch', '--digest-algo=SHA512', timeOption(signer), ...key];
+}
+
+/** Writes the signature of `file` to `file`.asc. */
+export function signDetached(file, signer) {
+  outputOf([...gpgFor(signer), '--armor', '--output', `${file}.asc`, '--detach-sign', file]);
+}
+
+/** Writes `text` together with its signature to `file`. */
+export function signInline(file, text, signer) {
+  outputOf([...gpgFor(signer), '--output', file, '--clearsign'], {input: text});
+}
+
+export function signRpm(file, signer) {
+  const macros = [
+    `__gpg ${outputOf(['sh', '-c', 'command -v gpg']).trim()}`,
+    `_gpg_name ${signer.fingerprint}`,
+    '_gpg_digest_algo sha512',
+    `_gpg_sign_cmd_extra_args --batch ${timeOption(signer)}`,
+  ];
+  outputOf(['rpmsign', ...macros.flatMap((text) => ['--define', text]), '--addsign', file]);
+}
+
+export function writePublicKey(folder, {fingerprint}) {
+  const options = ['--batch', '--armor', '--export-options=export-minimal'];
+  const text = outputOf(['gpg', ...options, '--export', fingerprint]);
+  writeFileSync(join(folder, publicKeyName), text);
+}
