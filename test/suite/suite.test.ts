@@ -78,7 +78,7 @@ test('no two slices have one name', () => {
 test('each script of package.json that tests is part of a suite', () => {
   const {scripts} = JSON.parse(textOf('package.json')) as {scripts: Record<string, string>};
   const verbs = Object.values(scripts).map((line) => line.replace('node scripts/run.mjs ', ''));
-  const chores = ['start', 'play', 'build', 'prepare', 'package', 'format', 'docs'];
+  const chores = ['start', 'play', 'build', 'prepare', 'package', 'release', 'format', 'docs'];
   const others = [...chores, 'test:gate', 'test:nightly', 'test:release'];
   expect(new Set(verbs.map(scriptOf))).toEqual(new Set([...others, ...steps.map(scriptOf)]));
 });
