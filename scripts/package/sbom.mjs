@@ -65,7 +65,7 @@ export async function writeSboms(made, date) {
   const folders = await bundledModules(join(root, 'dist'));
   const bundled = folders.map((folder) => referenceOf(join(root, folder)));
   for (const {file, work} of made) {
-    const references = [...new Set([...bundled, ...copiedModules(work)])].sort();
+    const references = [...new Set([...bundled, ...copiedModules(work)])].map(String).sort();
     const sbom = describe(all, {file, references, date});
     writeFileSync(`${file}.cdx.json`, `${JSON.stringify(sbom, null, 2)}\n`);
   }
