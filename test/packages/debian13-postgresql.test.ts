@@ -6,15 +6,10 @@ import {Client} from '../recipes/kit/client.ts';
 import {postgresqlTraffic} from '../recipes/kit/postgresql.ts';
 import {untilReady} from '../recipes/kit/ready.ts';
 import {typeBlocks} from '../recipes/kit/type-blocks.ts';
-import {debian13Test} from './debian13.ts';
+import {chooseCipher, debian13Test} from './debian13.ts';
 
 const section = (name: string) =>
   recipeBlocks('postgresql-replication').filter((block) => block.section.startsWith(name));
-
-/** ipmitool first asks a controller for its ciphers, which the simulated one does not answer. */
-const chooseCipher = `dpkg-divert --no-rename --divert /usr/bin/ipmitool-itself /usr/bin/ipmitool
-printf '#!/bin/sh\\nexec ipmitool-itself -C 3 "$@"\\n' >/usr/bin/ipmitool
-chmod 755 /usr/bin/ipmitool`;
 
 debian13Test(
   'the recipe leads to PostgreSQL 17 that loses no commit in a power cut',

@@ -30,6 +30,12 @@ const installs = [
 const [, installOurs = '', version = ''] =
   /`(apt install \.\/understudy_(\S+)_amd64\.deb)`/.exec(page('docs/install.md').text) ?? [];
 
+/** ipmitool first asks a controller for its ciphers, which the simulated one does not answer. */
+export const chooseCipher = `dpkg-divert --no-rename \
+  --divert /usr/bin/ipmitool-itself /usr/bin/ipmitool
+printf '#!/bin/sh\\nexec ipmitool-itself -C 3 "$@"\\n' >/usr/bin/ipmitool
+chmod 755 /usr/bin/ipmitool`;
+
 export class Debian13 {
   readonly node: ClusterNode;
   readonly name: string;
@@ -46,17 +52,22 @@ export class Debian13 {
   }
 }
 
+export interface Debian13Options extends ClusterOptions {
+  /** Fills the machines' directory /packages. The test then installs understudy itself. */
+  readonly supply?: (packages: string) => Promise<void>;
+}
+
 /** A test on fresh machines that know each other's names, and have installed our package. */
 export function debian13Test(
   title: string,
-  options: ClusterOptions,
+  {supply, ...options}: Debian13Options,
   body: (machines: readonly Debian13[], cluster: Cluster) => Promise<void>,
 ): void {
   const system = {root: '', options: [] as string[]};
   let packages: string;
   beforeAll(async () => {
     packages = mkdtempSync('/var/tmp/ha-packages-');
-    await buildKind(packages, {kind: 'amd64', version});
+    await (supply?.(packages) ?? buildKind(packages, {kind: 'amd64', version}));
     system.root = await debian13Base(installs);
     system.options.push(`--bind-ro=${packages}:/packages`);
     if (options.disk !== 'none') system.options.push(`--bind=${diskPath}`);
@@ -66,7 +77,7 @@ export function debian13Test(
     const machines = cluster.nodes.map((node) => new Debian13(node));
     const hosts = cluster.nodes.map(({name, number}) => `10.50.0.${number} ${name}\n`).join('');
     const names = `echo '127.0.0.1 localhost\n${hosts}' >/etc/hosts`;
-    const prepare = `${names}; cd /packages; ${installOurs}`;
+    const prepare = supply === undefined ? `${names}; cd /packages; ${installOurs}` : names;
     await Promise.all(machines.map((machine) => machine.type(prepare)));
     expect(await machines[0]!.type('systemctl show --value -p Version')).toMatch(/^257\./);
     await body(machines, cluster);

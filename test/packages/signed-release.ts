@@ -30,6 +30,10 @@ export async function stopAgent(home: string): Promise<void> {
   await shell('/', 'gpgconf --kill all', {GNUPGHOME: home});
 }
 
+/** The command that commits in a temporary repository, whatever the user's settings are. */
+export const commit =
+  'git -c user.name=test -c user.email=test@example.net commit --quiet --no-gpg-sign -m test';
+
 /** Creates a repository with one commit of this tree, including its uncommitted changes. */
 export async function commitTree(origin: string): Promise<void> {
   await mkdir(origin);
@@ -39,7 +43,7 @@ export async function commitTree(origin: string): Promise<void> {
       tar -c -C "$FROM" --null --ignore-failed-read --files-from=- | tar -x
     git init --quiet
     git add --all
-    git -c user.name=test -c user.email=test@example.net commit --quiet --no-gpg-sign -m test`,
+    ${commit}`,
     // At this time, the date in UTC differs from the date in Asia.
     {FROM: projectRoot, GIT_COMMITTER_DATE: '2025-06-01T23:00:00Z'},
   );

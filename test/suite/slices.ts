@@ -173,6 +173,7 @@ export const slices: readonly Slice[] = [
     operations: 'ansible patch',
     debian13: 'debian13',
     release: 'release',
+    repository: 'repository',
   }),
   ...[
     ...byFiles('vm', {
