@@ -173,6 +173,8 @@ export const slices: readonly Slice[] = [
     install: 'content install npm rpm',
     operations: 'ansible patch',
     debian13: 'debian13',
+    release: 'release',
+    repository: 'repository',
   }),
   ...[
     ...byFiles('vm', {
