@@ -27,9 +27,11 @@ import {
   checkUnfinished,
   checkWidth,
 } from './tidy/text.ts';
-import {lastRelease} from './upgrade/version.ts';
 
 const project = readFiles('.');
+const {version} = JSON.parse(project.find(({path}) => path === 'package.json')!.text) as {
+  version: string;
+};
 const sample = (path: string, ...lines: readonly string[]): TextFile => ({
   path,
   text: `${lines.join('\n')}\n`,
@@ -45,7 +47,7 @@ describe('the project', () => {
     ['keeps lines within 100 columns', checkWidth],
     ['keeps files within 500 lines', checkLength],
     ['has no work that was put off', checkUnfinished],
-    ['serves no peer of a release that is no neighbour', checkPeerMarks(lastRelease)],
+    ['serves no peer of a release that is no neighbour', checkPeerMarks(version)],
     ['makes plurals with one function', checkPlurals],
     ['has no focused or silently skipped tests', checkFocus],
     ['has no test that forbids a text which nothing prints', checkForbiddenText],

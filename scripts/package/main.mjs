@@ -10,6 +10,8 @@ import {checkKinds, isInstalled, makeKinds, makers, manifest, sourceDate} from '
 const options = {
   version: {type: 'string', default: manifest.version},
   target: {type: 'string', default: join(root, 'release')},
+  // Light compression is now the default, but existing scripts may still ask for it.
+  fast: {type: 'boolean'},
 };
 const help = `npm run package [-- KIND ...]
 

@@ -27,7 +27,8 @@ import {
 import {version} from './version.ts';
 
 const url = 'http://10.50.0.78';
-const oldVersion = `${lastRelease}.0`;
+/** With the tilde, apt sees an upgrade even before the version of this tree has been raised. */
+const oldVersion = `${lastRelease}.0~old`;
 const addRepository = block('docs/install.md', 'understudy.sources').replaceAll(
   'https://example.net/understudy',
   url,
@@ -39,6 +40,7 @@ let served: string;
 /** Builds the package of the last release with that release's own scripts. */
 async function buildOldPackage(work: string, target: string): Promise<void> {
   const page = `await (await import('./scripts/lib/build.mjs')).buildPage('dist/page')`;
+  const options = `--version ${oldVersion} --target ${target}`;
   // Those scripts treat every file below node_modules as a library, so they run in a copy.
   // They take the package's date from the last commit.
   await shell(
@@ -46,7 +48,7 @@ async function buildOldPackage(work: string, target: string): Promise<void> {
     `cp -a ${await joinedVersion(neighbourCommit)} old; cd old
     git init --quiet; ${commit} --allow-empty
     ${process.execPath} --input-type=module --eval "${page}"
-    ${process.execPath} scripts/package/main.mjs --fast --target ${target} amd64`,
+    ${process.execPath} scripts/package/main.mjs --fast ${options} amd64`,
   );
 }
 

@@ -93,7 +93,7 @@ export const checkTraces: Check = (files) =>
       ),
     );
 
-/** Code that is marked as serving a peer of a release other than `version` or the one before. */
+/** Code that is marked as serving a peer of a release that is not the one before `version`. */
 export function checkPeerMarks(version: string): Check {
   const [major, minor] = version.split('.').map(Number);
   return (files) =>
