@@ -29,7 +29,10 @@ test.each([
   ['understudy with fencing', comparedFiles.fencing.join('\n')],
   ['keepalived', withoutBlankLines(defaultConf)],
   ['Pacemaker', `${corosyncConf}\n${cib.replaceAll(/>\s*</g, '>\n<')}`],
-  ['Patroni', stringify(JSON.parse(patroniConf('node1', '10.50.0.1')))],
+  [
+    'Patroni',
+    stringify(JSON.parse(patroniConf('node1', '10.50.0.1'))).replaceAll('/15/', '/VERSION/'),
+  ],
 ])('the configuration of %s is published', (title, text) => {
   const page = 'docs/internals/benchmark-configurations.md';
   expectPart({page, below: `## ${title}\n`, after: '```\n', before: '```\n'}, text);

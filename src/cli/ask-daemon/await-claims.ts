@@ -78,8 +78,8 @@ async function judge(invocation: Invocation, {service, nodes}: Claimants): Promi
   const pending = claims.find(({state}) => state === 'pending');
   if (pending !== undefined) {
     const {node, address} = pending;
-    const text =
-      `the provider has not yet confirmed that it routes ${address} to ${node}. ` + `${follow}`;
+    const unconfirmed = `the provider has not yet confirmed that it routes ${address} to ${node}`;
+    const text = `${unconfirmed}. ${follow}`;
     return {node, exit: exitCodes.running, text};
   }
   const silent = nodes.find((_, at) => views[at] === null);

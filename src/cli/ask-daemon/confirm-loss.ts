@@ -83,8 +83,8 @@ export async function confirmLoss(invocation: Invocation, start: Start): Promise
   const known = [...(copy?.newer ?? []), ...(copy?.uncompared ?? [])];
   const [better] = now.newer.filter((other) => !known.includes(other));
   if (better !== undefined) {
-    const text =
-      `nothing was done, because ${better} now has a newer replica. ` + 'To start on that node';
+    const refusal = `nothing was done, because ${better} now has a newer replica.`;
+    const text = `${refusal} To start on that node`;
     world.stderr.write(`ha: refused: ${text}: ha start ${service.name} --node ${better} --force\n`);
     return exitCodes.unsafe;
   }

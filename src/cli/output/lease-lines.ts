@@ -60,8 +60,8 @@ export function bucketLines(reports: readonly BucketReport[]): readonly Line[] {
       : ' The store ignores If-Match, so it cannot grant a lease for one minute after a write ' +
         'that got no response.';
     const works = `The bucket of ${id} works. The cluster makes about ${counts} a month.${late}`;
-    const fails =
-      `The bucket of ${id} does not work: ${fault}. ` + 'The forecast below assumes that it does.';
+    const trouble = `The bucket of ${id} does not work: ${fault}.`;
+    const fails = `${trouble} The forecast below assumes that it does.`;
     const versions =
       `The bucket of ${id} has versioning enabled, so it keeps every write: about ` +
       `${millions(writesPerMonth)} old versions a month, which the store may charge for. ` +

@@ -258,8 +258,8 @@ export async function switchOver(invocation: Invocation): Promise<number> {
     ? service.nodes.filter((node) => runningNodes(service).includes(node))
     : [];
   if (up.length > 1) {
-    const text =
-      `${service.name} runs on ${up.join(', ')}, ` + 'so use --node to choose the instance to move';
+    const where = `${service.name} runs on ${up.join(', ')},`;
+    const text = `${where} so use --node to choose the instance to move`;
     return misuse(invocation.world, invocation.command, text);
   }
   const node = asked ?? up[0] ?? service.owner ?? view.node;

@@ -35,8 +35,8 @@ export async function planHandBack(
   if (refused !== undefined) return no(`${refused.node}: ${refused.text}`, plain);
   if (answers.length === 0) return no(`${name} has no data that needs to be handed back`, plain);
   const writers = new Set(answers.filter(({role}) => role === 'primary').map(({node}) => node));
-  const start =
-    'Start the service once, then repeat this command. ' + `To start it, run: ha start ${name}`;
+  const first = 'Start the service once, then repeat this command.';
+  const start = `${first} To start it, run: ha start ${name}`;
   const [writer] = writers;
   if (writer === undefined)
     return no('no reachable node has the most recently written data', start);
@@ -64,8 +64,8 @@ export async function handBack(invocation: Invocation, name: string): Promise<nu
   for (const {node, text} of plan) if (!nodes.has(node)) say(invocation, `${node}: ${text}`);
   for (const node of nodes) {
     for (const {role, text} of await askNode(invocation, {node, name, dryRun: false})) {
-      const hint =
-        `${name} was stopped, but not removed. ` + 'Fix the problem, then repeat this command.';
+      const result = `${name} was stopped, but not removed.`;
+      const hint = `${result} Fix the problem, then repeat this command.`;
       if (role === 'refused')
         return refuse(invocation, {message: `${node}: ${text}`, hint}, exitCodes.failed);
       say(invocation, `${node}: ${text}`);

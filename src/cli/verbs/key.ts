@@ -52,8 +52,8 @@ export async function key(invocation: Invocation): Promise<number> {
   if (tried.exit !== exitCodes.done) return tellTrial(invocation, tried);
   const edited = tried.report.files.find(({path}) => path !== keyFile);
   if (edited !== undefined) {
-    const message =
-      `${edited.path} was edited, ` + 'and that change would be applied together with the new key';
+    const found = `${edited.path} was edited,`;
+    const message = `${found} and that change would be applied together with the new key`;
     return refuse(invocation, {message, hint: 'First run: ha apply'}, exitCodes.unsafe);
   }
   const isTrial = flags['dry-run'] === true;

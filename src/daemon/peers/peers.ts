@@ -76,8 +76,8 @@ export class Peers {
       const isHeard = state === 'alive' || (state === 'degraded' && isOnLink);
       const ageMs = Math.min(trouble.ageMs, stateAgeMs) - openingMs;
       if (!isHeard || ageMs < 0) return [];
-      const text =
-        `${name} sends heartbeats, ` + `but cannot be reached over TCP on any link: ${trouble.why}`;
+      const heard = `${name} sends heartbeats,`;
+      const text = `${heard} but cannot be reached over TCP on any link: ${trouble.why}`;
       return [{...alarmOf('PEER_CHANNEL', text, []), node: name, ageMs}];
     });
   }

@@ -64,8 +64,8 @@ export function confirmDead(
     ? `. This node cannot record on the heartbeat disk or the witness that ${node}'s replica ` +
       `is falling behind, so boot ${node} only while this node is running`
     : '';
-  const text =
-    `${node} is treated as powered off until ` + `it sends a heartbeat again${caution}${bootOrder}`;
+  const assumed = `${node} is treated as powered off until it sends a heartbeat again`;
+  const text = `${assumed}${caution}${bootOrder}`;
   // If the command has `on`, the reply waits until all reachable nodes have the order.
   if (on === undefined) reply(engine, asked.id, answer(exitCodes.done, text));
   else awaitNodes(engine, asked, answer(exitCodes.done, text), {dead: node});

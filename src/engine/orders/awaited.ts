@@ -113,7 +113,7 @@ function stopReply(
   // stop it. Keep waiting unless that has happened, the stop has failed, or the order was lifted.
   const isStuck = notDown.state === 'FROZEN_START' && ageMs > stopOrderWaitMs + patienceMs(engine);
   if (notDown.state !== 'STOP_FAILED' && !isStuck && orders.length > 0) return null;
-  const text =
-    `${name} is ${notDown.state} on ${notDown.node}. ` + `To see why, run: ha explain ${name}`;
+  const found = `${name} is ${notDown.state} on ${notDown.node}.`;
+  const text = `${found} To see why, run: ha explain ${name}`;
   return answer(isStuck ? exitCodes.unsafe : exitCodes.failed, text);
 }

@@ -166,8 +166,8 @@ function judgeVolume(own: DrbdVolume, reading: DrbdReading, facts: PromotionFact
   }
   if (disk === 'Inconsistent') {
     const first = `drbdadm primary --force ${name}`;
-    const why =
-      `${what} is Inconsistent: ` + 'the local replica is incomplete and cannot become primary';
+    const state = `${what} is Inconsistent:`;
+    const why = `${state} the local replica is incomplete and cannot become primary`;
     return {
       kind: 'refuse',
       code: 'degraded',

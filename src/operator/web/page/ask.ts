@@ -21,7 +21,7 @@ export interface Reply {
  */
 export async function send(
   path: string,
-  init: RequestInit & {readonly headers?: Readonly<Record<string, string>>},
+  init: Omit<RequestInit, 'headers'> & {readonly headers?: Readonly<Record<string, string>>},
 ): Promise<Response> {
   const sent = token.get();
   const headers = {...init.headers, ...(sent !== '' && {authorization: `Bearer ${sent}`})};
