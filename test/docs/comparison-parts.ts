@@ -44,6 +44,10 @@ function spreadText(one: Figure | undefined): string {
   return `${timeText(one)} (${secondsOf(best)} to ${secondsOf(worst)})`;
 }
 
+/** A median would hide a split brain that occurs only in some runs. */
+const worstText = (one: Figure | undefined): string =>
+  timeText(one && {...one, value: one.worst ?? null});
+
 function lostText({figure}: Entry): string {
   const counts = faults.flatMap((fault) => figure(fault, measures.lost)?.value ?? []);
   return counts.length === 0 ? '-' : String(counts.reduce((sum, count) => sum + count, 0));
@@ -76,8 +80,8 @@ export function summaryOf(figures: Figures): string {
     entry.title,
     entry.product,
     ...timed.map((fault) => timeText(entry.figure(fault, measures.gap))),
-    timeText(entry.figure('partition', measures.split)),
-    timeText(entry.figure('panic', measures.split)),
+    worstText(entry.figure('partition', measures.split)),
+    worstText(entry.figure('panic', measures.split)),
     lostText(entry),
   ]);
   const splits = ['split brain in a partition', 'split brain after a pause'];
