@@ -235,10 +235,9 @@ function put(
   return {request_put: {key: context.toBase64(key), value, ...lease}};
 }
 
-// peer 0.4: it may be 0.3, which ignores `extraMs`. That is told that the services keep running.
+/** Omits `extraMs` if the services keep running anyway, because a reader would let it prevail. */
 function putMember(context: WriteContext, member: MemberEntry): Json {
-  const {extraMs, ...rest} = member;
-  const entry = member.keeping || extraMs === undefined ? rest : {...member, keeping: true};
+  const entry = member.keeping ? {...member, extraMs: undefined} : member;
   return put(context, keyOf(context, 'member', context.self), {entry});
 }
 
@@ -361,6 +360,7 @@ function memberEntry(value: Json): MemberEntry {
     life: numberIn(value, 'life') ?? 0,
     ttlMs: numberIn(value, 'ttlMs') ?? 0,
     watchdogMs: numberIn(value, 'watchdogMs') ?? 0,
+    // Releases 0.4 and 0.5 write `keeping: true` along with `extraMs`, for readers that ignore it.
     keeping: (keeping !== false && extraMs === null) || !isList,
     held: isList ? (held as ServiceName[]) : [],
     ...(typeof config === 'string' && {config}),

@@ -103,7 +103,6 @@ export function savedCopies(
     copies: {
       heard: new Map(),
       sent: null,
-      warnsOldPeer: false,
       follows: false,
       // True if the local instance may have lost writes in a crash.
       isReloaded: saved?.reloaded === true || (hasCrashed && losesInCrash(copyingOf(config))),

@@ -174,8 +174,7 @@ function dispatchInput(engine: Engine, input: Input): void {
     case 'patching':
     case 'drill':
       return onHostReport(engine, input);
-    case 'too-old':
-      return onTooOld(engine, input);
+
     case 'arbiter-answer':
       return onArbiterAnswer(engine, input.answer);
     case 'storage-state':
@@ -234,15 +233,6 @@ function onResourceReport(
 function handleOrDeferResult(engine: Engine, input: Input & {readonly type: 'plan-result'}): void {
   if (isRecoveringFromStall(engine)) engine.deferred.push(input);
   else onPlanResult(engine, input);
-}
-
-/**
- * Notes that a peer's daemon, identified by its incarnation (`life`), runs a release that is too
- * old. This takes effect with the peer's next heartbeat.
- */
-function onTooOld({peers}: Engine, {node, life}: Input & {readonly type: 'too-old'}): void {
-  const peer = peers.get(node);
-  if (peer !== undefined) peer.tooOldIncarnation = life;
 }
 
 /** Stores a report about the host: its interfaces, load or local time, or a patch or drill. */

@@ -80,7 +80,7 @@ export interface ServiceClaim {
   readonly handTo: number;
   /**
    * True if the service is stopped on the sender, and a local problem would keep it from starting
-   * there. Release 0.3 reads it for a running service too: the other copies lack some of its data.
+   * there.
    */
   readonly unable: boolean;
   /**

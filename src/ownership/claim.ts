@@ -13,15 +13,15 @@
  * A node's slot also shows whether it has the short lease (`lease = short`) or has requested the
  * long one. `ownLease.unaware` lists the disks that may still show our lease as short.
  *
- * An *epoch* numbers the starts of a service, like a term in Raft. A comment that begins with "peer
- * 0.4" marks code that serves a peer of that or an older release.
+ * An *epoch* numbers the starts of a service, like a term in Raft.
  */
 
 import {isDown} from '../state/claims.ts';
+import {isTooOld} from '../state/peer-release.ts';
 import type {PeerRuntime} from '../state/peer.ts';
 import type {ServiceRuntime} from '../state/service.ts';
 import {claimOf, type Engine} from '../state/state.ts';
-import {endsWithCleanShutdown} from './endings.ts';
+
 import {isUnbrokenSince} from './medium-trust.ts';
 import {readsSlotOf} from './slot-trust.ts';
 
@@ -52,11 +52,12 @@ export function findsNoClaim(engine: Engine, service: ServiceRuntime, peer: Peer
     const isRead = isRenewed && (readMs ?? -Infinity) >= writeMs;
     return isRead && isLong && hasSlot && isUnbrokenSince(engine, id, endMs);
   });
+  // A release that is too old takes over without a claim, so its slot proves nothing.
+  if (!isShown || isTooOld(peer)) return false;
   // The peer's slot is now known to be current. It shows no claim if the peer has written nothing
   // since our lease expired, or if its daemon has run throughout and reports no start.
-  if (!isShown) return false;
-  if (lastHeartbeatPrecedes(engine, peer, endMs)) return true;
-  return hasRunSince(engine, peer, endMs) && reportsNoStart(engine, service, peer);
+  if (peer.lastSignOfLifeMs < endMs) return true;
+  return hasRunSince(engine, peer, endMs) && reportsNoStart(service, peer);
 }
 
 /**
@@ -71,32 +72,18 @@ export function hasRunSince(engine: Engine, peer: PeerRuntime, sinceMs: number):
 }
 
 /**
- * Returns true if this daemon received the peer's last heartbeat before our lease expired at
- * `endMs`. The peer could not have taken over by then, and has written nothing since.
- */
-function lastHeartbeatPrecedes({config}: Engine, peer: PeerRuntime, endMs: number): boolean {
-  // peer 0.4: A peer of that or an older release stores no claim. But it takes over only if it has
-  // written to the disk within the disk's dead time, so its last heartbeat must be older by that
-  // much.
-  const unwrittenMs = peer.storesClaims ? 0 : Math.max(...config.disks.map(({deadMs}) => deadMs));
-  return peer.lastSignOfLifeMs + unwrittenMs < endMs;
-}
-
-/**
  * Returns true if the peer's last report shows that it neither runs the service nor is starting it.
  * A start that has already ended needs no check here, because it would show as a higher epoch.
  */
-function reportsNoStart(engine: Engine, service: ServiceRuntime, peer: PeerRuntime): boolean {
+function reportsNoStart(service: ServiceRuntime, peer: PeerRuntime): boolean {
   const report = claimOf(service, peer);
   // The report is useless if the peer may have lost its saved state (`unseen`), if we lack some of
   // its reports (not `complete`), or if it may have a different configuration (`isSkewed`).
   if (report === undefined || report.unseen === true || !peer.complete || peer.isSkewed)
     return false;
-  // peer 0.4: The slot of a peer of that or an older release may lag behind its state, so it is
-  // known to hold the peer's last report only if it announces a clean shutdown.
-  const isLastReport = peer.storesClaims || endsWithCleanShutdown(engine, peer);
+
   // UNKNOWN means that the peer has not probed the service yet. That is harmless unless the peer
   // owns the service under the current epoch.
   const isUnprobed = report.state === 'UNKNOWN' && (!report.owner || report.epoch < service.epoch);
-  return isLastReport && (isDown(report.state) || isUnprobed);
+  return isDown(report.state) || isUnprobed;
 }

@@ -152,10 +152,7 @@ function refuseIfBehindPrimary(question: PromotionCheck, writer: NodeName): Refu
  */
 function willReportPosition(service: ServiceRuntime, writer: PeerRuntime): boolean {
   const state = claimOf(service, writer)?.state;
-  // peer 0.4: This test serves a peer of release 0.4 or older, which reports no position for a
-  // service that an operator has stopped (FROZEN_STOP). Only later releases set `storesClaims`.
-  const reportsInThisState =
-    state === 'STOPPED' || (state === 'FROZEN_STOP' && writer.storesClaims);
+  const reportsInThisState = state === 'STOPPED' || state === 'FROZEN_STOP';
   return reportsInThisState && !acceptsNoServices(writer) && !writer.unfit;
 }
 

@@ -116,9 +116,7 @@ function reachToSend({reach, handTo}: ServiceRuntime): Reach {
  */
 function isUnable({nowMs, config}: Engine, service: ServiceRuntime): boolean {
   const {state, unableSinceMs} = service;
-  // peer 0.4: a peer that seems to run release 0.4 may really run 0.3. For a running service, that
-  // release takes this flag to mean that its replica is behind.
-  if (state === 'STARTED' || state === 'FROZEN_START') return service.copies.warnsOldPeer;
+
   if (state !== 'STOPPED') return false;
   if (trackFault(service, 'required') !== null) return true;
   if (unableSinceMs === null) return false;

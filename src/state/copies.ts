@@ -113,7 +113,7 @@ export interface StorePromise {
 
 /** The replication state of one service on this node, apart from the record (replica.ts). */
 export interface CopiesRuntime {
-  /** The last report of each peer. A node with release 0.3 sends none. */
+  /** The last report of each peer. */
   readonly heard: Map<NodeName, HeardCopies>;
   /** What this node reports to its peers. Null if the service has no replicas. */
   sent: {
@@ -129,11 +129,7 @@ export interface CopiesRuntime {
      */
     stored: 'yes' | 'no' | 'never';
   } | null;
-  /**
-   * True if a peer that may run release 0.3 must be told that its replica is behind ours. That
-   * release ignores records, so our heartbeats tell it by setting the service's flag `unable`.
-   */
-  warnsOldPeer: boolean;
+
   /**
    * True if the local instance of a promotable resource, such as a database server, is a standby
    * that replicates from the current primary.

@@ -196,11 +196,7 @@ type News =
   | {readonly type: 'patching'; readonly isOpen: boolean}
   /** `ha drill` runs for at most `forMs` from now. 0 means that it has ended. */
   | {readonly type: 'drill'; readonly forMs: number}
-  /**
-   * The peer's daemon with the incarnation (start number) `life` has turned out to run a release
-   * that is too old for this one.
-   */
-  | {readonly type: 'too-old'; readonly node: NodeName; readonly life: number}
+
   /** The response to `ask-arbiter`. Every request gets one, even if the witness did not answer. */
   | {readonly type: 'arbiter-answer'; readonly answer: ArbiterAnswer}
   /** True if a record could not be written to disk, false if writing works again. */

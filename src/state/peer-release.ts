@@ -3,7 +3,7 @@
  *
  * The nodes compare a *digest*, a hash of the settings on which they must agree. A peer that is too
  * old is given a digest that matches no configuration, so the rules for a node with a different
- * configuration apply to it. A *frame* is a heartbeat, and an *incarnation* is one run of a daemon.
+ * configuration apply to it. A *frame* is a heartbeat.
  */
 
 import type {Frame} from '../heartbeat/types.ts';
@@ -17,23 +17,19 @@ const tooOldMark = 'too old: ';
  * heartbeats arrive, no service starts alongside it, and neither its missing heartbeats nor its
  * expired lease prove anything.
  *
- * peer 0.4: release 0.4 is supported and 0.3 is too old, but their heartbeats look the same. So a
- * peer is recognized as 0.3 only when it fails to understand a request on the TCP connection
- * between the nodes. The code that keeps its data safe until then is also marked "peer 0.4", like
- * all code that is needed only while a peer may run release 0.4. Later releases are recognized by
- * the flag `storesClaims` in their heartbeats.
+ * The oldest supported release is 0.5, which was the first to set the flag `storesClaims`. Release
+ * 0.6 was the first to send `receipts`.
  */
-export function digestOf(
-  {tooOldIncarnation}: PeerRuntime,
-  frame: Pick<Frame, 'configDigest' | 'incarnation' | 'orders'>,
-): string {
-  // The peer is too old if its heartbeats lack the field `orders`, as in release 0.2, or if this
-  // run of its daemon was found to be release 0.3.
-  const isOld = frame.orders === undefined || frame.incarnation === tooOldIncarnation;
-  return isOld ? tooOldMark + frame.configDigest : frame.configDigest;
+export function digestOf(frame: Pick<Frame, 'configDigest' | 'storesClaims'>): string {
+  return frame.storesClaims === true ? frame.configDigest : tooOldMark + frame.configDigest;
 }
 
 /** Returns true if the peer runs a release that is too old to work with this one. */
 export function isTooOld({configDigest}: PeerRuntime): boolean {
   return configDigest.startsWith(tooOldMark);
+}
+
+/** Returns true if this daemon has seen a heartbeat of the peer, and its release is not too old. */
+export function hasSupportedRelease(peer: PeerRuntime): boolean {
+  return peer.configDigest !== '' && !isTooOld(peer);
 }

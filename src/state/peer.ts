@@ -97,10 +97,7 @@ export interface PeerRuntime {
   hadSameConfig: boolean;
   /** True if the peer may use another configuration than this node (ownership/skew.ts). */
   isSkewed: boolean;
-  /**
-   * The peer's incarnation that was found to run release 0.3, which is too old. 0 if there is none.
-   */
-  tooOldIncarnation: number;
+
   /** The peer's own lease time and watchdog timeout, as its heartbeats announce them. */
   leaseMs: number;
   watchdogMs: number;
@@ -109,11 +106,7 @@ export interface PeerRuntime {
    * (`whole`), or only some (`partial`). Null if it reported nothing.
    */
   guard: 'whole' | 'partial' | null;
-  /**
-   * True if the peer stores a takeover claim on the disks before it takes a service over
-   * (ownership/claim.ts).
-   */
-  storesClaims: boolean;
+
   /** How long the peer would need to take services over (engine/readiness/forecast.ts). */
   forecasts: readonly ForecastReport[];
   /**

@@ -6,7 +6,7 @@
 import type {NodeName} from '../base/common/ids.ts';
 import {hasRoles, type Roles} from '../base/common/roles.ts';
 import type {ServiceState} from '../base/common/words.ts';
-import {isAlive, type PeerRuntime} from './peer.ts';
+import {isAlive} from './peer.ts';
 import type {ServiceRuntime} from './service.ts';
 import {claimOf, type Engine} from './state.ts';
 
@@ -15,7 +15,7 @@ import {claimOf, type Engine} from './state.ts';
  * reachable or off.
  */
 export function rolesOf({node: own, peers}: Engine, service: ServiceRuntime): Roles {
-  const {config, replica, copies} = service;
+  const {config, replica} = service;
   const {record} = replica;
   const others = config.nodes.flatMap((node) => peers.get(node) ?? []);
   const heard = others.filter(isAlive);
@@ -24,10 +24,7 @@ export function rolesOf({node: own, peers}: Engine, service: ServiceRuntime): Ro
     states.includes(service.state)
       ? own
       : (heard.find((peer) => states.includes(claimOf(service, peer)?.state))?.name ?? null);
-  // A peer that reports the service but not its replicas runs an old release, which ignores the
-  // replication record. `isMixed` says that there is such a peer.
-  const isOld = (peer: PeerRuntime): boolean =>
-    claimOf(service, peer) !== undefined && !copies.heard.has(peer.name);
+
   return {
     primary: nodeIn('STARTED', 'FROZEN_START'),
     promoting: nodeIn('STARTING'),
@@ -35,7 +32,6 @@ export function rolesOf({node: own, peers}: Engine, service: ServiceRuntime): Ro
     living: config.nodes.filter((node) => node === own || heard.some(({name}) => name === node)),
     out: others.filter(({state}) => state === 'dead' || state === 'left').map(({name}) => name),
     ...(record && {record}),
-    ...(record && heard.some(isOld) && {isMixed: true}),
   };
 }
 

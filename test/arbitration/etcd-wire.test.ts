@@ -106,10 +106,13 @@ describe('the entry of the last node', () => {
     return put.value.slice(put.value.indexOf('|') + 1, -1);
   }
 
-  it('tells release 0.3 that the services keep running, and this one for how long', () => {
-    const text = sent({...member, extraMs: 60_000});
-    expect(JSON.parse(text)).toMatchObject({keeping: true});
-    expect(rowOf(kv('member/node1', text))).toMatchObject({
+  it.each([
+    ['this release', false],
+    ['release 0.5', true],
+  ])('says for how long the services keep running, as %s writes it', (_, keeping) => {
+    const written: object = JSON.parse(sent({...member, extraMs: 60_000}));
+    expect(written).toMatchObject({keeping: false});
+    expect(rowOf(kv('member/node1', JSON.stringify({...written, keeping})))).toMatchObject({
       member: {keeping: false, extraMs: 60_000},
     });
   });

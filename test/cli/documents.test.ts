@@ -9,6 +9,7 @@ import {describe, expect, test} from 'vitest';
 import {unreachable} from '../../src/base/common/assert.ts';
 import type {Command} from '../../src/state/commands.ts';
 import type {Request} from '../../src/operator/control/types.ts';
+import {ownVersion} from '../../src/cli/verbs/version.ts';
 import {writePage} from '../docs/made.ts';
 import {healthy, node, other, own, peerNode, service, takeoverWaiting} from '../status/views.ts';
 import {Place, serve} from './cli.ts';
@@ -134,6 +135,7 @@ const tasks: readonly TaskView[] = [
 const views: Readonly<Record<string, DaemonView>> = {
   'ha schedule': {...healthy(), tasks},
   'ha explain web': takeoverWaiting(),
+  'ha version': healthy({version: ownVersion()}),
   'ha start web': healthy({
     services: [
       service('web', {instances: [own('FROZEN_STOP'), other('FROZEN_STOP')], orders: [stopOrder]}),

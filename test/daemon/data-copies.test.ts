@@ -115,7 +115,6 @@ function pair(
       hide: (text) => text,
       skewed: () => [],
       work: () => [],
-      lifeOf: () => 1,
       readClocks: () => ({incarnation: 1, nowMs: 0, wallMs: 0}),
       noteClock: () => undefined,
       journalSeq: () => 0,

@@ -14,36 +14,39 @@ import {hasOtherConfig} from '../../src/ownership/skew.ts';
 const config = clusterConfig({serviceClass: 'none'});
 
 /** node1 has heard node2 for two dead times. The service is frozen there, and runs nowhere. */
-function besideTooOld(release: string): readonly [Desk, Desk] {
+function besideTooOld(): readonly [Desk, Desk] {
   const [one, two] = [new Desk(config), new Desk(config, {node: node2})];
   two.command({verb: 'freeze', scope: {kind: 'service', service: web}, freeze});
   for (const desk of [one, two]) desk.probe('down');
-  // Its heartbeats are like those of 0.4, but the daemon has asked it.
-  if (release === '0.3') one.give({type: 'too-old', node: node2, life: two.engine.incarnation});
-  while (one.nowMs < 2 * config.timing.deadMs) {
-    for (const desk of [one, two]) desk.runUntil(desk.nowMs + 50);
-    exchange(one, two);
-    for (const {link, bytes} of takeSends(two)) {
-      const sent = release === '0.2' ? asTooOld(bytes, one.engine.auth) : bytes;
-      one.give({type: 'packet', link, bytes: sent, from: '::1'});
-    }
-  }
+
+  runBeside([one, two], 2 * config.timing.deadMs);
   return [one, two];
 }
 
-describe.each(['0.2', '0.3'])('a node of release %s', (release) => {
+/** Runs both nodes for so long, and gives node1 the heartbeats of node2 as 0.4 would send them. */
+function runBeside([one, two]: readonly [Desk, Desk], forMs: number): void {
+  const untilMs = one.nowMs + forMs;
+  while (one.nowMs < untilMs) {
+    for (const desk of [one, two]) desk.runUntil(desk.nowMs + 50);
+    exchange(one, two);
+    for (const {link, bytes} of takeSends(two))
+      one.give({type: 'packet', link, bytes: asTooOld(bytes, one.engine.auth), from: '::1'});
+  }
+}
+
+describe('a node of release 0.4', () => {
   it('is alive, blocks a start, and the status names the way', () => {
-    const [one] = besideTooOld(release);
+    const [one] = besideTooOld();
     const seen = view(one.engine, one.nowMs);
     expect(seen.nodes[1]).toMatchObject({state: 'alive', takesNoOrders: true});
     expect([one.state(), one.waiting()]).toEqual(['STOPPED', 'config-skew']);
-    const way = naming(node2, '0.4');
+    const way = naming(node2, '0.5');
     expect(seen.alarms).toContainEqual(expect.objectContaining({code: 'CONFIG_SKEW', text: way}));
     expect(abnormal(healthy({nodes: seen.nodes}))).toMatchObject([{sentences: [way]}]);
   });
 
   it('loses no service by its silence, also after a restart, until it is confirmed dead', () => {
-    const [one] = besideTooOld(release);
+    const [one] = besideTooOld();
     const next = new Desk(config, {nodeFacts: one.engine.facts, incarnation: 2});
     next.probe('down');
     for (const desk of [one, next]) {
@@ -60,10 +63,11 @@ describe.each(['0.2', '0.3'])('a node of release %s', (release) => {
     [node2, exitCodes.unsafe],
     [node1, exitCodes.done],
   ] as const)('lets an order for %s end with %i', (on, exit) => {
-    const [one, two] = besideTooOld(release);
+    const [one, two] = besideTooOld();
     const id = one.command({verb: 'freeze', scope: {kind: 'service', service: web}, freeze, on});
     // It keeps orders, so the answer waits until it has this one.
-    if (release === '0.3') run([one, two], 1_000);
+    runBeside([one, two], 1_000);
+
     expect(one.effects).toContainEqual({
       type: 'reply',
       id,
@@ -72,7 +76,7 @@ describe.each(['0.2', '0.3'])('a node of release %s', (release) => {
   });
 
   it('is welcome after its upgrade', () => {
-    const [one] = besideTooOld(release);
+    const [one] = besideTooOld();
     const next = new Desk(config, {node: node2, incarnation: 2, nowMs: one.nowMs});
     next.probe('down');
     run([one, next], 5_000);

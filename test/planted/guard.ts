@@ -20,8 +20,8 @@ export const guard: readonly Defect[] = [
   {
     name: 'a node that is out now is taken to have run nothing during a suspension',
     file: 'ownership/claim.ts',
-    find: 'return peer.lastSignOfLifeMs + unwrittenMs < endMs;',
-    replace: 'return peer.lastSignOfLifeMs + unwrittenMs < Infinity;',
+    find: 'if (peer.lastSignOfLifeMs < endMs) return true;',
+    replace: 'if (peer.lastSignOfLifeMs < Infinity) return true;',
     by: {scenario: 'suspension-taken-over-unheard'},
   },
   {

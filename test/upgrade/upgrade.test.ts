@@ -145,7 +145,7 @@ function besideTooOld(): void {
       return nodes['node1']?.state === 'alive' && codes.includes('CONFIG_SKEW');
     });
     const stop = await pair.node('node2').exec([versions.new, 'stop', serviceName]);
-    expect(stop).toMatchObject({code: exitCodes.unsafe, stderr: naming('node1', '0.4')});
+    expect(stop).toMatchObject({code: exitCodes.unsafe, stderr: naming('node1', '0.5')});
 
     // Its guard ends the service, but neither its silence nor its lease proves anything.
     pair.daemon('node1').signal('SIGKILL');

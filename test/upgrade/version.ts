@@ -30,9 +30,9 @@ const {HA_OLD_COMMIT: named} = process.env;
 /** The commit that `npm run test:upgrade` names, else the last release. */
 export const neighbourCommit = named ?? released['0.5'];
 /** The newest release that this version refuses. */
-export const tooOldCommit = released['0.3'];
+export const tooOldCommit = released['0.4'];
 /** The release after it, which runs beside both. */
-export const betweenCommit = released['0.4'];
+export const betweenCommit = released['0.5'];
 
 const cache = join(projectRoot, 'node_modules/.cache/versions');
 const git = ['git', '-C', projectRoot];

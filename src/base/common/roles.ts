@@ -19,8 +19,7 @@ export interface Roles {
   readonly out: readonly NodeName[];
   /** The newest record that this node knows. A writer confirms by `Grounds.record` instead. */
   readonly record?: CopyRecord;
-  /** Set if the service has a record, but a living node of release 0.3 does not read it. */
-  readonly isMixed?: true;
+
   /** The node to which this one hands the service over. Only actions and probes are told. */
   readonly heir?: NodeName;
   /** Set if clients do not reach this node. Only actions and probes are told. */

@@ -225,7 +225,7 @@ function lossesIn({data}: {readonly data: unknown}): readonly string[] {
   return Array.isArray(losses) ? losses.map((one) => printable(String(one))) : [];
 }
 
-// peer 0.4: it refuses this field, so only a daemon that has named a loss gets it.
+/** Returns the step again, with the operator's consent to the loss that the daemon has named. */
 function accepting(step: Step): Step {
   return {...step, command: {...step.command, acceptsLoss: true} as Command};
 }

@@ -124,13 +124,12 @@ export function biasMs(config: Fenced, node: NodeName, callMs = Infinity): numbe
  * fewer services is the one that waits, for the fence delay of the other node. If both believe
  * this, both wait. To break that tie, the node that is listed later in `nodes` waits longer: for
  * the sum of both nodes' fence delays. A measured device only shortens the wait. With a lease it
- * ends when that has run out, unless `node` has release 0.4 (`isOld`).
+ * ends when that has run out.
  */
 export function turnSpan(
   config: Fenced & Pick<ClusterConfig, 'nodes' | 'services' | 'disks' | 'arbiter' | 'quorum'>,
   node: NodeName,
   own: NodeName,
-  {isOld = false} = {},
 ): {readonly fromMs: number; readonly untilMs: number} {
   const {nodes, services} = config;
   const shared = services.filter((one) => one.nodes.includes(node) && one.nodes.includes(own));
@@ -138,7 +137,7 @@ export function turnSpan(
   const isLater = shared.length > 1 && nodes.indexOf(own) > nodes.indexOf(node);
   const untilMs = isLater ? onceMs + biasMs(config, own) : onceMs;
   const isWritten = levelsOf(config.fences, node)[0]?.delayMs != null;
-  if (leasesOf(config).length === 0 || isWritten || isOld) {
+  if (leasesOf(config).length === 0 || isWritten) {
     return {fromMs: shared.length > 1 ? 0 : biasMs(config, node, 0), untilMs};
   }
   // From the silence until the end of the lease is seen: in a read, or in the others' heartbeats.

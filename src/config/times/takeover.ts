@@ -274,7 +274,7 @@ function quorumWaits({config}: Question): readonly (readonly TakeoverPart[])[] {
  * has been fenced. The first wait is there because fencing only begins once the node is silent on
  * all network and disk links.
  */
-function fenceWaits({config, nodes, fencing}: Question): readonly (readonly TakeoverPart[])[] {
+function fenceWaits({config, nodes}: Question): readonly (readonly TakeoverPart[])[] {
   const silenceMs = Math.max(
     ...config.links.map((link) => link.deadMs + config.timing.delayMs),
     ...config.disks.map((disk) => disk.renewMs + disk.ioMs + disk.deadMs),
@@ -283,9 +283,7 @@ function fenceWaits({config, nodes, fencing}: Question): readonly (readonly Take
   const turnMs = (node: NodeName): number =>
     Math.max(
       0,
-      ...nodes
-        .filter((own) => own !== node)
-        .map((own) => turnSpan(config, node, own, fencing).untilMs),
+      ...nodes.filter((own) => own !== node).map((own) => turnSpan(config, node, own).untilMs),
     );
   return nodes.map((node) => [
     {what: `no heartbeat from ${node} on any link`, durationMs: silenceMs},

@@ -20,8 +20,7 @@ export interface UsualFencing {
   readonly callMs: number;
   /** False if the delay can not follow from the devices as measured. */
   readonly isTimed: boolean;
-  /** peer 0.4: the delay follows from the timeouts alone. */
-  readonly isOld?: boolean;
+
   /** True if `node` has the short lease. */
   readonly isShort?: boolean;
   /** For how many fencings `by` waits. */
@@ -87,12 +86,12 @@ export function usualFencingMs(config: ClusterConfig, fencing: UsualFencing): nu
     ...left.disks.map((disk) => (turns > 0 ? disk.leaseMs : 0)),
     config.quorum?.leaseMs == null ? 0 : silentMs + reportMs(config),
   );
-  const hasLease = leasesOf(config).length > 0 && fencing.isOld !== true;
+  const hasLease = leasesOf(config).length > 0;
   const isByLease = hasLease && (turns === 0 || device.delayMs === null);
   const lookMs = callMs > promptMs ? secondLookMs(config.timing) : 0;
   // A fencing takes a status, the off with the agent's own two, and a status. With a lease, a
   // prompt reading usually replaces the first status.
-  const calls = leasesOf(config).length > 0 && callMs <= promptMs ? 2.5 : 3.5;
+  const calls = hasLease && callMs <= promptMs ? 2.5 : 3.5;
   const agentMs = calls * callMs + lookMs + usualOffWaitMs(device);
   return (isByLease ? Math.max(silentMs, leaseMs) : silentMs + delayMs) + agentMs;
 }

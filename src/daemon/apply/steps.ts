@@ -23,12 +23,12 @@ export interface StepValues {
     readonly losses?: readonly string[];
     /** Absent from a node of release 0.5 or older. */
     readonly nearMisses?: readonly string[];
-    /** peer 0.4: it warns of a node that does not say this. Release 0.3 does not. */
+    /** peer 0.5: that release treats a node that does not say this as too old. */
     readonly takesOwners?: true;
     readonly failing?: readonly ServiceChange[];
     /** What the databases that run there do with their new files. */
     readonly reloads?: readonly ServiceChange[];
-    /** What would run there with its old settings. Absent from a node of release 0.4. */
+    /** What would run there with its old settings. Absent from a node that is too old. */
     readonly older?: readonly string[];
     readonly isDone: boolean;
     readonly gone: readonly ServiceChange[];
@@ -124,7 +124,7 @@ export async function stepOn<Step extends ApplyStep>(
   if (exit === exitCodes.usage) return err(oldNode(node));
   if (exit !== exitCodes.done) return err(silentNode(node, text));
   const staged = step === 'stage' ? (data as StepResult<'stage'>) : null;
-  if (staged?.ok === true && staged.value.takesOwners !== true) return err(oldNode(node));
+  if (staged?.ok === true && staged.value.older === undefined) return err(oldNode(node));
   return data as StepResult<Step>;
 }
 
@@ -140,7 +140,7 @@ export function silentNode(node: string, why: string): Refusal {
 function oldNode(node: string): Refusal {
   return refusal(
     'HA_APPLY_OLD_NODE',
-    'it runs a release of ha that cannot receive the files',
-    `Upgrade ${node} to 0.4 first`,
+    'it runs a release of ha that is too old for this one',
+    `Upgrade ${node} to 0.5 first, one release at a time`,
   );
 }

@@ -6,7 +6,6 @@
  * - the time, so that the history can correct for the offset between the clocks.
  */
 
-import {exitCodes} from '../../base/common/exit-codes.ts';
 import {
   anyText,
   choice,
@@ -29,7 +28,6 @@ import {apart} from '../../base/host/faults.ts';
 import {hostIdHere} from '../../base/host/host-id.ts';
 import type {ClusterConfig} from '../../config/types.ts';
 import {poolsOn} from '../../config/service/pools.ts';
-import type {Input} from '../../state/inputs.ts';
 import type {AlarmView} from '../../state/view.ts';
 import type {Work} from '../../state/work.ts';
 import {askPeer, dataOf, type PeerPorts} from './ask-peer.ts';
@@ -69,9 +67,6 @@ export interface NewsPorts extends PeerPorts, ClockPorts {
   readonly alarms: () => readonly AlarmView[];
   readonly work: () => readonly Work[];
   readonly changed: () => void;
-  /** The incarnation of that node, by its heartbeats. */
-  readonly lifeOf: (node: NodeName) => number;
-  readonly give: (input: Input & {readonly type: 'too-old'}) => void;
 }
 
 const askMs = 5_000;
@@ -233,12 +228,10 @@ export class PeerNews {
 
   async #ask(node: NodeName, sum: string, isRepeated = false): Promise<void> {
     const askedMs = this.#ports.readClocks().nowMs;
-    // Read first, so that the answer of an old daemon is never held against its successor.
-    const life = this.#ports.lifeOf(node);
+
     const question = {op: 'node-news', seen: sum} as const;
     const answer = await askPeer(this.#ports, node, question, {deadline: Deadline.in(askMs)});
-    // peer 0.4: its heartbeats look like those of 0.3, but 0.3 does not know this question.
-    if (answer.exit === exitCodes.usage) this.#ports.give({type: 'too-old', node, life});
+
     const told = readOrNull(news, dataOf(answer));
     if (told === null) return void this.#answering.delete(node);
     const {nowMs, wallMs} = this.#ports.readClocks();

@@ -44,10 +44,7 @@ type CopyOp = 'sync' | 'sync-offer' | 'trial' | `copy-${string}` | 'node-news';
 export type CopyRequest = Extract<Request, {op: CopyOp | `config-${'sums' | 'files' | 'entries'}`}>;
 
 export type CopiesPorts = ComparePorts &
-  Pick<
-    NewsPorts,
-    'alarms' | 'work' | 'lifeOf' | 'give' | 'readClocks' | 'noteClock' | 'journalSeq'
-  > &
+  Pick<NewsPorts, 'alarms' | 'work' | 'readClocks' | 'noteClock' | 'journalSeq'> &
   DataPorts & {
     /** The configuration that this daemon has loaded, if that is not in force yet. */
     readonly proposed?: () => ClusterConfig | null;

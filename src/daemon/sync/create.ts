@@ -105,7 +105,6 @@ export function createCopies(setup: CopiesSetup): Copies {
     startedEpoch: (name: ServiceName) =>
       Math.max(0, ...states(name).map(({state, epoch}) => (running.includes(state) ? epoch : 0))),
     hide: (value: string) => hider(keys())(value),
-    lifeOf: (node: NodeName) => engine().peers.get(node)?.incarnation ?? 0,
     skewed: () => skewedPeers(engine()),
     alarms: () => [...alarmViews(engine()), ...setup.taskAlarms()],
     work: () => [...setup.orders.rounds(), ...workOf(engine())],

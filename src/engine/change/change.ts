@@ -206,7 +206,7 @@ export function proposalReport({change: {proposal}}: Engine): Pick<Frame, 'propo
 export function isConfigNews(peer: PeerRuntime, frame: Frame): boolean {
   const {configReport: report} = peer;
   return (
-    report?.digest !== digestOf(peer, frame) ||
+    report?.digest !== digestOf(frame) ||
     report.proposal?.digest !== frame.proposal?.digest ||
     report.proposal?.step !== frame.proposal?.step
   );
@@ -218,7 +218,7 @@ export function isConfigNews(peer: PeerRuntime, frame: Frame): boolean {
  */
 export function hearConfig(engine: Engine, peer: PeerRuntime, frame: Frame): void {
   const {incarnation, sequence, proposal = null} = frame;
-  const digest = digestOf(peer, frame);
+  const digest = digestOf(frame);
   const {nowMs: atMs, change} = engine;
   const old = peer.configReport;
   if (old?.incarnation === incarnation && old.sequence >= sequence) return;

@@ -9,7 +9,7 @@
  *
  * Normally only the primary makes records, and their version is at least 1. Version 0 marks a
  * record that was made on the primary's behalf. It was either reissued after a failed start, or
- * derived from the data of an old release that has no records.
+ * derived from the saved state of an old release that has no records.
  *
  * There are two different reasons why this node may be unable to rely on its record:
  * - A *doubt* concerns one peer, which may have made a newer record that we have not seen. A new
@@ -35,7 +35,7 @@
  * A "quorum" in this file is the set of replicas that a record lists, not the cluster's quorum.
  */
 
-import {allOf, isNewer, isRival, isSameQuorum} from '../../base/common/copy-record.ts';
+import {allOf, isNewer, isRival} from '../../base/common/copy-record.ts';
 import type {CopyRecord} from '../../base/common/copy-record.ts';
 import type {NodeName} from '../../base/common/ids.ts';
 import {isLeasedByMajority} from '../../config/times/inequalities.ts';
@@ -43,7 +43,7 @@ import type {ServiceClaim} from '../../heartbeat/types.ts';
 import {hasLostSavedState} from '../../ownership/doubts.ts';
 import {mayContinueWithoutUs, promisesToRead} from '../../ownership/read-promise.ts';
 import type {NodeLease} from '../../ownership/node-lease.ts';
-import {announceService, isDown} from '../../state/claims.ts';
+import {announceService} from '../../state/claims.ts';
 import type {HeardCopies} from '../../state/copies.ts';
 import {persistChanged} from '../../state/emit.ts';
 import type {PeerRuntime} from '../../state/peer.ts';
@@ -78,11 +78,10 @@ export function onPeerReplicaReport(
   if (report === undefined) copies.heard.delete(peer.name);
   else copies.heard.set(peer.name, report);
   // Step 2: adopt the peer's record if it is newer.
-  const isDerived = report === undefined;
-  const record = isDerived ? deriveLegacyRecord(engine, service, arrived) : report.record;
+  const record = report?.record ?? null;
   const isWriter = isCurrent && record?.writer === peer.name;
   const isLive = isWriter && (runs(claim.state) || claim.state === 'STARTING');
-  if (record !== null) adoptIfNewer(engine, service, record, {isLive, isDerived});
+  if (record !== null) adoptIfNewer(engine, service, record, {isLive});
   // Step 3: update the doubt, unless the peer has forgotten which records it may have made.
   if (isNewHeartbeat && !hasLostSavedState(engine, service, peer.name))
     replica.hear(peer.name, doubtUpdate);
@@ -144,45 +143,18 @@ function confirmRecord(engine: Engine, service: ServiceRuntime, record: CopyReco
 }
 
 /**
- * Derives a record from the report of a peer that sends none.
- *
- * peer 0.4: This function serves a peer of that or an older release. Release 0.3 sends no record,
- * and instead sets the flag `unable` on a running service if the replicas are behind.
- */
-function deriveLegacyRecord(
-  engine: Engine,
-  service: ServiceRuntime,
-  {peer, claim}: {readonly peer: PeerRuntime; readonly claim: ServiceClaim},
-): CopyRecord | null {
-  const {config, replica} = service;
-  if (peer.configDigest !== engine.config.digest) return null;
-  const run = {epoch: claim.epoch, version: 0, writer: peer.name};
-  const others = config.nodes.filter((node) => node !== peer.name);
-  if (runs(claim.state)) return {...run, ...allOf(claim.unable ? [] : others)};
-  // A newer epoch on a peer where the service is down means that we missed a run there. Scheduled
-  // replication is exempt, because its starts are often refused and still consume an epoch.
-  const isMissed = claim.owner && claim.epoch > service.epoch && isDown(claim.state);
-  return isMissed && replica.copyingOf(config)?.kind !== 'scheduled'
-    ? {...run, ...allOf([])}
-    : null;
-}
-
-/**
  * Adopts `record` if it is newer than ours. `isLive` means that it came directly from the running
- * primary, and `isDerived` that `deriveLegacyRecord` made it up.
+ * primary.
  */
 function adoptIfNewer(
   engine: Engine,
   service: ServiceRuntime,
   record: CopyRecord,
-  {isLive = false, isDerived = false}: {readonly isLive?: boolean; readonly isDerived?: boolean},
+  {isLive = false}: {readonly isLive?: boolean},
 ): void {
   const {replica, copies} = service;
   const own = replica.record;
-  // A derived record always has version 0, so it replaces any different record of the same epoch.
-  const isRevised =
-    isDerived && own?.epoch === record.epoch && !(own.version === 0 && isSameQuorum(own, record));
-  if (!isRevised && (!isNewer(record, own) || isRival(record, own))) return;
+  if (!isNewer(record, own) || isRival(record, own)) return;
   // A gap is not held against this node if the running primary itself reports the record.
   const isUnsure = replica.isUnsure || (!isLive && suggestsRestoredState(engine, service, record));
   replica.believe({record, isUnsure});
@@ -232,8 +204,7 @@ function isDirectSuccessor({node}: Engine, own: CopyRecord | null, record: CopyR
   // Version 0 marks a record that the primary did not make itself, so it shows no gap.
   if (record.version === 0 && record.writer === own.writer) return true;
   if (record.epoch === own.epoch) return record.version <= own.version + 1;
-  // peer 0.4: A peer of that release restarts its versions at 1 in each epoch, so with such a peer
-  // this test can mistake one of its later records for the next one.
+
   const isNextStart = record.epoch === own.epoch + 1 && record.version === own.version + 1;
   return isNextStart && record.writer !== node;
 }

@@ -15,6 +15,7 @@ import {leasesOf} from '../../config/times/inequalities.ts';
 import type {FenceTimes} from '../../config/times/takeover.ts';
 import type {PowerReport} from '../../failover/types.ts';
 import type {FenceStatusCall} from '../../state/peer-fencing.ts';
+import {hasSupportedRelease} from '../../state/peer-release.ts';
 import type {PeerRuntime} from '../../state/peer.ts';
 import {heardAgeMs, type Engine} from '../../state/state.ts';
 
@@ -169,16 +170,15 @@ function usualMs(calls: readonly FenceStatusCall[]): number {
 /**
  * Returns the typical response time (`callMs`) of the peer's fence device, or else of our own, for
  * forecasts of the failover time. `isTimed` is true if measurements can shorten the fencing delay.
- * `isOld` is true if the peer runs a release that is too old for that, which is recognized by the
- * missing heartbeat flag `storesClaims`.
+
  */
 export function typicalFenceCallTimes(
   engine: Engine,
-  {fence, storesClaims, incarnation}: PeerRuntime,
+  peer: PeerRuntime,
 ): FenceTimes & {readonly isTimed: boolean} {
-  const [ownMs, peerMs] = [usualMs(engine.ownDevice.calls), usualMs(fence.power.calls)];
+  const [ownMs, peerMs] = [usualMs(engine.ownDevice.calls), usualMs(peer.fence.power.calls)];
   // Round up to 50 ms, because forecasts are cached for each distinct value.
   const callMs = Math.ceil((peerMs < Infinity ? peerMs : ownMs) / 50) * 50;
-  const isTimed = storesClaims && ownMs < Infinity;
-  return {...(callMs < Infinity && {callMs}), isTimed, isOld: incarnation > 0 && !storesClaims};
+  const isTimed = hasSupportedRelease(peer) && ownMs < Infinity;
+  return {...(callMs < Infinity && {callMs}), isTimed};
 }

@@ -17,7 +17,6 @@
  */
 
 import {copyRecordField} from '../../base/common/copy-record-field.ts';
-import {isComplete} from '../../base/common/copy-record.ts';
 import type {CopyRecord} from '../../base/common/copy-record.ts';
 import {readOrNull} from '../../base/common/fields.ts';
 import {hashName, hex32} from '../../base/common/hash.ts';
@@ -50,10 +49,9 @@ export function otherNodes({node}: Engine, {config}: ServiceRuntime): readonly N
  */
 export function updateCopyReport(engine: Engine, service: ServiceRuntime): boolean {
   const {replica, copies, state, config} = service;
-  const copying = replica.copyingOf(config);
-  if (copying === null) {
+  if (replica.copyingOf(config) === null) {
     copies.sent = null;
-    copies.warnsOldPeer = false;
+
     return false;
   }
   // Build the report. `isUnsure` says that our saved state may have been lost or restored from a
@@ -74,20 +72,14 @@ export function updateCopyReport(engine: Engine, service: ServiceRuntime): boole
   // Remember the promise for good, because the primary may rely on it after it was withdrawn.
   copies.hasPromised ||= word.readsStore === true;
   const starts = state === 'START_READY' || state === 'STARTING';
-  // peer 0.4: A peer that sends no record may run release 0.3, which ignores records. It
-  // understands only a flag that says that some replica is not up to date, and `warnsOldPeer` makes
-  // our heartbeats set that flag. It applies only to synchronous replication (`isSynchronous`).
-  const isOldPeerBehind = (node: NodeName): boolean =>
-    !copies.heard.has(node) && (record === null || !isComplete(record, node));
-  const mustWarnOldPeer =
-    copying.isSynchronous && otherNodes(engine, service).some(isOldPeerBehind);
+
   const {sent} = copies;
   const isSame = sent?.starts === starts && JSON.stringify(sent.word) === JSON.stringify(word);
-  if (isSame && mustWarnOldPeer === copies.warnsOldPeer) return false;
+  if (isSame) return false;
   // The new report has not been in a heartbeat yet (`sequence` 0), and is not yet stored on the
   // disks or the witness.
   copies.sent = {word, starts, sequence: 0, stored: 'no'};
-  copies.warnsOldPeer = mustWarnOldPeer;
+
   return true;
 }
 

@@ -31,6 +31,7 @@ import {requestTakeoverClaim} from '../../ownership/arbiter.ts';
 import {peerEvidence} from '../../ownership/evidence.ts';
 import {fencesOf} from '../../state/fences.ts';
 import {needsNoProof} from '../../state/instances.ts';
+import {hasSupportedRelease} from '../../state/peer-release.ts';
 import {isAlive, type PeerRuntime} from '../../state/peer.ts';
 import type {Turns} from '../../state/peer-fencing.ts';
 import type {ServiceRuntime} from '../../state/service.ts';
@@ -66,10 +67,10 @@ export function fencingDelayMs(engine: Engine, peer: PeerRuntime, turns: Turns):
   const delayMs = (ownCallMs?: number, peerCallMs?: number): number =>
     (turns > 0 ? biasMs(config, peer.name, ownCallMs) : 0) +
     (turns > 1 ? biasMs(config, node, peerCallMs) : 0);
-  // peer 0.4: The test of `storesClaims` serves a peer of release 0.4 or older. Such a peer derives
-  // its delay only from the services and the configured timeouts, so this node must do the same.
-  // The same plain delay applies to a peer that is still reachable.
-  if (isAlive(peer) || !peer.storesClaims) return delayMs();
+  // A peer whose release is unknown or too old may derive its delay only from the services and the
+  // configured timeouts, so this node must do the same. The same plain delay applies to a peer that
+  // is still reachable.
+  if (isAlive(peer) || !hasSupportedRelease(peer)) return delayMs();
   // Without leases, the measured times can shorten the delay. With leases, the delay ends as soon
   // as the peer's lease has expired, unless the operator has set a `delay` on the peer's device.
   if (leasesOf(config).length === 0) {
@@ -130,7 +131,7 @@ function isEarlierThan({config: {nodes}, node}: Engine, peer: PeerRuntime): bool
  */
 export function turnEndsMs(engine: Engine, peer: PeerRuntime): number {
   const {config, node, peerView} = engine;
-  if (isAlive(peer) || !peer.storesClaims || leasesOf(config).length > 0) return Infinity;
+  if (isAlive(peer) || !hasSupportedRelease(peer) || leasesOf(config).length > 0) return Infinity;
   // If this node's fence device has an explicit `delay`, the operator has chosen the margin.
   if (fencesOf(engine, node)[0]?.delayMs !== null) return Infinity;
   const deadMs = Math.max(...config.links.map((link) => link.deadMs));

@@ -28,9 +28,8 @@ import {isLeasedByMajority} from '../../config/times/inequalities.ts';
 import {hasPromisedToRead} from '../../ownership/read-promise.ts';
 import {peerAwaitingStore} from '../../ownership/store-promise.ts';
 import {NodeLease} from '../../ownership/node-lease.ts';
-import {hasReceivedStates} from '../../state/claims.ts';
 import {persistChanged} from '../../state/emit.ts';
-import {isAlive, type PeerRuntime} from '../../state/peer.ts';
+import type {PeerRuntime} from '../../state/peer.ts';
 import type {ServiceRuntime} from '../../state/service.ts';
 import {claimOf, type Engine} from '../../state/state.ts';
 import {isNodeDown} from './replication-status.ts';
@@ -66,12 +65,9 @@ export function dropHarmlessEarlierQuorums(engine: Engine, service: ServiceRunti
     const willRead =
       isStored && hasPromisedToRead(engine, service, peer) && !isTakingOver(service, peer);
     if (copies.heard.has(peer.name)) return willRead || announcesRecord(peer);
-    // peer 0.4: A peer that announces nothing about its replica may run release 0.3, which ignores
-    // records. It is harmless if its replica has every confirmed write, or if it has received the
-    // heartbeat flag (`warnsOldPeer`) that tells it that its replica is behind.
-    const isWarned =
-      copies.warnsOldPeer && hasReceivedStates(engine, peer, copies.sent?.sequence ?? 0);
-    return isComplete(record, peer.name) || (isAlive(peer) && isWarned);
+    // A peer that has announced nothing about its replica is harmless only if that replica has
+    // every confirmed write.
+    return isComplete(record, peer.name);
   };
   const unaware = peers.filter((peer) => !cannotUseOlderRecord(peer)).map(({name}) => name);
   // Include the nodes that are down, because one of them may return and compare its position with

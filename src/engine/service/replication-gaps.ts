@@ -16,7 +16,7 @@ import {allOf, isSameQuorum, type CopyRecord, type Quorum} from '../../base/comm
 import type {NodeName} from '../../base/common/ids.ts';
 import type {ServiceRuntime} from '../../state/service.ts';
 import type {Engine} from '../../state/state.ts';
-import {copyingOf, isReachable} from './replication-status.ts';
+import {copyingOf} from './replication-status.ts';
 
 /**
  * Returns the quorum for the successor of `record`, which the primary on this node has written.
@@ -53,8 +53,7 @@ function knowsRecord(
   record: CopyRecord,
 ): boolean {
   const report = copies.heard.get(node);
-  // peer 0.4: An older peer may run release 0.3, which neither sends nor compares records.
-  if (report === undefined && isReachable(engine, node)) return true;
+
   const stored = engine.arbiter.rows.get(node)?.member?.copies?.[config.name];
   return [report?.record, stored?.record].some(
     (one) => one?.epoch === record.epoch && one.version === record.version,

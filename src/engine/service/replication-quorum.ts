@@ -25,7 +25,7 @@ import type {ServiceProbe} from '../../failover/types.ts';
 import type {Feed} from '../../state/copies.ts';
 import {isAlive} from '../../state/peer.ts';
 import type {ServiceRuntime} from '../../state/service.ts';
-import {claimOf, type Engine} from '../../state/state.ts';
+import type {Engine} from '../../state/state.ts';
 import {otherNodes} from '../proof/copy-reports.ts';
 import {copyingOf, isReachable, isNodeDown} from './replication-status.ts';
 
@@ -102,10 +102,7 @@ export function quorumOfFeed(
         others.filter((node) => {
           const peer = engine.peers.get(node)!;
           if (peer.state === 'joining') return isNamed(node);
-          // peer 0.4: The fallback serves a peer of that or an older release. Release 0.3 does not
-          // report whether its standby follows the primary, so any report from it on the service
-          // (`claimOf`) counts as a yes.
-          const follows = heard.get(node)?.follows ?? claimOf(service, peer) !== undefined;
+          const follows = heard.get(node)?.follows === true;
           return isAlive(peer) && !peer.leaving && (follows || isNamed(node));
         }),
       );

@@ -60,14 +60,13 @@ export function applyNodeFlags(engine: Engine, peer: PeerRuntime, received: Rece
   engine.isResendRequested ||= flags.wantAll;
   peer.lacksClaims = flags.wantAll;
   peer.decisionAgeMs = frame.decisionAgeMs;
-  peer.configDigest = digestOf(peer, frame);
+  peer.configDigest = digestOf(frame);
   hearConfig(engine, peer, frame);
   // With `keeping` (`ha daemon stop --keep`), `leaseMs` carries the length of the maintenance
   // instead.
   if (!flags.keeping) peer.leaseMs = frame.leaseMs;
   peer.watchdogMs = frame.watchdogMs;
   peer.guard = frame.guard ?? null;
-  peer.storesClaims = frame.storesClaims === true;
   peer.lease = frame.lease ?? null;
   // `guarded` lists the services that the peer's guard can stop, if it cannot stop all of them.
   if (peer.guard !== 'partial') peer.guarded.clear();

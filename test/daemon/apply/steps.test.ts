@@ -7,12 +7,12 @@ import type {Claim} from '../../../src/daemon/apply/member.ts';
 import {stepOn} from '../../../src/daemon/apply/steps.ts';
 import type {PeerPorts} from '../../../src/daemon/peers/ask-peer.ts';
 
-const staged = {digest: 'd', warnings: []};
+const staged = {digest: 'd', warnings: [], takesOwners: true};
 
 test.each([
-  ['0.3', staged, {ok: false, error: {code: 'HA_APPLY_OLD_NODE'}}],
-  ['0.4', {...staged, takesOwners: true}, {ok: true}],
-])('files are staged on a node of %s only if it takes their owners', async (_, value, result) => {
+  ['0.4', staged, {ok: false, error: {code: 'HA_APPLY_OLD_NODE'}}],
+  ['0.5', {...staged, older: []}, {ok: true}],
+])('a node of %s takes part in a change only if it is not too old', async (_, value, result) => {
   const ports: PeerPorts = {
     node: nodeName('node1'),
     peer: () => ({

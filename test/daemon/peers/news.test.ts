@@ -37,8 +37,6 @@ function newsOf(node: NodeName, answer: Answer, ports: Partial<NewsPorts> = {}):
     alarms: () => [],
     work: () => [],
     changed: () => undefined,
-    lifeOf: () => 1,
-    give: () => undefined,
     peer: () => ({
       forget: () => undefined,
       request(request, listener) {
@@ -144,26 +142,6 @@ test('of a node that no longer answers, the host id stays and the alarms go', as
   news.poll();
   await eventually(() => expect(news.reported().alarms).toEqual([]));
   expect(news.hostIds().others.get(node2)).toEqual({kind: 'none'});
-});
-
-test.each([
-  [exitCodes.usage, [{type: 'too-old', node: node2, life: 7}]],
-  [exitCodes.unreachable, []],
-  [exitCodes.failed, []],
-])('only a daemon that does not know the question is too old: exit %i', async (exit, expected) => {
-  const given: unknown[] = [];
-  let [life, rounds] = [7, 0];
-  const answerAndRestart = (): number => {
-    life += 1;
-    return exit;
-  };
-  newsOf(node1, answerAndRestart, {
-    lifeOf: () => life,
-    give: (input) => void given.push(input),
-    changed: () => void (rounds += 1),
-  }).poll();
-  await eventually(() => expect(rounds).toBe(1));
-  expect(given).toEqual(expected);
 });
 
 test('an alarm of the other node names it where it speaks of "this node"', async () => {

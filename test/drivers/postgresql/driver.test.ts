@@ -58,10 +58,7 @@ real('no commit waits for one standby of two, or for a far one', {timeout: 400_0
   const [one, two, three, far] = world.nodes as [Node, Node, Node, Node];
   world.far = [far];
   await world.begin();
-  await eventually(async () => {
-    const {quorum} = await one.probe('primary', {roles: {...world.roles, isMixed: true}});
-    expect(quorum?.acks, 'beside release 0.3').toBe(3);
-  });
+
   await world.settle([two, three, far]);
   await one.probe('primary');
   expect(await one.sql('show synchronous_standby_names')).toBe('ANY 1 ("node2", "node3")');

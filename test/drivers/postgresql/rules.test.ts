@@ -203,7 +203,6 @@ describe('a primary that was shut down', () => {
     ['hands over', {...writer, heir: b}, mark(4), false],
     ['sees a promotion', {...writer, promoting: b}, mark(4), false],
     ['has no record', {}, mark(4), false],
-    ['is beside release 0.3', {...writer, isMixed: true}, mark(4), false],
   ])('and %s rests or not', (_, changes, own, isSo) => {
     const roles = {primary: null, promoting: null, demoting: null, living: [a, b], out: []};
     const standing = {node: a, others: [b], context: {roles: {...roles, ...changes}}};

@@ -8,7 +8,7 @@ import type {Engine} from '../../../src/state/state.ts';
 function forecastAfter(timesMs: readonly number[]): ReturnType<typeof typicalFenceCallTimes> {
   const calls = timesMs.map((tookMs, askedMs) => ({askedMs, endedMs: askedMs + tookMs, tookMs}));
   const engine = {ownDevice: {calls}};
-  const peer = {fence: {power: {calls}}, storesClaims: true, incarnation: 1};
+  const peer = {fence: {power: {calls}}, configDigest: 'ours'};
   return typicalFenceCallTimes(engine as Engine, peer as PeerRuntime);
 }
 

@@ -188,7 +188,6 @@ describe.each(fenced)('with fencing as the proof, and the record on the %s', (_,
     expect([two.state, two.starts]).toEqual(['copy-unheard', []]);
   });
 
-  // peer 0.4
   it('commits wait for a standby that has promised nothing', () => {
     const [site, one, two] = pair(config);
     const {auth} = two.desk!.engine;

@@ -87,9 +87,9 @@ describe('without a lease, the node with fewer services waits', () => {
     expect(waitedMs).toBeGreaterThan(deadMs.least + skewMs + 30_000);
   });
 
-  test('for the whole timeout beside a node of 0.4', () => {
+  test('for the whole timeout beside a node whose release is unknown', () => {
     const {one} = tested();
-    one.engine.peers.get(node2)!.storesClaims = false;
+    one.engine.peers.get(node2)!.configDigest = '';
     expect(untilFencing(one, prompt)).toBeGreaterThan(30_000);
   });
 

@@ -108,11 +108,7 @@ cases(
     'waits for its own position': [waits, bid(node1, 9, pending), bid(node2, 4)],
     'waits for that of the writer': [waits],
     'waits for it after a stop': [waits, says('FROZEN_STOP')],
-    'does not wait for a writer of 0.4 then': [
-      null,
-      says('FROZEN_STOP'),
-      peer({storesClaims: false}),
-    ],
+
     'does not wait for a failed writer': [null, says('START_FAILED')],
     'does not wait for one without a report': [null, noClaim],
     'does not wait for a frozen one': [null, peer({frozen: true})],

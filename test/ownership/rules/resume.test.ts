@@ -2,6 +2,7 @@
 
 import {rulesOf} from '../../../src/fsm/service-machine.ts';
 import {StartRequest} from '../../../src/ownership/start-request.ts';
+import {digestOf} from '../../../src/state/peer-release.ts';
 import {cases, db, node1, node2, node3, node4, now, web, type Scene, type Twist} from './scene.ts';
 import {ago, broken, claim, copying, disk, etcd, file, heard, here, left} from './twists.ts';
 import {majority, noClaim, noLease, on, own, peer, recorded, reports, says} from './twists.ts';
@@ -107,7 +108,7 @@ cases('beside a living peer a service', refusal, suspended, {
 
 /** The slot was written after the deadline. */
 const lateSlot = peer({lastSignOfLifeMs: ago(10_000)});
-const of04 = peer({storesClaims: false});
+const tooOld = peer({configDigest: digestOf({configDigest: 'ours'})});
 const unknown = 'outcome-unknown';
 
 cases('beside a silent peer, by the disk, it', refusal, [suspended, silent()], {
@@ -125,20 +126,11 @@ cases('beside a silent peer, by the disk, it', refusal, [suspended, silent()], {
   'not by a peer without its state': [unknown, lateSlot, claim({unseen: true})],
   'not by a part of a report': [unknown, lateSlot, peer({complete: false})],
   'not by a peer with other files': ['config-skew', lateSlot, peer({isSkewed: true})],
-  'not by a peer of 0.4': [unknown, lateSlot, of04],
-  'resumes by the goodbye of one': [null, lateSlot, of04, peer({leaving: true})],
-  'resumes if one was silent for the dead time of the disk': [
+  'not by a peer whose release is too old': [unknown, tooOld],
+  'resumes if the slot was last written just before the deadline': [
     null,
-    of04,
-    peer({lastSignOfLifeMs: ago(18_001)}),
-  ],
-  'not if for less': [unknown, of04, peer({lastSignOfLifeMs: ago(18_000)})],
-  'not by the shorter of two dead times': [
-    unknown,
-    {disks: 2},
-    of04,
-    peer({lastSignOfLifeMs: ago(19_000)}),
-    (s) => Object.assign(s.engine.config.disks[1]!, {deadMs: 9_000}),
+    peer({lastSignOfLifeMs: ago(10_001)}),
+    noClaim,
   ],
   'waits for the read that follows its renewal': ['no-right', disk({readMs: ago(101)})],
   'not without a read': ['disk-unreadable', disk({readMs: null})],

@@ -131,7 +131,6 @@ function meet({config, services}: Engine, peer: PeerRuntime): void {
     configDigest: 'ours',
     configReport: {digest: 'ours', hasDecided: false},
     leaseMs: config.disks[0]?.leaseMs ?? 0,
-    storesClaims: true,
     ackSequence: 100,
     appliedSequence: 100,
     lacksClaims: false,

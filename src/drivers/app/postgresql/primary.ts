@@ -298,10 +298,8 @@ async function manageReplication(
 /** Returns the quorum that commits should wait for, leaving out stuck and flapping standbys. */
 function desiredQuorum(server: Server, own: SyncRepStatus, awaited: Quorum): Quorum {
   const {service, roles} = server.context;
-  // peer 0.4: this is compatibility code for a rolling upgrade. With `isMixed`, a peer may run
-  // release 0.3, which takes over only if every standby has every commit.
-  const isMixed = roles?.isMixed === true;
-  const others = server.others.filter((node) => isMixed || server.allowsSyncWith(node));
+
+  const others = server.others.filter((node) => server.allowsSyncWith(node));
   // If clients cannot reach this primary, dropping a stuck standby would help nobody, and would
   // prevent the service from moving to that standby.
   const isUrgent = own.waits && roles?.isCutOff !== true;
@@ -325,7 +323,7 @@ function desiredQuorum(server: Server, own: SyncRepStatus, awaited: Quorum): Quo
     out: roles?.out ?? [],
     earlier: server.memory.run.position ?? 0,
     // A takeover must not depend on a response from the other site.
-    needsAll: isMixed || others.some((node) => isAcross(service, server.node, node)),
+    needsAll: others.some((node) => isAcross(service, server.node, node)),
   });
 }
 

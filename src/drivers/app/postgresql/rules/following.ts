@@ -61,8 +61,8 @@ export function mayStayShutDown(
   // Without a record, the nodes find the last primary by querying each other's servers, so the
   // server must run. That is unnecessary before the first promotion (epoch 0), or on a single node.
   if (record === undefined) return mark.epoch === 0 || others.length === 0;
-  // The last primary stays down, unless a node of release 0.3 (`isMixed`) needs to query it.
-  return record.writer === node && roles?.isMixed !== true;
+  // With a record, only the last primary stays down.
+  return record.writer === node;
 }
 
 /** The repair that a replica needs before it can follow the primary. */

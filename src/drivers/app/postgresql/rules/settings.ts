@@ -121,8 +121,7 @@ export function settingsText(site: Site, inputs: SettingsInputs): string {
 export function sourceIn(settings: string, {resource}: Site, node: string): string | null {
   const [, host = null] = /^primary_conninfo = 'host=(\S+) /m.exec(settings) ?? [];
   const [, followed] = /^# It follows (.*)/m.exec(settings) ?? [];
-  // peer 0.4: A file that release 0.4 has generated does not name the upstream node, so the address
-  // decides.
+  // A file that release 0.4 has generated does not name the upstream node, so the address decides.
   const followsNode =
     followed === undefined ? host === resource.addresses.get(node) : followed === node;
   return followsNode ? host : null;
