@@ -1,7 +1,9 @@
 /**
- * The recipe for PostgreSQL for hours, with clients that write, readers of the HTTP port, and a
- * receiver of alerts. In each round a link fails for a while, and the primary is switched. Its dead
- * time is long, so that it can run beside other tests.
+ * Runs 50 services for hours: a PostgreSQL database with clients that write, an address for its
+ * readers, and 48 small servers. The nodes keep their leases in a real MinIO bucket, send alerts to
+ * a receiver, and answer readers of the HTTP port. In each round, the database and some of the
+ * servers are switched over, and then a link fails for a while. The dead time is long, so that the
+ * benchmark can run beside other tests.
  */
 
 import {readFileSync, writeFileSync} from 'node:fs';
@@ -17,6 +19,7 @@ import {startCluster} from '../../cluster/harness/cluster.ts';
 import {clusterObstacle} from '../../cluster/harness/obstacle.ts';
 import {renewClaim} from '../../cluster/harness/run-names.ts';
 import {startOnStation} from '../../cluster/harness/station-process.ts';
+import {bucketKey, bucketUrl, plugBucket} from '../../cluster/kit/bucket.ts';
 import {row, type Row} from '../measure.ts';
 import {compared, lineOf, sampleOf, type Sample} from './samples.ts';
 
@@ -27,7 +30,15 @@ const linkDownMs = 60_000;
 const alertPort = '8080';
 const visitor = new URL('./visitor-process.ts', import.meta.url);
 
-const sections = `[web]
+const serverCount = 48;
+const serversPerRound = 4;
+
+const sections = `[hb#3]
+type = bucket
+url = ${bucketUrl}
+credentials_file = /etc/ha/bucket.key
+
+[web]
 listen = *:7780
 
 [alert#1]
@@ -50,6 +61,26 @@ ipdev = eth0
 END
 `;
 
+/** Each server has an address and a process. */
+const servers = `for number in $(seq ${serverCount}); do
+cat >/etc/ha/server$number.conf <<END
+[DEFAULT]
+nodes = node1 node2
+class = address
+
+[ip#1]
+ipname = 10.50.0.$((110 + number))
+ipdev = eth0
+
+[app#1]
+type = simple
+start = /bin/sleep 100000$number
+END
+done
+`;
+
+const saveKey = `(umask 077; echo '${bucketKey.trim()}' >/etc/ha/bucket.key)\n`;
+
 const dropBeats = `table inet blocked { chain in {
   type filter hook input priority 0; iifname eth1 meta l4proto udp drop; }; }`;
 
@@ -63,7 +94,10 @@ export async function soakBench(minutes: number): Promise<readonly Row[]> {
   try {
     const patient = replaced(undamped(recipeSection('Set up')), '[cluster]\n', '$&dead = 20s\n');
     const watched = replaced(patient, '[hb#1]\n', `${sections}$&`);
-    const blocks = replaced(watched, 'cat >/etc/ha/db.conf', `${readers}$&`);
+    const keyed = replaced(watched, /^ha init$/gm, `${saveKey}$&`);
+    const more = `${readers}${servers}`.replaceAll('$', '$$$$');
+    const blocks = replaced(keyed, 'cat >/etc/ha/db.conf', `${more}$&`);
+    await plugBucket(cluster, 'minio');
     return await soak(await setUp(cluster, blocks, {pauseMs: 500}), minutes * 60_000);
   } catch (error) {
     throw explained(error, cluster);
@@ -123,17 +157,26 @@ async function watch({cluster}: Database, lengthMs: number, counts: () => object
   return samples;
 }
 
-/** Says for each round whether its switch has worked. */
+/** Returns the services that are switched over in a round. The servers take turns. */
+function switchedIn(round: number): readonly string[] {
+  const serverAt = (_: unknown, index: number): string =>
+    `server${((round * serversPerRound + index) % serverCount) + 1}`;
+  return ['db', ...Array.from({length: serversPerRound}, serverAt)];
+}
+
+/** Returns for each switchover whether it has worked. */
 async function playRounds({machines}: Database, lengthMs: number): Promise<readonly boolean[]> {
   const switches: boolean[] = [];
   const beganMs = performance.now();
-  for (let dueMs = 0; dueMs < lengthMs; dueMs += roundMs) {
-    await delay(Math.max(0, beganMs + dueMs - performance.now()));
-    const machine = machines[switches.length % machines.length]!;
-    const words = ['ha', 'switch', 'db', '--wait=120s'];
-    const {code, stdout, stderr} = await machine.node.exec(words, {deadlineMs: 180_000});
-    say(`ha switch: exit ${String(code)}: ${code === 0 ? stdout.trim() : stdout + stderr}`);
-    switches.push(code === 0);
+  for (let round = 0; round * roundMs < lengthMs; round += 1) {
+    await delay(Math.max(0, beganMs + round * roundMs - performance.now()));
+    const machine = machines[round % machines.length]!;
+    for (const service of switchedIn(round)) {
+      const words = ['ha', 'switch', service, '--wait=120s'];
+      const {code, stdout, stderr} = await machine.node.exec(words, {deadlineMs: 180_000});
+      say(`ha switch: exit ${String(code)}: ${code === 0 ? stdout.trim() : stdout + stderr}`);
+      switches.push(code === 0);
+    }
     await machine.node.must(['nft', '-f', '-'], {input: dropBeats});
     await delay(linkDownMs);
     await unblock(machine);
