@@ -133,6 +133,12 @@ const ofPair: readonly Hiccup[] = [
   {name: 'var', title: lasting('full /var', longMs), faultMs: 0, needs: 'server', strike: fillVar},
 ];
 
+/**
+ * A node that boots alone must watch the disk for the duration of a lease before it starts a
+ * service. That safety rule takes precedence over the usual tolerance.
+ */
+const bootWaitMs = 8_000;
+
 /** Those of the last node come last: a site that is alone stays so. */
 export const hiccups: readonly Hiccup[] = [
   ...ofPair,
@@ -143,5 +149,6 @@ export const hiccups: readonly Hiccup[] = [
       name: `last-${one.name}`,
       title: `last node: ${one.title}`,
       isAlone: true,
+      ...(one.name === 'power' && {moreMsMax: bootWaitMs}),
     })),
 ];
