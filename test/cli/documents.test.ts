@@ -63,7 +63,7 @@ function answerOf(command: Command, at: string): string {
     case 'reset-medium':
       return `${at} treats ${command.medium} as new`;
     case 'shutdown':
-      return `${at} says goodbye`;
+      return 'the other nodes were informed, and the daemon exits';
     default:
       return unreachable(command);
   }
@@ -87,19 +87,19 @@ const events = [
     at: '2026-11-20T22:10:51.070Z',
     kind: 'judged',
     service: null,
-    cause: {reason: 'disk-wait', detail: 'the lease of node2 on hb#2 may still be valid for 9 s'},
+    cause: {reason: 'disk-wait', detail: "node2's lease on hb#2 may still be valid for 9s"},
     data: {decision: 'wait', over: 'node2', services: ['web'], servicesTotal: 1},
   },
   {
     at: '2026-11-20T22:11:04.310Z',
     kind: 'verdict',
-    cause: {reason: 'clean-leave', detail: 'node2 left with every service stopped'},
+    cause: {reason: 'clean-leave', detail: 'node2 stopped its services and shut down cleanly'},
     data: {decision: 'take', proof: 'P4', over: 'node2'},
   },
   {
     at: '2026-11-20T22:11:05.120Z',
     kind: 'transition',
-    cause: {reason: 'start-done', detail: 'app#1 was started and answers'},
+    cause: {reason: 'start-done', detail: '1 resource started'},
     data: {from: 'STARTING', to: 'STARTED'},
   },
 ].map((record) => ({service: 'web', node: 'node1', ...record}));

@@ -90,8 +90,8 @@ describe('the forecast begins where the cluster stands now', () => {
 
   test.each<[string, ServiceState, ServiceState, RegExp]>([
     ['where it runs', 'STOPPED', 'STARTED', /^node2 -> node1, down for /],
-    ['stopped and frozen', 'FROZEN_STOP', 'FROZEN_STOP', /^runs nowhere$/],
-    ['down after a failure', 'START_FAILED', 'STOPPED', /^runs nowhere$/],
+    ['stopped and frozen', 'FROZEN_STOP', 'FROZEN_STOP', /^not running on any node$/],
+    ['down after a failure', 'START_FAILED', 'STOPPED', /^not running on any node$/],
     ['frozen while it runs', 'FROZEN_STOP', 'FROZEN_START', /^node2 -> nowhere, /],
     ['frozen on the node that is left', 'FROZEN_STOP', 'STARTED', /^node2 -> nowhere, /],
   ])('%s', (_name, here, there, expected) => {

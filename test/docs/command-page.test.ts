@@ -17,8 +17,7 @@ const head = `# Commands
 **Who needs this:** everyone who wants to look up an \`ha\` command. This page shows the same text
 as \`ha help COMMAND\` and \`man ha-COMMAND\`. See also
 [the commands in detail](command-details.md), the [options](#options) and the
-[exit codes](exit-codes.md). The [glossary](glossary.md) explains terms that the help uses, such as
-"order", "copy" and "silent".
+[exit codes](exit-codes.md). The [glossary](glossary.md) explains the terms that the help uses.
 
 <!-- Made from src/cli/command-table by test/docs/command-page.test.ts. -->
 `;

@@ -231,9 +231,9 @@ export function takeoverWaiting(): DaemonView {
       cause: waiting,
       clauses: ['D4', 'D7'],
       evidence: [
-        {medium: 'hb#1', says: 'silent, own end in order', ageMs: 12_100},
-        {medium: 'hb#2', says: 'silent, own end in order', ageMs: 12_000},
-        {medium: 'hb#3', says: 'slot unchanged', ageMs: 11_800},
+        {medium: 'hb#1', says: 'silent', ageMs: 12_100},
+        {medium: 'hb#2', says: 'silent', ageMs: 12_000},
+        {medium: 'hb#3', says: 'unchanged', ageMs: 11_800},
       ],
     },
   } as const;

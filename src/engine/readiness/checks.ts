@@ -156,7 +156,7 @@ function copyChecks({node}: Engine, service: ServiceRuntime): readonly AgedCheck
   const {ahead} = replica;
   // Scheduled replication is always behind, and a planned move brings it up to date.
   if (ahead === null || (replica.copyingOf(config)?.kind ?? 'scheduled') === 'scheduled') return [];
-  const detail = `its copy lacks the last writes of ${ahead}`;
+  const detail = `its replica lacks the last writes of ${ahead}`;
   return [{about: 'copy', word: 'behind', detail, ageMs: 0}];
 }
 

@@ -169,7 +169,7 @@ function whyGroupMustStay(
   if (peer.fence.autoAtMs !== null) {
     return `${peer.name} was fenced, and damping forbids to fence it again so soon`;
   }
-  if (lacksCurrentReplica(service)) return `the copy on ${peer.name} is catching up`;
+  if (lacksCurrentReplica(service)) return `the replica on ${peer.name} is catching up`;
   const group = [service, ...companionsOf(engine, service)];
   for (const one of group) {
     const why =

@@ -188,9 +188,10 @@ function reasonToStart(engine: Engine, service: ServiceRuntime, verdict: Verdict
   // `pendingStart` is normally an operator's command. With `resumes`, the daemon has requested the
   // start itself, to bring back a service that it had to stop.
   if (service.pendingStart.kind === 'restart' && service.resumes === true) {
-    return cause('last-owner', 'it was stopped here without an order, and comes back');
+    return cause('last-owner', 'it is started again, because no operator had stopped it here');
   }
-  if (service.pendingStart.kind !== null) return cause('operator-order', 'ordered by an operator');
+  if (service.pendingStart.kind !== null)
+    return cause('operator-order', 'requested by an operator');
   if (verdict !== null) return verdict.cause;
   const handed = handedBy(engine, service);
   const {flex} = service.config;

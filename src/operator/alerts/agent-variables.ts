@@ -47,7 +47,7 @@ function subject({what, cause}: Message): Readonly<Record<string, string>> {
   // A move is reported when the service runs again.
   const isOver = what === 'clear' || what === 'event';
   const sentence = printable(cause.sentence);
-  const desc = what === 'clear' ? `over: ${sentence}` : sentence;
+  const desc = what === 'clear' ? `Resolved: ${sentence}` : sentence;
   if (cause.kind === 'NODE_LOST') {
     return {CRM_alert_kind: 'node', CRM_alert_desc: isOver ? 'member' : 'lost'};
   }

@@ -111,7 +111,7 @@ function pingLines({ping, node}: DaemonView): readonly Line[] {
   if (ping === undefined || ping === null) return [];
   const rows = ping.targets.map(({address, answers, ageMs}): readonly Piece[] => [
     address,
-    {text: answers ? 'answers' : 'silent', tone: answers ? 'good' : 'bad'},
+    {text: answers ? 'answers' : 'no answer', tone: answers ? 'good' : 'bad'},
     ageMs === null ? 'never answered' : `asked ${formatAge(ageMs)} ago`,
   ]);
   const meaning = ping.reachable

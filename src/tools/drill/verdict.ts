@@ -54,7 +54,7 @@ export function expectedFateOf(one: Tallied): string {
 
 /** Returns what happened to a service, such as `node1 -> node2, down for 12s`. */
 export function fateOf({before, after, downMs, movedMs, twiceMs, flex}: Tallied): string {
-  if (before.length === 0 && after.length === 0) return 'runs nowhere';
+  if (before.length === 0 && after.length === 0) return 'not running on any node';
   const from = before.join(' and ') || 'nowhere';
   const to = after.join(' and ') || 'nowhere';
   const where = from === to ? `stays on ${to}` : `${from} -> ${to}`;

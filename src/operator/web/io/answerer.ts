@@ -53,7 +53,7 @@ export class Answerer {
     if (question.kind === 'explain')
       return this.#command(['explain', question.service, '--json'], 'reader');
     const {token, from, order} = question;
-    if (!orderShape.safeParse(order).success) return fault(400, 'the order is not valid');
+    if (!orderShape.safeParse(order).success) return fault(400, 'the request is not valid');
     const found = lineOf(order);
     if (typeof found === 'string') return fault(400, found);
     return withToken(this.#ports.conf, {token, role: found.role}, async ({name}) => {

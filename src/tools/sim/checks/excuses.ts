@@ -45,8 +45,8 @@ export const excuses: readonly SplitBrainCase[] = [
   },
   {
     when:
-      'Both the daemon and the guard on the owner are dead or stopped, and the cluster has ' +
-      'neither fencing nor a watchdog.',
+      'Both the daemon and the guard on the owner are dead or stopped, and the owner is ' +
+      'neither fenced nor reset by a watchdog.',
     example:
       'A script kills both processes on node1 but leaves the service running. The lease ' +
       'expires, nothing on node1 enforces that, and node2 takes over.',
@@ -64,7 +64,9 @@ export const excuses: readonly SplitBrainCase[] = [
       'With `guard_reset = no`, a process on node1 is blocked in I/O and survives SIGKILL. It ' +
       'continues its work after node2 has taken over. Resets are also turned off when all ' +
       'daemons run under one kernel and talk over loopback, as in `ha demo`.',
-    remedy: 'Allow resets or use fencing, and give each node its own physical or virtual machine.',
+    remedy:
+      'Allow resets, or use class `data` with fencing. Give each node its own physical or ' +
+      'virtual machine.',
     covers: (suspect) =>
       isOutleased(suspect) &&
       ((!mayReset(suspect) && survivesKill(suspect)) ||
