@@ -8,7 +8,7 @@ import {join} from 'node:path';
 import {beforeAll, describe, expect} from 'vitest';
 import {waitFor} from '../cluster/harness/wait-for.ts';
 import {arbitratorSection, EtcdMembers} from '../cluster/kit/etcd.ts';
-import {cutOff, leases, pulsing} from '../cluster/kit/guarded.ts';
+import {cutOff, leases, neverSuspended, pulsing} from '../cluster/kit/guarded.ts';
 import {pairTest, serviceName, type Pair} from '../cluster/kit/pair.ts';
 import {order, start, untilWell, versions, type Version} from './mixed-pair.ts';
 import {recordMedia} from './record-media.ts';
@@ -133,7 +133,8 @@ function besideTooOld(): void {
     between = join(await builtVersion(betweenCommit), 'bin/ha');
   });
 
-  pairTest('is refused, loses no service, and is welcome one release later', {}, async (pair) => {
+  const title = 'is refused, loses no service, and is welcome one release later';
+  pairTest(title, neverSuspended, async (pair) => {
     await pair.startAs('node1', [tooOld, 'daemon']);
     await pair.startAs('node2', [between, 'daemon']);
     await pair.untilRuns('node1', 'node2');
