@@ -35,7 +35,7 @@ describe('ping targets', () => {
     expect(pair.starts()).toEqual(['node1']);
     expect(pair.doubleOwners()).toEqual([]);
     expect(await pair.must('node2', 'explain', serviceName)).toContain('ping-unanswered');
-    expect(await pair.must('node2', 'hb')).toMatch(/10\.50\.0\.99 +silent/);
+    expect(await pair.must('node2', 'hb')).toMatch(/10\.50\.0\.99 +no answer/);
     await pair.cluster.network.heal();
     await pair.untilRuns('node1', 'node2');
     expect(pair.starts()).toEqual(['node1']);
