@@ -19,6 +19,11 @@ const counts = [10, 100, 1_000] as const;
 const repetitions = 5;
 /** Growth of what a service costs, from 100 to 1,000 of them: 1 is even, 10 is their square. */
 const growthMax = 3;
+/**
+ * A command for `allservices` runs one command for each service, and each of those may cost in
+ * proportion to the number of services. Its cost may therefore grow with the square of that number.
+ */
+const serialGrowthMax = 10;
 /** What a machine may be off by between two measurements, ms. */
 const noiseMs = 40;
 /** A tenth of the default beat, as work: so many signatures of a frame take 100 ms. */
@@ -35,6 +40,8 @@ type = flag
 `;
 
 type Costs = ReadonlyMap<string, readonly Cost[]>;
+
+const groupOf = (line: string) => (line.endsWith('allservices') ? 'allservices' : 'single');
 
 function costOf(cluster: MeasuredCluster, one: MeasuredLine, round: number): Promise<Cost> {
   // A time limit is among the settings on which the nodes must agree.
@@ -115,7 +122,7 @@ function rowsOf(line: string, all: readonly Costs[], atMostMs: number): readonly
       value: growthOf(workMs),
       unit: 'x',
       beside,
-      atMost: growthMax,
+      atMost: groupOf(line) === 'allservices' ? serialGrowthMax : growthMax,
     }),
     row({
       what,
@@ -166,7 +173,7 @@ export async function growthBench(
 }
 
 async function commandRows(only: readonly string[] | null): Promise<readonly Row[]> {
-  const groupOf = (line: string) => (line.endsWith('allservices') ? 'allservices' : 'single');
+
   const lines = measuredLines.filter(
     ({line}) => only === null || only.includes(line) || only.includes(groupOf(line)),
   );
