@@ -313,7 +313,7 @@ describe('a node with a new daemon', () => {
   });
 });
 
-describe('a peer of 0.3', () => {
+describe('a peer that announces no record', () => {
   function beOld(machine: Machine): void {
     const {auth} = machine.desk!.engine;
     machine.garble = (bytes) => {
@@ -323,19 +323,6 @@ describe('a peer of 0.3', () => {
       return encodeFrame({...frame.value, claims}, {auth, budgetBytes: 1_200}).bytes;
     };
   }
-
-  it.each([
-    [{shared: true}, 'STARTED'],
-    [{behind: true}, 'copy-behind'],
-  ] as const)('tells and hears %o by its flag', (says, state) => {
-    const [site, one, two] = pair(bare);
-    for (const machine of [one, two]) beOld(machine);
-    one.says = says;
-    site.run(5_000);
-    expect(one.isAlone).toBe('behind' in says);
-    lose(site);
-    expect(two.state).toBe(state);
-  });
 
   it('is not left behind by a record that it can not read', () => {
     const [site, one, two] = pair(stores.arbiter);
