@@ -151,7 +151,7 @@ export function createChecks(world: World, {hasAlerts = false} = {}): Checks {
   const history = new History(world, contact);
   const downtime = new Downtime(ledger, contact, history);
   watchDuties(world, () => [downtime, ...timed].flatMap((one) => one.duties()), report);
-  watchStatus(ledger, report);
+  watchStatus(ledger, circumstances, report);
   return {
     observers: [
       ledger,

@@ -13,6 +13,7 @@ import type {DaemonView} from '../../../operator/control/daemon-view.ts';
 import type {Daemon} from '../daemon.ts';
 import type {Resource} from '../resource.ts';
 import type {World} from '../world.ts';
+import type {Circumstances} from './circumstances.ts';
 import {noteJudged} from './coverage.ts';
 import {checkEveryMs, cloned, type AtService} from './duties.ts';
 import type {Ledger} from './ledger.ts';
@@ -55,7 +56,7 @@ interface Period {
 }
 
 /** Compares each node's status with what the clients have got for at least the permitted lag. */
-export function watchStatus(ledger: Ledger, report: Report): void {
+export function watchStatus(ledger: Ledger, circumstances: Circumstances, report: Report): void {
   const {world} = ledger;
   const periods = new Map<ServiceName, Period>();
   const judge = (nodes: readonly NodeName[], service: ServiceConfig, truth: Truth): void => {
@@ -72,7 +73,7 @@ export function watchStatus(ledger: Ledger, report: Report): void {
       .map((node) => world.daemon(node))
       .map((one) => (one?.paused === false ? one : null));
     for (const service of world.config.services) {
-      const truth = truthOf(world, service);
+      const truth = truthOf(world, circumstances, service);
       const period = periods.get(service.name);
       if (period?.truth !== truth || period.daemons.some((one, at) => one !== daemons[at])) {
         periods.set(service.name, {truth, daemons, dueMs: nowMs + lagMs(world, service)});
@@ -93,8 +94,11 @@ function lagMs({config}: World, {monitorMs, resources}: ServiceConfig): number {
   return Math.max(monitorMs + timeoutMs + 2 * config.timing.beatMs, config.timing.deadMs);
 }
 
-function truthOf(world: World, service: ServiceConfig): Truth {
-  const serving = servers(world, service);
+function truthOf(world: World, circumstances: Circumstances, service: ServiceConfig): Truth {
+  // The resources of a paused machine are up, but they answer no client.
+  const serving = servers(world, service).filter(
+    ({node}) => circumstances.suspendedUntilMs(node) < Infinity,
+  );
   const isChanging = world.machines.some((machine) =>
     machine.resourcesOf(service.name).some((one) => one.running('start') + one.running('stop') > 0),
   );

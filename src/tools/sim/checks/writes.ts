@@ -90,7 +90,7 @@ export function checksOfCopies(world: World, replication: Replication, report: R
   const history = new History(world, contact);
   const downtime = new Downtime(ledger, contact, history);
   watchDuties(world, () => downtime.duties(), report);
-  watchStatus(ledger, report);
+  watchStatus(ledger, witnesses.circumstances, report);
   const more = [contact, history, downtime, new Restless(world, report), new Media(world, report)];
   return {
     observers: [...Object.values(witnesses), once, ...more, orders, writes],
