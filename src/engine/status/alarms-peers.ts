@@ -94,7 +94,7 @@ function addLinkAlarm(current: Map<string, Alarm>, engine: Engine, peer: PeerRun
   const seen = healthOf(engine, peer);
   // Raise no alarm unless a heartbeat has arrived since a link failed, because otherwise the peer
   // itself may be failing.
-  if (!seen.some((one) => isToBlame(one, seen))) return;
+  if (!seen.some((one) => isToBlame(peer, one, seen))) return;
   // A `held-down` link has been flapping, but works at the moment.
   const good = seen.filter(({state}) => state === 'up' || state === 'held-down').length;
   if (engine.media.length > 1 && good === 1) {

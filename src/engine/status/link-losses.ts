@@ -15,10 +15,16 @@ export function healthOf({media, peerView, nowMs}: Engine, {name}: PeerRuntime):
 
 /**
  * Returns true if the link has failed while the peer is still alive: since the link timed out
- * (`lostMs`), a heartbeat has arrived on one of the peer's links, which `all` lists.
+ * (`lostMs`), a heartbeat has arrived on one of the peer's links, which `all` lists. The links
+ * alone cannot tell, because a stall of this daemon restarts their timers without any heartbeat.
  */
-export function isToBlame({lostMs}: LinkHealth, all: readonly LinkHealth[]): boolean {
-  return lostMs !== null && all.some(({lastMs}) => lastMs !== null && lastMs > lostMs);
+export function isToBlame(
+  {lastSignOfLifeMs}: PeerRuntime,
+  {lostMs}: LinkHealth,
+  all: readonly LinkHealth[],
+): boolean {
+  if (lostMs === null || lastSignOfLifeMs <= lostMs) return false;
+  return all.some(({lastMs}) => lastMs !== null && lastMs > lostMs);
 }
 
 /**
@@ -28,7 +34,7 @@ export function isToBlame({lostMs}: LinkHealth, all: readonly LinkHealth[]): boo
 export function isInDoubt(engine: Engine, peer: PeerRuntime): boolean {
   if (peer.state !== 'degraded') return false;
   const all = healthOf(engine, peer);
-  return all.some((one) => one.lostMs !== null && !isToBlame(one, all));
+  return all.some((one) => one.lostMs !== null && !isToBlame(peer, one, all));
 }
 
 /** Returns true if the peer is in doubt, and its next heartbeat should have arrived by now. */

@@ -104,7 +104,7 @@ export function mediumView(engine: Engine, medium: MediumRuntime): MediumView {
       const link = {node: peer.name, rx, tx, state, ageMs, deadMs};
       // Show a link as working in only one direction only if a later heartbeat has arrived on this
       // very link. Until then its state is unknown, because the peer may simply have died.
-      if (state !== 'degraded' || isToBlame(health, [health])) return link;
+      if (state !== 'degraded' || isToBlame(peer, health, [health])) return link;
       return {...link, tx: tx === 'down' ? 'unknown' : tx, state: 'unknown'};
     }),
   };
