@@ -107,6 +107,7 @@ export function savedCopies(
       // True if the local instance may have lost writes in a crash.
       isReloaded: saved?.reloaded === true || (hasCrashed && losesInCrash(copyingOf(config))),
       hasRunUninterrupted: false,
+      isSuperseded: false,
       // True if the previous daemon may have told its peers that it would read the record on the
       // shared disk or witness before a takeover.
       hasPromised: leavesByStore(cluster, config),

@@ -149,6 +149,11 @@ export interface CopiesRuntime {
    */
   hasRunUninterrupted: boolean;
   /**
+   * True if another node's record has replaced this node's own while the service was running here
+   * under a lease. The other node has then taken the service over, whatever this node's clock says.
+   */
+  isSuperseded: boolean;
+  /**
    * True if this node may have promised, at any time, to read the stored record before a takeover.
    * It stays true, because the primary may rely on a promise until it learns of the withdrawal.
    */

@@ -62,6 +62,13 @@ export const copies: readonly Defect[] = [
     by: {scenario: 'copy-primary-wakes-in-takeover'},
   },
   {
+    name: 'a primary whose clock stood still replaces the record of its successor',
+    file: 'engine/proof/adopt-records.ts',
+    find: 'copies.isSuperseded = true;',
+    replace: 'copies.isSuperseded = false;',
+    by: {scenario: 'pause-with-stopped-clock-taken-over'},
+  },
+  {
     name: 'a node that has lost its saved state counts as heard',
     file,
     find: 'return report.isUnsure || (report.record === null && replica.record !== null);',

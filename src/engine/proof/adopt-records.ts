@@ -42,7 +42,7 @@ import {isLeasedByMajority} from '../../config/times/inequalities.ts';
 import type {ServiceClaim} from '../../heartbeat/types.ts';
 import {hasLostSavedState} from '../../ownership/doubts.ts';
 import {mayContinueWithoutUs, promisesToRead} from '../../ownership/read-promise.ts';
-import type {NodeLease} from '../../ownership/node-lease.ts';
+import {NodeLease} from '../../ownership/node-lease.ts';
 import {announceService} from '../../state/claims.ts';
 import type {HeardCopies} from '../../state/copies.ts';
 import {persistChanged} from '../../state/emit.ts';
@@ -158,6 +158,9 @@ function adoptIfNewer(
   // A gap is not held against this node if the running primary itself reports the record.
   const isUnsure = replica.isUnsure || (!isLive && suggestsRestoredState(engine, service, record));
   replica.believe({record, isUnsure});
+  const replacesOwn = own?.writer === engine.node && record.writer !== engine.node;
+  if (replacesOwn && service.state === 'STARTED' && new NodeLease(engine).appliesTo(service))
+    copies.isSuperseded = true;
   // `earlierQuorums` lists the replica sets of earlier records on which another node might still
   // base a promotion. If the adopted record names this node as the primary, this node has forgotten
   // its own records, so assume the worst.

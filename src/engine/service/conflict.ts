@@ -12,6 +12,7 @@
  * node's instance, and `service.hasOutbid` is true once this node has raised its epoch against it.
  */
 
+import type {Cause} from '../../base/common/words.ts';
 import {announceService} from '../../state/claims.ts';
 import {cause, notice, persistChanged, record} from '../../state/emit.ts';
 import type {PeerRuntime} from '../../state/peer.ts';
@@ -48,7 +49,7 @@ export function resolveConflict(
   if (rival === null) {
     service.isSplitBrain = service.hasOutbid = false;
     endAbsence(engine, service, reading);
-    return false;
+    return yieldToRecord(engine, service);
   }
   // `claim` is the other node's report about its instance.
   const {peer, claim} = rival;
@@ -83,15 +84,33 @@ export function resolveConflict(
     `the service is also ${claim.state} on ${peer.name}, and that instance has priority. ` +
       'This node stops its own instance',
   );
+  giveWay(engine, service, claim.epoch, why);
+  return true;
+}
+
+/**
+ * Stops the local instance if the replication record shows that another node has taken the service
+ * over, although no heartbeat says so. That happens after a pause in which this machine's clock
+ * stood still, so that its lease still seems valid. Returns true if the instance is being stopped.
+ */
+function yieldToRecord(engine: Engine, service: ServiceRuntime): boolean {
+  if (!service.copies.isSuperseded || isUnderFreeze(engine, service)) return false;
+  const {writer, epoch} = service.replica.record!;
+  const detail = `${writer} has taken the service over, so this node stops its own instance`;
+  giveWay(engine, service, epoch, cause('higher-epoch', detail));
+  return true;
+}
+
+/** Stops the local instance in favour of the one that was started under `epoch`. */
+function giveWay(engine: Engine, service: ServiceRuntime, epoch: number, why: Cause): void {
   notice(engine, 'alarm', service, why);
-  cedeOwnership(service, claim.epoch);
+  cedeOwnership(service, epoch);
   service.isSplitBrain = service.hasOutbid = false;
   // A takeover that is given back should not delay a later one through the damping of takeovers.
   forgiveTakeover(engine, service);
   announceService(engine, service);
   abortPlan(engine, service);
   sendEvent(engine, service, {type: 'stop', failed: false, cause: why});
-  return true;
 }
 
 /**

@@ -100,6 +100,7 @@ export function maintainReplicationRecord(engine: Engine, service: ServiceRuntim
   const hadEarlierQuorums = copies.earlierQuorums.length > 0;
   const before = service.replica.record;
   if (isDown(service.state)) copies.start = null;
+
   // A stop runs one final scheduled transfer, which must be recorded too.
   const runsFinalTransfer =
     service.state === 'STOPPING' &&
@@ -111,6 +112,8 @@ export function maintainReplicationRecord(engine: Engine, service: ServiceRuntim
     copying !== null &&
     (runs(service.state) || runsFinalTransfer) &&
     updateRecord(engine, service, copying);
+  // After a freeze or a new start, an operator or the rules for a start have decided who writes.
+  if (service.state !== 'STARTED' || isWriter) copies.isSuperseded = false;
   if (copying !== null) saveEndOfReliance(engine, service);
   announceRecord(engine, service);
   noteStored(engine, service);

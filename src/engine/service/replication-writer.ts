@@ -79,7 +79,9 @@ export function nextEpochAndWriter(
  * node's permission to run the service: so do the peers, by acknowledging its heartbeats. A peer
  * may thus have taken over, stopped the service again, and then renewed this node's lease. So the
  * result is also true if the guard has acted on an expired lease, and shortly after a stall of this
- * daemon, when it is not yet known whether the lease expired during the stall.
+ * daemon, when it is not yet known whether the lease expired during the stall. None of this shows a
+ * pause in which the machine's clock stood still. Only the successor's record reveals that pause
+ * (`isSuperseded`).
  */
 function mayHaveNewerPrimary(engine: Engine, service: ServiceRuntime): boolean {
   const {guard, config, nowMs} = engine;
@@ -89,6 +91,7 @@ function mayHaveNewerPrimary(engine: Engine, service: ServiceRuntime): boolean {
     service.lease.suspension !== null || guard.doomed.has(service.config.name);
   const wasJustStalled = nowMs < guard.stallGraceUntilMs + config.timing.deadMs;
   return (
+    service.copies.isSuperseded ||
     nodeLease.mustBeginStop(service) ||
     (nodeLease.appliesTo(service) && (hasGuardIntervened || wasJustStalled))
   );
