@@ -12,7 +12,7 @@ import {
   readControl,
 } from './files.ts';
 import {requireHandover} from './handover.ts';
-import {identityMismatch, type PgStatus} from './rules/status.ts';
+import {foreignDataRemedy, identityMismatch, type PgStatus} from './rules/status.ts';
 import {asPgFailure, PgFailure, type Server} from './server.ts';
 import {isUnusedData} from './unused.ts';
 
@@ -82,12 +82,13 @@ export async function admit(server: Server, isStart = false): Promise<Admitted> 
   const mayFetch = !(primary instanceof PgFailure) && primary.major === major;
   if (mayFetch && (await isUnusedData(server, control))) return {data: 'unused', leader};
   const isNew = await isUnmanagedPrimary(server);
-  const remedy = 'if it is not needed, move it away, and ha clones a new standby';
+
   // The data must belong to the same database as the primary. Without a primary, data that ha has
   // never managed must be shown to be the service's real database.
   if (!(primary instanceof PgFailure)) {
     const mismatch = identityMismatch({system, major}, primary, leader!);
-    if (mismatch !== null) throw new PgFailure('mismatch', `${data} ${mismatch}; ${remedy}`);
+    if (mismatch !== null)
+      throw new PgFailure('mismatch', `${data} ${mismatch}; ${foreignDataRemedy}`);
   } else if (isNew) {
     await requireAuthoritativeData(server, isStart, primary);
     // That check may have waited for a while, during which Patroni may have been started again.

@@ -21,6 +21,7 @@ import {dropSlots} from './replication.ts';
 import {dataDirectoryIn, managerCommand, memberNameIn} from './rules/former-manager.ts';
 import {memberSlots, type ManagerCommand} from './rules/former-manager.ts';
 import {dataDirectoryReportField, type DataDirectoryReport} from './rules/original.ts';
+import {foreignDataRemedy, identityMismatch} from './rules/status.ts';
 import {asPgFailure, PgFailure, type Server} from './server.ts';
 import {isUnusedData} from './unused.ts';
 
@@ -192,11 +193,27 @@ export async function whySettingsWouldChange(server: Server): Promise<string | n
     adoptionChanges(localFiles, configured, origin, {managed, running}),
   );
   const changes = all?.filter(({isAccepted}) => !isAccepted) ?? [];
-  if (changes.length === 0 || (await isUnusedData(server, await readControl(server)))) return null;
+  if (changes.length === 0) return null;
+  const control = await readControl(server);
+  if (await isUnusedData(server, control)) return null;
+  // Accepting the settings would not help with data that can never follow the primary.
+  const foreign = await whyForeignToPrimary(server, control.system);
+  if (foreign !== null) return foreign;
   const named = changes.slice(0, changesMax).map((one) => printable(changeText(one), 300));
   const more = changes.length > changesMax ? ` and ${changes.length - changesMax} more` : '';
   const what = `ha will not start PostgreSQL, because that would change ${named.join(', ')}${more}`;
   return `${what}. ${changeRemedy(changes[0]!)}`;
+}
+
+/** Returns a text if the primary runs another database cluster than the one with `identifier`. */
+async function whyForeignToPrimary(server: Server, identifier: string): Promise<string | null> {
+  const {remotePrimary, resource} = server;
+  if (remotePrimary === null) return null;
+  const primary = await server.look(remotePrimary).catch(asPgFailure);
+  if (primary instanceof PgFailure) return null;
+  const own = {system: identifier, major: primary.major};
+  const mismatch = identityMismatch(own, primary, remotePrimary);
+  return mismatch && `${resource.data} ${mismatch}; ${foreignDataRemedy}`;
 }
 
 /** Throws unless ha may take control of the data directory. */

@@ -279,6 +279,9 @@ export function isSyncStandby(primary: PgStatus, node: string, position = 0): bo
   return streamsTo(primary, node, position) && standbyOf(primary, node)!.isAwaited;
 }
 
+/** The advice for a data directory that does not belong to the primary's database cluster. */
+export const foreignDataRemedy = 'if it is not needed, move it away, and ha clones a new standby';
+
 /**
  * Describes how the local replica's major version or system identifier differs from that of `node`.
  * Returns null if both belong to the same database cluster.
