@@ -12,8 +12,13 @@ import {untilReady} from './kit/ready.ts';
 import {recipeTest} from './kit/recipe-test.ts';
 import {typeBlocks} from './kit/type-blocks.ts';
 
-/** Begins new files of the log, and drops the old ones, as more than `slot_limit` would. */
+/**
+ * Begins new WAL files, and drops the old ones, as more than `slot_limit` would. Writing that
+ * much takes longer than `wal_sender_timeout`, so the WAL sender of a dead standby is ended first.
+ * If the checkpoint had to end it, it would block on its full socket, and the checkpoint with it.
+ */
 const churn = `cd /; runuser -u postgres -- psql -Xq -v ON_ERROR_STOP=1 <<'END'
+select pg_terminate_backend(pid) from pg_stat_replication where reply_time < now() - interval '2s';
 alter system set max_slot_wal_keep_size = '1MB';
 select pg_reload_conf();
 ${'select pg_switch_wal(); checkpoint;\n'.repeat(6)}
