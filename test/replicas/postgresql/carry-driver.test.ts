@@ -33,7 +33,11 @@ describe.skipIf(!canRun)('files that the service names', () => {
           settings: "\nWork_Mem = 'much'",
           hba: 'local all all reject\nhost replication all all reject',
         },
-        [/^db.settings:2: invalid value/, /^db.hba:1: .* the check/, /^db.hba:2: .* replication/],
+        [
+          /^db.settings:2: invalid value/,
+          /^db.hba:1: .* health check/,
+          /^db.hba:2: .* replication/,
+        ],
       ],
       [
         {settings: "wal_level = minimal\nshared_preload_libraries = 'plpgsql, gone'"},

@@ -1,5 +1,5 @@
 import {expect} from 'vitest';
-import {cutPower, sql, untilSql} from '../../chaos/postgresql/database.ts';
+import {cutPower, sql, unblock, untilSql} from '../../chaos/postgresql/database.ts';
 import {recipeSection, withThirdNode} from '../../chaos/postgresql/set-up.ts';
 import {waitFor} from '../../cluster/harness/wait-for.ts';
 import type {Machine} from '../../recipes/kit/machine.ts';
@@ -17,8 +17,11 @@ story('the only standby that may take over fetches what the other has more', asy
   const whole = machines[2]!;
   await untilSql(primary, names, eitherOf([behind, whole]));
   await whole.type(`ha drain ${whole.name}`);
-  // The heartbeats have another link.
-  await cluster.network.impair({from: primary.name, to: behind.name, link: 0});
+  // The WAL is dropped on both networks, because the standby would otherwise change to the other.
+  const sources = [0, 1].map((link) => `10.50.${link}.${primary.node.number}`);
+  const rule = `ip saddr {${sources.join()}} tcp sport 5432 drop`;
+  const input = `table inet blocked { chain in { type filter hook input priority 0; ${rule}; }; }`;
+  await behind.node.must(['nft', '-f', '-'], {input});
   await sql(primary, 'create table late ()');
   expect(await sql(behind, "select to_regclass('late') is null")).toBe('t');
   expect(await sql(primary, names)).toBe(eitherOf([behind, whole]));
@@ -26,6 +29,7 @@ story('the only standby that may take over fetches what the other has more', asy
   await clients.served(behind.node);
   expect(await sql(behind, 'select count(*) from late')).toBe('0');
   await cluster.network.heal();
+  await unblock(behind);
   await whole.type('ha undrain');
   await primary.powerOn();
   await untilSql(behind, names, eitherOf([primary, whole]));
