@@ -45,7 +45,7 @@ real('the data of a node', slow, () => {
     await two.initdb();
     world.host = {dataOn: () => one.stored()};
     await two.crash();
-    await isRefused('no-proof');
+    await isRefused('awaits-primary');
     await one.must('start', 'instance');
     await world.promote(one);
     await isRefused('mismatch');
