@@ -13,6 +13,7 @@
  *
  * The promotion is refused in these cases, which are checked in order:
  * 1. A doubted peer has lost its saved state, and so cannot tell whether it has been the primary.
+ *    If quorum acts as the lease, the other nodes may be able to tell instead.
  * 2. A doubted peer that could have been promoted was removed from the service.
  * 3. An unreachable peer is `unheard` and was not bound to store its records, or it may have
  *    started the service without us.
@@ -27,10 +28,11 @@
 import {isComplete} from '../base/common/copy-record.ts';
 import type {NodeName} from '../base/common/ids.ts';
 import {isLeasedByMajority} from '../config/times/inequalities.ts';
-import type {PeerRuntime} from '../state/peer.ts';
+import {isAlive, type PeerRuntime} from '../state/peer.ts';
 import type {Doubt} from '../state/replica.ts';
 import type {ServiceRuntime} from '../state/service.ts';
 import {claimOf, type Engine} from '../state/state.ts';
+import {hasRunSince} from './claim.ts';
 import type {Refusal} from './refusal.ts';
 import {type PromotionCheck, dataLossRefusal, bringBackRefusal} from './promotion-check.ts';
 import {refuseIfRecordUnread} from './last-record.ts';
@@ -51,9 +53,9 @@ export function refuseIfNewerDataMayExist(
     (name) => replicatesToUs(check, name) && doubtAbout(check, name) !== null,
   );
   // First, a node that has lost its saved state cannot resolve our doubt about it.
-  const lost = doubted.find(
-    (name) => isServiceNode(service, name) && hasLostSavedState(engine, service, name),
-  );
+  const lost = doubted
+    .filter((name) => isServiceNode(service, name) && hasLostSavedState(engine, service, name))
+    .find((name) => !majorityRulesOutWrites(check, name));
   if (lost !== undefined) {
     const why = `${lost} has an old saved state or none, and its replica might have newer data`;
     return dataLossRefusal('copy-unheard', `${why}: compare the two`);
@@ -105,6 +107,24 @@ export function hasLostSavedState(
   if (!replicatesToUs({engine, service, copying}, node) || isOutsideAllRecords(service, node))
     return false;
   return report.isUnsure || (report.record === null && replica.record !== null);
+}
+
+/**
+ * Returns true if the other nodes show that the node `name` has confirmed no write since our doubt
+ * arose. If quorum acts as the lease, a primary confirms writes only after another node has learned
+ * its record. That node still knows the record if its daemon has been running ever since. The
+ * daemon must have been known a dead time earlier, because a doubt arises late after a stall.
+ */
+function majorityRulesOutWrites(check: PromotionCheck, name: NodeName): boolean {
+  const {engine, service, copying} = check;
+  const {cause, sinceMs} = service.replica.doubts.get(name)!;
+  if (!isLeasedByMajority(engine.config) || copying.kind !== 'awaited') return false;
+  const remembers = (peer: PeerRuntime): boolean =>
+    isAlive(peer) &&
+    service.copies.heard.get(peer.name)?.isUnsure === false &&
+    hasRunSince(engine, peer, sinceMs - engine.config.timing.deadMs);
+  const others = [...engine.peers.values()].filter((peer) => peer.name !== name);
+  return cause === 'lapsed' && others.every(remembers);
 }
 
 /**

@@ -20,7 +20,7 @@ import {
   reports,
 } from './twists.ts';
 import {diskless, row, says, silent, three, witness} from './twists.ts';
-import {trusted} from './twists.ts';
+import {saved, trusted} from './twists.ts';
 
 const doubt = ({engine, service}: Scene) =>
   refuseUnsafePromotion(
@@ -317,6 +317,31 @@ cases('the last record of a silent writer', doubt, [awaited, silent(), standby, 
 cases('a node that has lost its state', doubt, [awaited, standby], {
   'may have written while it was doubted': [unheard, lapsed(), reports({record: null})],
   'has not otherwise': [null, reports({record: null})],
+});
+
+/** This daemon first heard the present daemon of node3 so long ago. */
+const knownFor = (ms: number): Twist =>
+  saved({peers: [{node: node3, incarnation: 1, since: new Date(ago(ms)).toISOString()}]});
+const forgetful = [awaited, recorded(node1, [node2]), reports({isUnsure: true}), lapsed()];
+
+cases('a standby without its state, beside a third node,', doubt, [forgetful, reports({}, node3)], {
+  'has not written if that one would know': [null, majority, knownFor(35_001)],
+  'may have if that daemon is new': [unheard, majority, knownFor(35_000)],
+  'may have if that node is unreachable': [unheard, majority, knownFor(35_001), silent(node3)],
+  'may have if that node has no state': [
+    unheard,
+    majority,
+    knownFor(35_001),
+    reports({isUnsure: true}, node3),
+  ],
+  'may have with a lease on the disk': [unheard, three, knownFor(35_001)],
+  'may have as an agent': [unheard, majority, knownFor(35_001), copying('agent')],
+  'may have before this daemon started': [
+    unheard,
+    majority,
+    saved({peers: [{node: node3, incarnation: 1}]}),
+    neverHeard(),
+  ],
 });
 
 cases(
