@@ -5,6 +5,7 @@
 
 import {proofRank} from '../../base/common/proof.ts';
 import {isFrozenThere} from '../../ownership/directives-rule.ts';
+import {isLeasedByMajority} from '../../config/times/inequalities.ts';
 import {lastOwner} from '../../ownership/epoch.ts';
 import {TurnEvidence} from '../../ownership/evidence.ts';
 import {outlivesPeerLease} from '../../ownership/arbiter.ts';
@@ -43,6 +44,9 @@ export function isOut(engine: Engine, service: ServiceRuntime, peer: PeerRuntime
   // An expired lease (P2) normally suffices. But a service that has survived a stop may also
   // outlive the lease, so it requires at least a watchdog reset (P3).
   const needed = claimOf(service, peer)?.state === 'STOP_FAILED' ? 'P3' : 'P2';
+  // A service with only one node needs no lease on a disk or the witness, so it outlives it.
+  const needsNoLease = service.config.nodes.length < 2 && !isLeasedByMajority(engine.config);
+  if (proof !== 'P4' && needsNoLease) return false;
   // The witness may know of a freeze that no heartbeat has reported.
   if (proof !== 'P4' && outlivesPeerLease(engine, peer.name, name)) return false;
   return permitsTakeover && proofRank(proof) >= proofRank(needed);

@@ -19,7 +19,8 @@ export const servingWords = ['yes', 'no', 'unknown'] as const;
  * - `unprobed`: its daemon is new, or the probe gives no clear answer.
  * - `kept`: the daemon has left it running on purpose, and is not overdue.
  * - `check`: it is STARTED, but a resource is stopped or fails a check.
- * - `late`: it served at its node's last heartbeat, but the next one is overdue.
+ * - `late`: it served at its node's last heartbeat, but that heartbeat may be outdated. Either the
+ *   next one is overdue, or heartbeats arrive only through a disk or bucket, which takes seconds.
  */
 const doubts = ['silent', 'stop-failed', 'unprobed', 'kept', 'late', 'check'] as const;
 type Doubt = (typeof doubts)[number];
@@ -57,11 +58,13 @@ function answerOf(view: DaemonView, service: ServiceView, one: InstanceView): 'y
     const codes = outagesOn(view, service, one);
     if (codes.some((code) => code !== 'RESOURCE_UNKNOWN')) return 'no';
     if (codes.length > 0 || isUnwell) return 'check';
-    return node?.isOverdue ? 'late' : 'yes';
+    return node?.isOverdue || hasLostAllLinks(view, one) ? 'late' : 'yes';
   }
   // A node whose heartbeats are overdue may have taken over what this node had to suspend.
   if (node?.isOverdue && state === 'STOPPED' && service.instances.some(isSuspended))
     return 'silent';
+  // It may also have resumed its own suspended instance.
+  if (node?.isOverdue && state === 'UNKNOWN' && isUnwell) return 'silent';
   if (isUnwell || (state !== 'UNKNOWN' && state !== 'STOP_FAILED')) return 'no';
   if (state === 'STOP_FAILED') return 'stop-failed';
   if (node === undefined || one.isOut || node.state === 'dead' || node.state === 'left')
@@ -72,6 +75,14 @@ function answerOf(view: DaemonView, service: ServiceView, one: InstanceView): 'y
   }
   const isOverdue = view.alarms.some(({code}) => code === 'PEER_SILENT');
   return node.keeping && !isOverdue ? 'kept' : 'silent';
+}
+
+/** Returns true if the instance's node is a peer whose heartbeats arrive on no network link. */
+function hasLostAllLinks({media}: DaemonView, {node}: InstanceView): boolean {
+  const links = media
+    .filter(({kind}) => kind !== 'disk')
+    .flatMap(({peers}) => peers.filter((one) => one.node === node));
+  return links.length > 0 && links.every(({rx}) => rx === 'down');
 }
 
 /** The alarms by which the history, too, counts a running service as away. */
