@@ -173,7 +173,6 @@ export async function growthBench(
 }
 
 async function commandRows(only: readonly string[] | null): Promise<readonly Row[]> {
-
   const lines = measuredLines.filter(
     ({line}) => only === null || only.includes(line) || only.includes(groupOf(line)),
   );
