@@ -42,11 +42,15 @@ export const unchecked: readonly Excuse<AtService>[] = [
       'The node knows from a fence device or an operator that another node is off. That node has ' +
       'since booted and started the service, but none of its heartbeats has arrived.',
     covers: ({ledger: {world}, node, service}) =>
-      servers(world, service).some(
-        (one) => world.daemon(node)!.engine.peers.get(one.node)?.state === 'dead',
-      ),
+      servers(world, service).some((one) => one.node !== node && isKnownOff(world, node, one.node)),
   },
 ];
+
+/** A node stays off for `observer` after the operator has removed it from the cluster there. */
+function isKnownOff(world: World, observer: NodeName, node: NodeName): boolean {
+  const peer = world.daemon(observer)!.engine.peers.get(node);
+  return peer === undefined || peer.state === 'dead';
+}
 
 interface Period {
   readonly truth: Truth;
