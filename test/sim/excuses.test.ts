@@ -248,7 +248,9 @@ it('excuses a skew that the status does not show only while the files differ', (
   // An engine that moves nothing, and takes its peer for skewed.
   const stuck: StepFunction = (engine, input, nowMs) => {
     if (nowMs < 10_000) return engineStep(engine, input, nowMs);
-    for (const one of engine.services) one.config = {...one.config, orchestrate: 'no'};
+    // A new configuration at each step would make the engine instruct its guard without end.
+    for (const one of engine.services.filter(({config}) => config.orchestrate !== 'no'))
+      one.config = {...one.config, orchestrate: 'no'};
     const effects = engineStep(engine, input, nowMs);
     for (const peer of engine.peers.values()) peer.isSkewed = true;
     return effects;
