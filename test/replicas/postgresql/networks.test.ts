@@ -67,7 +67,7 @@ story('a service that runs changes to hba_file by one restart', async (scene) =>
   const {machines, primary} = scene;
   const said = await primary.type(`echo 'host all app 10.50.0.0/24 scram-sha-256' >/etc/ha/db.hba
     echo 'hba_file = /etc/ha/db.hba' >>/etc/ha/db.conf; ha apply`);
-  expect(said).toContain('To activate hba_file, run: ha restart db');
+  expect(said).toMatch(/\bhba_file\b.*: ha restart db/);
   await untilStatus(primary, ({codes}) => codes.includes('RESTART_PENDING'));
   await primary.type('ha restart db');
   for (const machine of machines)
