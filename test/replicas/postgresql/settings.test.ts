@@ -36,9 +36,7 @@ story('a setting reaches all nodes, and one restart raises or lowers a limit', a
   await expectAll(machines, 'max_connections', '200');
   await untilWell(scene);
   await write(standby, 'settings', 'work_mem = 8MB\nmax_connections = 60\nshared_buffers = 128MB');
-  expect((await apply(standby)).stdout).toContain(
-    'To activate max_connections, run: ha restart db',
-  );
+  expect((await apply(standby)).stdout).toMatch(/\bmax_connections\b.*: ha restart db/);
   for (const machine of machines) await untilSql(machine, 'show work_mem', '8MB');
   await standby.type('ha restart db');
   await expectAll(machines, 'max_connections', '60');
