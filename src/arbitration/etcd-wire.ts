@@ -235,7 +235,7 @@ function put(
   return {request_put: {key: context.toBase64(key), value, ...lease}};
 }
 
-/** Omits `extraMs` if the services keep running anyway, because a reader would let it prevail. */
+/** Omits `extraMs` if `keeping` is set, because a reader ignores `keeping` if both are present. */
 function putMember(context: WriteContext, member: MemberEntry): Json {
   const entry = member.keeping ? {...member, extraMs: undefined} : member;
   return put(context, keyOf(context, 'member', context.self), {entry});

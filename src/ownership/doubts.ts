@@ -112,8 +112,9 @@ export function hasLostSavedState(
 /**
  * Returns true if the other nodes show that the node `name` has confirmed no write since our doubt
  * arose. If quorum acts as the lease, a primary confirms writes only after another node has learned
- * its record. That node still knows the record if its daemon has been running ever since. The
- * daemon must have been known a dead time earlier, because a doubt arises late after a stall.
+ * its record. That node still knows the record if its daemon has been running ever since. This
+ * node must have heard from that daemon at least a dead time before the doubt arose, because after
+ * a stall of our own daemon, the doubt arises only when the stall ends.
  */
 function majorityRulesOutWrites(check: PromotionCheck, name: NodeName): boolean {
   const {engine, service, copying} = check;

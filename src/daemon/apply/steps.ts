@@ -23,7 +23,7 @@ export interface StepValues {
     readonly losses?: readonly string[];
     /** Absent from a node of release 0.5 or older. */
     readonly nearMisses?: readonly string[];
-    /** peer 0.5: that release treats a node that does not say this as too old. */
+    /** peer 0.5: that release treats a node as too old if its answer lacks this field. */
     readonly takesOwners?: true;
     readonly failing?: readonly ServiceChange[];
     /** What the databases that run there do with their new files. */

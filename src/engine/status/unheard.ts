@@ -44,7 +44,8 @@ export function isOut(engine: Engine, service: ServiceRuntime, peer: PeerRuntime
   // An expired lease (P2) normally suffices. But a service that has survived a stop may also
   // outlive the lease, so it requires at least a watchdog reset (P3).
   const needed = claimOf(service, peer)?.state === 'STOP_FAILED' ? 'P3' : 'P2';
-  // A service with only one node needs no lease on a disk or the witness, so it outlives it.
+  // A service with only one node keeps running when that node's lease on a disk or the witness
+  // expires, because no other node could take the service over.
   const needsNoLease = service.config.nodes.length < 2 && !isLeasedByMajority(engine.config);
   if (proof !== 'P4' && needsNoLease) return false;
   // The witness may know of a freeze that no heartbeat has reported.

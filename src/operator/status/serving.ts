@@ -63,7 +63,7 @@ function answerOf(view: DaemonView, service: ServiceView, one: InstanceView): 'y
   // A node whose heartbeats are overdue may have taken over what this node had to suspend.
   if (node?.isOverdue && state === 'STOPPED' && service.instances.some(isSuspended))
     return 'silent';
-  // It may also have resumed its own suspended instance.
+  // A node whose heartbeats are overdue may also have resumed its own suspended instance.
   if (node?.isOverdue && state === 'UNKNOWN' && isUnwell) return 'silent';
   if (isUnwell || (state !== 'UNKNOWN' && state !== 'STOP_FAILED')) return 'no';
   if (state === 'STOP_FAILED') return 'stop-failed';
