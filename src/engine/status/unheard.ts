@@ -5,7 +5,8 @@
 
 import {proofRank} from '../../base/common/proof.ts';
 import {isFrozenThere} from '../../ownership/directives-rule.ts';
-import {isLeasedByMajority} from '../../config/times/inequalities.ts';
+import {isBoundByLease, isLeasedByMajority, leasesOf} from '../../config/times/inequalities.ts';
+import {mainNodes} from '../../config/times/sites.ts';
 import {lastOwner} from '../../ownership/epoch.ts';
 import {TurnEvidence} from '../../ownership/evidence.ts';
 import {outlivesPeerLease} from '../../ownership/arbiter.ts';
@@ -44,13 +45,25 @@ export function isOut(engine: Engine, service: ServiceRuntime, peer: PeerRuntime
   // An expired lease (P2) normally suffices. But a service that has survived a stop may also
   // outlive the lease, so it requires at least a watchdog reset (P3).
   const needed = claimOf(service, peer)?.state === 'STOP_FAILED' ? 'P3' : 'P2';
-  // A service with only one node keeps running when that node's lease on a disk or the witness
-  // expires, because no other node could take the service over.
-  const needsNoLease = service.config.nodes.length < 2 && !isLeasedByMajority(engine.config);
-  if (proof !== 'P4' && needsNoLease) return false;
+  if (proof !== 'P4' && !endsWithLease(engine, service)) return false;
   // The witness may know of a freeze that no heartbeat has reported.
   if (proof !== 'P4' && outlivesPeerLease(engine, peer.name, name)) return false;
   return permitsTakeover && proofRank(proof) >= proofRank(needed);
+}
+
+/**
+ * Returns true if a node stops the service when its lease expires. It does not stop a service of
+ * class `address`, or one that no other node could take over.
+ */
+function endsWithLease({config}: Engine, service: ServiceRuntime): boolean {
+  return isBoundByLease({
+    serviceClass: service.config.serviceClass,
+    nodeCount: mainNodes(service.config).length,
+    leaseCount: leasesOf(config).length,
+    // A service of class `data` is only considered if its node has promised a watchdog reset.
+    mayAttest: true,
+    byMajority: isLeasedByMajority(config),
+  });
 }
 
 /** Returns the unreachable nodes that may be running the service. */
