@@ -57,6 +57,21 @@ describe.each(Object.entries(endings))('%s', (_name, ending) => {
   });
 });
 
+describe('fencing that a held lease contradicts', () => {
+  const fenced: Known = {fence: 'confirmed', wentOff: true, arbiter: {...held, lease: 'held'}};
+
+  it('does not delay a service for which silence is enough', () => {
+    const unfenced = ask({peer: {arbiter: {...held, lease: 'held'}}, class: 'address'});
+    expect(unfenced).toMatch(/^take \S+ P1 /);
+    expect(ask({peer: fenced, class: 'address'})).toBe(unfenced);
+  });
+
+  it('does not shorten the dead time of that service', () => {
+    const links = [{...silentLink, ageMs: 1_000}];
+    expect(ask({peer: {...fenced, links}, class: 'address'})).toBe('wait arbiter-wait P0 D12');
+  });
+});
+
 describe('a confirmation', () => {
   const confirmedDead = {by: 'root'};
 
