@@ -1,5 +1,6 @@
 /** Computes the time within which rule L23 requires a node to bring a service back. */
 
+import type {NodeName} from '../../../base/common/ids.ts';
 import {extraLeaseMs, leasesOf} from '../../../config/times/inequalities.ts';
 import {allMeans, takeoverOf} from '../../../config/times/takeover.ts';
 import {takeoverView} from '../../../engine/status/takeover-view.ts';
@@ -26,7 +27,24 @@ export function limitOf(candidate: Candidate, grounds: readonly Ground[]): numbe
   const scripts = queued.flatMap(({name}) => world.machine(node).resourcesOf(name));
   const startMs = scripts.reduce((sum, {behaviour}) => sum + behaviour.startMs, 0);
   const lateMs = world.daemon(node)!.isRough ? roughMs : 0;
-  return lateMs + decisionMs + waitAfterBootMs(candidate, grounds) + retryMs(candidate) + startMs;
+  const waitsMs = waitAfterBootMs(candidate, grounds) + retryMs(candidate) + roomMs(candidate);
+  return lateMs + decisionMs + waitsMs + startMs;
+}
+
+/**
+ * The node that comes first keeps its priority even if it runs services whose `hard_anti_affinity`
+ * names this one. Returns the time that their stop scripts really take.
+ */
+function roomMs({ledger: {world}, service}: Candidate): number {
+  const yielding = world.config.services.filter(({placement}) =>
+    placement.hardAntiAffinity.includes(service.name),
+  );
+  const stopMsOn = (node: NodeName): number =>
+    yielding
+      .filter(({name}) => world.machine(node).isActive(name))
+      .flatMap(({name}) => world.machine(node).resourcesOf(name))
+      .reduce((sum, {behaviour}) => sum + behaviour.stopMs, 0);
+  return Math.max(...service.nodes.map(stopMsOn));
 }
 
 /**
