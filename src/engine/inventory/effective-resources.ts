@@ -100,8 +100,8 @@ export function isHiddenFromSuccessor(
  * this node still occupies one of its addresses, disks or similar objects. For example, an address
  * has been moved from `web` to the new service `api`, and `web` has not released it yet.
  *
- * The state is UNKNOWN rather than STOPPED because a peer of release 0.3 does not know about such
- * conflicts, and only UNKNOWN keeps it from starting the service.
+ * The state is UNKNOWN rather than STOPPED because UNKNOWN also keeps the peers from starting the
+ * service.
  */
 export function mustStayUnknownWhileHeld(
   {holds}: Engine,

@@ -89,8 +89,8 @@ export async function readiness(server: Server): Promise<Readiness> {
   const obstacle = own.writes ? null : promotionObstacle(candidate);
   // `isSettled` means that the standby has replayed all its local WAL, so its position is known.
   const mayGetMoreWal = own.isSettled ? mayStillGrow(server, candidate) : !own.writes;
-  // Without a replication record no score is reported, because the right node to promote may run
-  // release 0.3, which has no score.
+  // Without a replication record no score is reported, because only the last primary may be
+  // promoted then, whatever the positions of the standbys are.
   const score = record !== undefined && !mayGetMoreWal && {score: scoreOf(candidate)};
   // `reach` says how far this replica has come: its timeline, WAL position and last commit's age.
   const reach = {era: own.timeline, bytes: own.position, ms: own.replayedAgeMs};

@@ -63,7 +63,7 @@ const textOf = (path: string): string =>
 
 /** The result of `publicationQuery`. */
 export interface PublicationQueryResult {
-  /** The primary's encoded `ClientEnvironment`, or null if it has published none (release 0.3). */
+  /** The primary's encoded `ClientEnvironment`, or null if it has not published one yet. */
   readonly base64: string | null;
   /** The number of rows that have been inserted into each database, by its OID. */
   readonly inserts: Readonly<Record<string, number>>;

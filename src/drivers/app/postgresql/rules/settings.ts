@@ -157,7 +157,7 @@ export const isFallback = (names: string): boolean => names.includes(fallbackMar
 
 /**
  * Formats a quorum as a value of `synchronous_standby_names`. `ANY` is omitted if all standbys must
- * acknowledge, because only then can a standby of release 0.3 see that it is synchronous.
+ * acknowledge, because it makes no difference then.
  */
 export function namesOf({copies, acks}: Quorum, fallback: StrictFallback = null): string {
   const quoted = (nodes: readonly string[]): string[] => nodes.map((one) => `"${one}"`);
