@@ -98,6 +98,7 @@ export function savedCopies(
   const unheard = [...peers.keys(), ...named].filter(
     (name) => name !== node && !(epoch === 0 && peers.get(name)?.wasEverConnected === true),
   );
+  const others = config.nodes.filter((name) => name !== node);
   return {
     replica: new Replica(node, copyingOf, {record, isUnsure: saved?.unsure === true}, unheard),
     copies: {
@@ -123,9 +124,8 @@ export function savedCopies(
       },
       reports: new Map(),
       // The replica sets of earlier records on which another node may still base a promotion. Only
-      // the fact that there were some is saved, so assume one for each other node.
-      earlierQuorums:
-        saved?.open === true ? singleNodeQuorums(config.nodes.filter((name) => name !== node)) : [],
+      // the nodes that they name are saved, so assume that each of those could be promoted alone.
+      earlierQuorums: saved?.open === true ? singleNodeQuorums(saved.openTo ?? others) : [],
       start: null,
       isInterrupted: false,
     },

@@ -129,7 +129,7 @@ function majorityRulesOutWrites(check: PromotionCheck, name: NodeName): boolean 
 }
 
 /**
- * Returns true if the node is named neither in the current record, nor possibly in an earlier one
+ * Returns true if the node is named neither in the current record, nor in an earlier one
  * that another node may still act on (`earlierQuorums`). Its replica can then have been promoted
  * only with `--force`.
  */
@@ -138,7 +138,7 @@ function isOutsideAllRecords(service: ServiceRuntime, node: NodeName): boolean {
   return (
     replica.record !== null &&
     !namesNode(replica.record, node) &&
-    copies.earlierQuorums.length === 0
+    !copies.earlierQuorums.some((quorum) => quorum.copies.includes(node))
   );
 }
 

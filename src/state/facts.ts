@@ -67,9 +67,11 @@ export function factsOf(service: ServiceRuntime, bootId: string): ServiceFacts {
  */
 function copiesOf({replica, copies, config}: ServiceRuntime): Partial<ServiceFacts> {
   const {record, isUnsure, ahead} = replica;
+  const openTo = [...new Set(copies.earlierQuorums.flatMap((quorum) => quorum.copies))];
   const marks = {
     ...(isUnsure && {unsure: true as const}),
     ...(copies.earlierQuorums.length > 0 && {open: true as const}),
+    ...(openTo.length > 0 && {openTo}),
     ...(copies.isReloaded && {reloaded: true as const}),
     ...(copies.storePromise.isRelied && {relies: true as const}),
   };

@@ -68,6 +68,7 @@ export interface ServiceFacts {
    * The newest replication record, which names the last primary and its up-to-date replicas.
    * - `unsure`: this node's saved state was lost or restored (see `Belief`).
    * - `open`: this node made the record, and another node may still act on an earlier one.
+   * - `openTo`: the replicas that those earlier records name. If it is absent, they may name any.
    * - `reloaded`: the local instance has crashed, and may have lost writes (see `CopiesRuntime`).
    * - `relies`: all peers are bound to store any newer record (see `StorePromise`).
    */
@@ -75,6 +76,7 @@ export interface ServiceFacts {
     readonly record: CopyRecord;
     readonly unsure?: true;
     readonly open?: true;
+    readonly openTo?: readonly NodeName[];
     readonly reloaded?: true;
     readonly relies?: true;
   };

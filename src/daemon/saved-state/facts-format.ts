@@ -155,7 +155,14 @@ const serviceFacts = object({
   underWay: or(action, null),
   held: ifFits(mapped(rids, (all) => all.slice(0, resourcesMax))),
   copies: ifFits(
-    object({record: copyRecordField, unsure: isSet, open: isSet, reloaded: isSet, relies: isSet}),
+    object({
+      record: copyRecordField,
+      unsure: isSet,
+      open: isSet,
+      openTo: ifFits(list(node)),
+      reloaded: isSet,
+      relies: isSet,
+    }),
   ),
   ahead: ifFits(node),
   holder: ifFits(node),

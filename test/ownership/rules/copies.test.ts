@@ -374,7 +374,13 @@ cases(
     'if it may not know that': [
       true,
       alone,
-      copies({earlierQuorums: [recordOf(node1, [])]}),
+      copies({earlierQuorums: [recordOf(node1, [node3]), recordOf(node1, [node2, node3])]}),
+      reports({record: null}),
+    ],
+    'not if only another standby may not know that it was left out': [
+      false,
+      alone,
+      copies({earlierQuorums: [recordOf(node1, [node3])]}),
       reports({record: null}),
     ],
   },
