@@ -31,7 +31,11 @@ const alertPort = '8080';
 const visitor = new URL('./visitor-process.ts', import.meta.url);
 
 const serverCount = 48;
-const serversPerRound = 4;
+/**
+ * Each server moves twice in each half hour. Every quarter of a run of two hours then sees the same
+ * placement, so that the quarters can be compared.
+ */
+const serversPerRound = 16;
 
 const sections = `[hb#3]
 type = bucket
