@@ -3,11 +3,12 @@
  * used only for the status and the alarms, and never to permit a start.
  */
 
-import {proofRank} from '../../base/common/proof.ts';
+import {proofNeeded, proofRank} from '../../base/common/proof.ts';
 import {isFrozenThere} from '../../ownership/directives-rule.ts';
 import {isBoundByLease, isLeasedByMajority, leasesOf} from '../../config/times/inequalities.ts';
 import {mainNodes} from '../../config/times/sites.ts';
 import {lastOwner} from '../../ownership/epoch.ts';
+import {NodeLease} from '../../ownership/node-lease.ts';
 import {TurnEvidence} from '../../ownership/evidence.ts';
 import {outlivesPeerLease} from '../../ownership/arbiter.ts';
 import type {PeerRuntime} from '../../state/peer.ts';
@@ -25,10 +26,13 @@ export function isOut(engine: Engine, service: ServiceRuntime, peer: PeerRuntime
   const isFrozen = claimOf(service, peer)?.state === 'FROZEN_START';
   if (isFrozen || isFrozenThere(engine, peer, service)) return false;
   const owner = flex === undefined ? lastOwner(engine, service) : null;
-  // The peer cannot have taken the service over in two cases. In the first, the start failed here
-  // and the peer has not learned of that failure.
+  // The peer cannot have taken the service over in two cases. In the first, the start failed here,
+  // and the peer has neither learned of that failure nor obtained a proof against this node.
   const isLeftHere =
-    owner === engine.node && service.state === 'START_FAILED' && heardAgeMs(engine, peer) !== null;
+    owner === engine.node &&
+    service.state === 'START_FAILED' &&
+    heardAgeMs(engine, peer) !== null &&
+    !mayCountAsFailed(engine, service);
   // In the second, the peer has no daemon (after `ha daemon stop --keep`) and another node owns the
   // service.
   if (isLeftHere || (peer.keepingUntilMs !== null && (owner ?? peer.name) !== peer.name))
@@ -49,6 +53,15 @@ export function isOut(engine: Engine, service: ServiceRuntime, peer: PeerRuntime
   // The witness may know of a freeze that no heartbeat has reported.
   if (proof !== 'P4' && outlivesPeerLease(engine, peer.name, name)) return false;
   return permitsTakeover && proofRank(proof) >= proofRank(needed);
+}
+
+/**
+ * Returns true if an unreachable peer may take the service over from this node, because silence is
+ * enough for the service's class, or because this node has lost its lease.
+ */
+function mayCountAsFailed(engine: Engine, service: ServiceRuntime): boolean {
+  const isSilenceEnough = proofRank(proofNeeded[service.config.serviceClass]) < proofRank('P2');
+  return isSilenceEnough || new NodeLease(engine).mustBeginStop(service);
 }
 
 /**
