@@ -403,6 +403,11 @@ export function markDirty(engine: Engine, service: ServiceRuntime): void {
   engine.dirty.push(service);
 }
 
+/** Schedules an additional heartbeat for this step, unless one is already due. */
+export function sendBeatAtOnce({burst, nowMs}: Engine): void {
+  if ((burst[0] ?? Infinity) > nowMs) burst.unshift(nowMs);
+}
+
 /** Schedules all services, and the guard's deadlines, to be re-evaluated. */
 export function markAllDirty(engine: Engine): void {
   engine.guard.followsLeases = true;

@@ -30,7 +30,7 @@ import {needsTest} from '../../ownership/medium-trust.ts';
 import {cause, notice, record} from '../../state/emit.ts';
 import type {MediumTrust, Version} from '../../state/medium-trust.ts';
 import {isAlive, type PeerRuntime} from '../../state/peer.ts';
-import type {Engine} from '../../state/state.ts';
+import {sendBeatAtOnce, type Engine} from '../../state/state.ts';
 import {peerStateOnMedium, saveTrust} from './saved-trust.ts';
 
 /** A test costs a heartbeat and a read, so a verified medium is tested at most this often. */
@@ -51,7 +51,7 @@ export function noteConfirmed(engine: Engine, trust: MediumTrust, position: numb
   trust.isTestDue = true;
   trust.nextTestMs = nowMs + testEveryMs;
   // Send an extra heartbeat now, which carries the receipt.
-  engine.burst.unshift(nowMs);
+  sendBeatAtOnce(engine);
 }
 
 /**

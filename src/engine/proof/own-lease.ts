@@ -29,7 +29,7 @@ import {isLeased} from '../../ownership/needs-lease.ts';
 import {isDown} from '../../state/claims.ts';
 import type {OwnLease} from '../../state/own-leases.ts';
 import type {ServiceRuntime} from '../../state/service.ts';
-import type {Engine} from '../../state/state.ts';
+import {sendBeatAtOnce, type Engine} from '../../state/state.ts';
 import {willSuspend} from './guard-abilities.ts';
 import {isStoredShort, revisionOf} from './lease-request.ts';
 import {announcedWatchdogMs} from './watchdog.ts';
@@ -178,7 +178,7 @@ function requestLongLease(engine: Engine): void {
   ownLease.askedSequence = engine.sequence + 1;
   // Force a heartbeat in this step. Ordinary changes may be batched and sent later, but `askedMs`
   // and `askedSequence` must describe the first heartbeat that carries the request.
-  engine.burst.unshift(nowMs);
+  sendBeatAtOnce(engine);
   engine.guard.needsFullUpdate = engine.announce = engine.readsAgain = true;
 }
 
