@@ -156,6 +156,7 @@ function besideTooOld(): void {
     expect(pair.starts()).toEqual(['node1']);
 
     await pair.startAs('node1', [between, 'daemon']);
+    await pair.untilRuns('node1', 'node2');
     await untilWell(pair);
     await order(pair, 'node2', 'new', 'switch', serviceName, '--to', 'node2');
     expect(pair.starts()).toEqual(['node1', 'node1', 'node2']);
