@@ -32,7 +32,10 @@ story(
     await waitFor('node3 lacks nothing but the word of node1', async () => {
       return (await instanceOn(newest, newest)).local?.waiting?.reason === 'copy-unheard';
     });
-    expect(await old.type('ha status || :')).toEqual(naming('incomplete', 'ha start db --force'));
+    await waitFor('node2 has learned that too, and suggests the forced start', async () => {
+      expect(await old.type('ha status || :')).toEqual(naming('incomplete', 'ha start db --force'));
+      return true;
+    });
 
     await old.type('ha start db --force');
     await clients.served();

@@ -33,16 +33,16 @@ export class Pgbouncer {
   }
 
   /**
-   * Starts the pooler with the recipe's files. It gets a second database, which leads elsewhere,
-   * and PgBouncer's own `server_login_retry`, which ha has to overcome.
+   * Starts the pooler with the recipe's files. It gets a second database, which leads elsewhere.
+   * `loginRetry` replaces the recipe's `server_login_retry`, and is given in seconds.
    */
-  static async start(cluster: Cluster): Promise<Pgbouncer> {
+  static async start(cluster: Cluster, loginRetry?: number): Promise<Pgbouncer> {
     const pooler = new Pgbouncer(cluster);
     const directory = pooler.#directory;
     const files = pageSection(page, 'Set up the pooler')[1]!
       .text.replaceAll('/etc/pgbouncer', directory)
       .replace('/var/run/postgresql', '')
-      .replace('server_login_retry = 1\n', '')
+      .replace(/(?<=^server_login_retry = )\d+/m, (seconds) => String(loginRetry ?? seconds))
       .replace('[databases]\n', '$&unrelated = host=127.0.0.1 port=1\n');
     await must(['sh', '-ec', `${files}\nchown -R postgres ${directory}`]);
     writeFileSync(join(directory, 'insert.sql'), 'insert into pooled default values;\n');

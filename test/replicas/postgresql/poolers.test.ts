@@ -22,10 +22,12 @@ const pauseAndResume = ['PAUSE app', 'RESUME app'];
 let current: Pgbouncer | null = null;
 afterAll(() => current?.close());
 
-function story(title: string, body: (scene: Database & Roles, pooler: Pgbouncer) => Promise<void>) {
+type Body = (scene: Database & Roles, pooler: Pgbouncer) => Promise<void>;
+
+function story(title: string, body: Body, loginRetry?: number) {
   plainStory(title, async (scene) => {
     await current?.close();
-    current = await Pgbouncer.start(scene.cluster);
+    current = await Pgbouncer.start(scene.cluster, loginRetry);
     await typeBlocks(scene.machines, pageSection(page, 'List the poolers'));
     await body({...scene, ...(await untilWell(scene))}, current);
     expect(await current.isPaused()).toBe(false);
@@ -146,8 +148,11 @@ story('a pooler is resumed although the service stays stopped', async (scene, po
   await scene.primary.type('ha start db');
 });
 
+/** After a failover, ha must overcome PgBouncer's default of `server_login_retry` too. */
+const defaultLoginRetry = 15;
+
 for (const isPaused of [false, true]) {
-  story(`a power loss ends the queries that hang; paused: ${isPaused}`, async (scene, pooler) => {
+  const losePower: Body = async (scene, pooler) => {
     const {cluster, primary, standby, clients} = scene;
     const client = await (isPaused ? beginBlockedSwitch(scene, pooler) : pooler.longQuery());
     await cutPower(cluster, primary);
@@ -156,5 +161,10 @@ for (const isPaused of [false, true]) {
     expect(await pooler.query('select pg_is_in_recovery()')).toBe('f\n');
     await cluster.network.heal();
     await primary.powerOn();
-  });
+  };
+  story(
+    `a power loss ends the queries that hang; paused: ${isPaused}`,
+    losePower,
+    defaultLoginRetry,
+  );
 }

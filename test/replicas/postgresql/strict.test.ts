@@ -72,8 +72,9 @@ story('after a failover, commits wait until the former primary is rewound', asyn
   await sql(primary, 'set synchronous_commit = local; create table unconfirmed ()');
   const cutMs = nowMs();
   await cutPower(cluster, primary);
-  await cluster.network.heal();
   await untilBlocked(standby);
+  // The kernel still holds the unsent WAL, and would deliver it to a standby that is not promoted.
+  await cluster.network.heal();
   expect(clients.hasOtherServed(primary.node, cutMs)).toBe(false);
   await primary.powerOn();
   await clients.served(standby.node);
