@@ -116,6 +116,15 @@ it.each([
   expect(guard.resettableMs).toBe(ms);
 });
 
+it.each([
+  ['is saved while it is held', [{service: web, endMs: 8_000}], () => at(0)],
+  ['is not saved if it only removes addresses', [], () => at(0, addresses)],
+  ['is not saved once its service is suspended', [], () => at(8_500, suspends)],
+  ['is not saved once its service has ended', [], () => at(8_500)],
+])('a deadline %s', (_, deadlines, begin) => {
+  expect(begin().guard.toSave().deadlines).toEqual(deadlines);
+});
+
 describe('the stop of the guard', () => {
   it.each([
     [9_000, ['9000 stopping']],
@@ -179,6 +188,22 @@ describe('after a stall', () => {
     world.nowMs = 9_000;
     order({...suspends, ...term});
     expect(done[0]).toBe(`9000 ${step}`);
+  });
+
+  it('a takeover is remembered even if the next order does not mention it', () => {
+    const {guard, done, wake} = held(suspends);
+    guard.order(orderAt(9_000, {...suspends, isTaken: true}));
+    guard.order(orderAt(9_000, suspends));
+    wake(9_000);
+    expect(done[0]).toBe('9000 kill');
+  });
+
+  it('the pause lasts until the reset if a kill could not stop everything', () => {
+    const {world, runTo, wake, later} = held({}, {}, withLoose);
+    world.canStop = false;
+    runTo(5_000);
+    wake(8_101);
+    expect(later()).toEqual(['8600 kill', '8600 reset fs#1']);
   });
 
   it('what is being stopped is killed', () => {
@@ -300,6 +325,21 @@ describe('a suspension', () => {
     const {order, done} = at(9_000, suspends);
     order({isStopping: true}, {atMs: 7_900});
     expect(done[0]).toBe('9000 kill');
+  });
+
+  it('is not shortened by a takeover report from before it, or about another service', () => {
+    const {guard, runTo, later} = held(suspends);
+    guard.endSuspension(web);
+    runTo(9_000);
+    guard.endSuspension(db);
+    expect(later(70_000)[0]).toBe('68000 kill');
+  });
+
+  it('ends with a kill of the paused processes even if the kill targets have changed', () => {
+    const {guard, later} = at(9_000, suspends);
+    guard.setKillTargets(web, {'ip#1': address});
+    guard.endSuspension(web);
+    expect(later()).toEqual(['9000 kill', '9000 remove', '9000 ended']);
   });
 
   it('says how late it has begun and ended', () => {

@@ -112,6 +112,25 @@ describe('the kill targets', () => {
     expect([told, questions.length]).toEqual([['b+ ?', 'a+ b+ ?'], 1]);
   });
 
+  it('are not measured while a start is still in progress', () => {
+    const {questions, step} = measured();
+    step('start', 'working');
+    expect(questions).toEqual([]);
+  });
+
+  it('do not include a stopped resource again when its stop is repeated', () => {
+    const {told, step} = measured();
+    step('stop', 'done');
+    step('stop', 'begin');
+    expect(told).toEqual(['b+ ?']);
+  });
+
+  it('of one service may still change while another service is stopping', () => {
+    const {book} = measured();
+    book.trackOrder(orderAt(0, {services: [db], isStopping: true}, {released: []}));
+    expect(book.mayChange).toBe(true);
+  });
+
   it('are forgotten for the services that an order releases', () => {
     const {book, hold} = site();
     hold({services: [web, db]});

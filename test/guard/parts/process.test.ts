@@ -10,7 +10,7 @@ import {program, rig, web} from '../rig.ts';
 import {machine, orderAt} from './host.ts';
 
 function site(shared: ProcessPorts['shared'] = null) {
-  const {host, world, log, runTo} = machine();
+  const {host, world, file, log, runTo} = machine();
   const children = {} as {
     helper: ChildListener<FromStopHelper>;
     watcher: ChildListener<FromLeaseWatcher>;
@@ -53,7 +53,7 @@ function site(shared: ProcessPorts['shared'] = null) {
     order(term);
     return daemon;
   };
-  return {guard, world, children, said, limitsMs, runTo, connect, order, hold};
+  return {guard, world, file, children, said, limitsMs, runTo, connect, order, hold};
 }
 
 describe('the process', () => {
@@ -136,6 +136,42 @@ describe('the process', () => {
     guard.closed(hold());
     guard.hearStartupNotice();
     expect(runTo(7_000)).toEqual(['6000 helper starts']);
+  });
+});
+
+describe('the file with the deadlines', () => {
+  const savedAt = (endMs: number) => ({deadlines: [{service: web, endMs}], isAlone: false});
+
+  it('is written by the guard only while no daemon is connected', () => {
+    const {guard, file, runTo, hold} = site();
+    const daemon = hold();
+    runTo(1_000);
+    expect(file.saved).toBeNull();
+    guard.closed(daemon);
+    runTo(1_000);
+    expect(file.saved).toEqual(savedAt(8_000));
+  });
+
+  it('is written again only when a deadline has changed', () => {
+    const {guard, file, children, runTo, hold} = site();
+    const daemon = hold();
+    guard.hear({watch: 'a'});
+    guard.closed(daemon);
+    runTo(1_000);
+    file.saved = null;
+    guard.wake();
+    runTo(2_000);
+    expect(file.saved).toBeNull();
+    children.watcher.hear({keptMs: 9_000});
+    runTo(2_000);
+    expect(file.saved).toEqual(savedAt(9_000));
+  });
+
+  it('is not overwritten by a guard that has received no order', () => {
+    const {guard, file, runTo, connect} = site();
+    file.saved = savedAt(500);
+    guard.closed(connect());
+    expect([runTo(1_000), file.saved]).toEqual([['0 exit'], savedAt(500)]);
   });
 });
 
@@ -258,6 +294,20 @@ describe('the lease watcher', () => {
     guard.closed(daemon);
     expect(runTo(7_000)).toEqual(['6000 helper starts']);
   });
+
+  it.each([
+    [999, [{keptMs: 1_000}, {alive: true}]],
+    [1_000, [{alive: true}]],
+  ])('has its result repeated to an order at %i only if it lies in the future', (ms, answer) => {
+    const {guard, children, said, runTo, order, hold} = site();
+    hold();
+    guard.hear({watch: 'a'});
+    children.watcher.hear({keptMs: 1_000});
+    runTo(ms);
+    said.length = 0;
+    order();
+    expect(said).toEqual(answer);
+  });
 });
 
 describe('the request for the long lease', () => {
@@ -290,6 +340,46 @@ describe('the request for the long lease', () => {
     runTo(100);
     guard.closed(daemon);
     expect(runTo(200)).toContain('100 watcher starts');
+  });
+
+  it('is reported to the daemon when it has succeeded', () => {
+    const {children, said, runTo} = asking();
+    runTo(1_500);
+    children.watcher.hear({stored: 'disks'});
+    const untilMs = {service: 8_000, addresses: 6_000};
+    expect(said.at(-1)).toEqual({grant: {askedMs: 1_300, atMs: 1_500, untilMs}});
+  });
+
+  it('postpones the deadline after the daemon has exited', () => {
+    const {guard, daemon, children, runTo} = asking();
+    guard.closed(daemon);
+    runTo(100);
+    children.watcher.hear({stored: 'disks'});
+    expect(frozenMs(runTo(20_000))).toBe(8_000);
+  });
+
+  it('stays valid for later orders under the same short lease', () => {
+    const {children, order, runTo} = asking();
+    runTo(1_500);
+    children.watcher.hear({stored: 'disks'});
+    order({...short, stopMs: 3_500, endMs: 3_500}, {ask});
+    expect(frozenMs(runTo(20_000))).toBe(8_000);
+  });
+
+  it('keeps the time that the disks have gained for addresses when etcd answers later', () => {
+    const {guard, order} = rig();
+    order({scope: 'addresses', stopMs: 2_000, endMs: 2_000}, {ask});
+    for (const addresses of [6_000, 0])
+      guard.extendByLeaseRequest({askedMs: 0, atMs: 0, untilMs: {service: 8_000, addresses}});
+    order({scope: 'addresses', stopMs: 3_000, endMs: 3_000}, {ask});
+    expect(guard.pendingDeadlines()).toMatchObject([{endMs: 6_000}]);
+  });
+
+  it('cannot be replaced by a report of the lease watcher', () => {
+    const {guard, order} = rig();
+    order(short, {ask});
+    guard.extendByWatcher(20_000);
+    expect(guard.pendingDeadlines()).toMatchObject([{endMs: 2_000}]);
   });
 
   it('is not made while the acknowledgements come', () => {

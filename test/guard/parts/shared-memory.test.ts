@@ -45,6 +45,14 @@ describe('a renewal', () => {
     expect(answered().writer.write(orderOf(100, last), 100)).toBe(isWritten);
   });
 
+  it('carries the new times of the request for the long lease', () => {
+    const ask = {sinceMs: 10, atMs: 1_300, diskMs: 8_000, arbiterMs: 9_000, addressesMs: 6_000};
+    const next = {sinceMs: 10, atMs: 1_400, diskMs: 8_100, arbiterMs: 9_100, addressesMs: 6_100};
+    const {writer, reader} = answered({...orderOf(0), ask});
+    expect(writer.write({...orderOf(100), ask: next}, 100)).toBe(true);
+    expect(reader.read(150)?.order).toEqual({...orderOf(100), atMs: 0, ask: next});
+  });
+
   it('is not written once a stop is due', () => {
     const {writer, reader} = answered();
     reader.read(3_900);

@@ -2,101 +2,18 @@
 
 import {describe, expect, it} from 'vitest';
 import {serviceName} from '../../../src/base/common/ids.ts';
-import {err, ok, type Result} from '../../../src/base/common/result.ts';
-import type {Hello, ToGuard} from '../../../src/guard/messages.ts';
-import {Supervisor} from '../../../src/guard/supervisor.ts';
-import type {GuardConnection} from '../../../src/guard/supervisor-ports.ts';
-import type {
-  GuardNews,
-  GuardOrder,
-  GuardReport,
-  ServiceDeadline,
-} from '../../../src/guard/types.ts';
-import {clusterConfig, node1} from '../../engine/rig.ts';
+import {err, ok} from '../../../src/base/common/result.ts';
+import type {Hello} from '../../../src/guard/messages.ts';
+import {sharedSize} from '../../../src/guard/renewals.ts';
+import type {GuardNews} from '../../../src/guard/types.ts';
+import {memoryOf} from '../../../src/tools/sim/guard/guard.ts';
+import {clusterConfig} from '../../engine/rig.ts';
 import {program, web} from '../rig.ts';
-import {machine, orderAt} from './host.ts';
+import {orderAt} from './host.ts';
+import {config, holding, site} from './supervisor-rig.ts';
 
-const config = clusterConfig({serviceClass: 'exclusive', disk: true});
 const held = {service: web, endMs: 9_000, isDoomed: false};
 const suspended: GuardNews = {service: web, kind: 'suspended', remains: [], lateMs: 0};
-
-function site() {
-  const {host, world, file, log, runTo} = machine();
-  file.saved = {deadlines: [], isAlone: false};
-  const [sent, reports] = [[] as ToGuard[], [] as GuardReport[]];
-  const starts: ((line: Result<GuardConnection, string>) => void)[] = [];
-  const files = {
-    service: config.services[0]!,
-    askCount: 0,
-    config,
-    leaseId: 'a',
-    isAnswering: true,
-  };
-  const supervisor = new Supervisor({
-    host,
-    offsetMs: 1_000,
-    version: '1',
-    service: (name) => (name === web ? {config: files.service, epoch: 3} : undefined),
-    ask: (_service, _resources, done) => {
-      files.askCount += 1;
-      if (files.isAnswering) done([program]);
-    },
-    pack: ({epoch}) => `stop ${epoch}`,
-    watch: () => 'watch',
-    request: () => ({node: node1, config: files.config, leaseId: files.leaseId}),
-    packRequest: ({leaseId}) => `request ${leaseId}`,
-    prepare: () => log('prepare'),
-    start: (done) => (log('start'), void starts.push(done)),
-    resetFault: () => 'EPERM',
-    dropNotes: () => log('drop'),
-    saved: () => file.saved,
-    report: (one) => (reports.push(one), one.kind === 'kill-targets' ? undefined : log(one.kind)),
-  });
-  const lineOf = (pid: number, hello: Hello | null = null): GuardConnection => ({
-    pid,
-    hello,
-    memory: null,
-    send: (one) => (sent.push(one), log(`${pid} gets ${Object.keys(one).join()}`)),
-    kill: () => log(`${pid} killed`),
-    close: () => (log(`${pid} closed`), pid),
-  });
-  const answer = (line: GuardConnection): void => supervisor.hear(line, {alive: true});
-  const order = (
-    term: Partial<ServiceDeadline> | null = {},
-    rest: Partial<GuardOrder> = {},
-  ): void => supervisor.order(orderAt(host.nowMs(), term, rest));
-  const begin = (pid: number): GuardConnection => {
-    const line = lineOf(pid);
-    starts.pop()!(ok(line));
-    return line;
-  };
-  return {
-    supervisor,
-    world,
-    file,
-    files,
-    sent,
-    reports,
-    starts,
-    log,
-    runTo,
-    lineOf,
-    answer,
-    order,
-    begin,
-  };
-}
-
-/** With a guard that has answered its first order. */
-function holding(term: Partial<ServiceDeadline> = {}) {
-  const all = site();
-  all.supervisor.open(config, []);
-  const line = all.begin(2);
-  all.order(term);
-  all.answer(line);
-  all.runTo(0);
-  return {...all, line};
-}
 
 describe('the saved deadlines', () => {
   const savedAt = (endMs: number) => ({deadlines: [{service: web, endMs}], isAlone: false});
@@ -129,6 +46,47 @@ describe('the saved deadlines', () => {
     begin(2);
     order();
     expect(file.saved).toEqual(savedAt(500));
+  });
+
+  it('are replaced once the drivers have described the service', () => {
+    const {supervisor, file, begin, order} = site();
+    file.saved = savedAt(500);
+    supervisor.open(config, []);
+    begin(2);
+    order();
+    expect(file.saved).toEqual(savedAt(9_000));
+  });
+
+  it('are not overwritten before the first order', () => {
+    const {supervisor, file, lineOf} = site();
+    const line = lineOf(2, {version: '1', found: [held]});
+    file.saved = savedAt(9_000);
+    supervisor.open(config, [line]);
+    supervisor.hear(line, {keptMs: 11_000});
+    expect(file.saved).toEqual(savedAt(9_000));
+  });
+
+  it('are reported as missing only if no earlier guard is found either', () => {
+    const recovered = (pids: readonly number[]) => {
+      const {supervisor, file, lineOf, reports} = site();
+      const lines = pids.map((pid) => lineOf(pid));
+      file.saved = null;
+      supervisor.open(config, lines);
+      return reports;
+    };
+    expect([recovered([]), recovered([2])]).toEqual([[{kind: 'recovered', saved: null}], []]);
+  });
+
+  it('are ignored if no service needs a guard, unless an earlier guard is still running', () => {
+    const recovered = (pids: readonly number[]) => {
+      const {supervisor, file, lineOf, reports} = site();
+      const lines = pids.map((pid) => lineOf(pid));
+      file.saved = savedAt(5_000);
+      supervisor.open(clusterConfig({}), lines);
+      return reports;
+    };
+    expect(recovered([])).toEqual([]);
+    expect(recovered([2])).toEqual([{kind: 'recovered', saved: savedAt(4_000)}]);
   });
 });
 
@@ -248,6 +206,20 @@ describe('a guard', () => {
     expect(sent.at(-1)).toEqual({service: web, grips: {}});
   });
 
+  it('still gets the kill targets of a service that was removed from the configuration', () => {
+    const {supervisor, files, sent} = holding();
+    files.isConfigured = false;
+    supervisor.step({service: web, rid: 'script', action: 'stop', phase: 'done'} as never);
+    expect(sent.at(-1)).toStrictEqual({service: web, grips: {}});
+  });
+
+  it('that replaces one that has exited is reported without deadlines', () => {
+    const {supervisor, line, reports, begin} = holding();
+    supervisor.closed(line);
+    begin(3);
+    expect(reports.at(-1)).toEqual({kind: 'holding', pid: 3, resetFault: 'EPERM', found: []});
+  });
+
   it('is replaced if it leaves one order unanswered, and its successor gets everything', () => {
     const {line, runTo, order, answer, begin} = holding();
     order();
@@ -287,6 +259,76 @@ describe('a guard', () => {
     order(null);
     answer(line);
     expect([runTo(60_000), files.askCount]).toEqual([['6000 2 gets order'], 4]);
+  });
+});
+
+describe('the instructions for detecting a takeover', () => {
+  const suspends = {suspendMs: 60_000};
+
+  it('are sent only when at least one service may be suspended', () => {
+    const {supervisor, sent} = holding();
+    const lookouts = () => sent.filter((one) => 'lookout' in one);
+    expect(lookouts()).toEqual([]);
+    const {terms} = orderAt(0, {services: [serviceName('db')]});
+    supervisor.order(orderAt(0, null, {terms: [...terms, ...orderAt(0, suspends).terms]}));
+    expect(lookouts()).toEqual([{lookout: 'first'}]);
+  });
+
+  it('are sent once, and again when they change or the guard is replaced', () => {
+    const {supervisor, files, line, sent, order, begin} = holding();
+    const lookouts = (): unknown => {
+      order(suspends);
+      return sent.splice(0).filter((one) => 'lookout' in one);
+    };
+    expect([lookouts(), lookouts()]).toEqual([[{lookout: 'first'}], []]);
+    files.lookout = 'second';
+    expect(lookouts()).toEqual([{lookout: 'second'}]);
+    supervisor.closed(line);
+    files.lookout = 'third';
+    expect(lookouts()).toEqual([]);
+    begin(3);
+    expect(lookouts()).toEqual([{lookout: 'third'}]);
+  });
+});
+
+describe('a guard with shared memory', () => {
+  /** The guard has last read the memory at 0, and has not answered its first order yet. */
+  function sharing() {
+    const all = site();
+    const memory = memoryOf(new Float64Array(sharedSize));
+    memory.write(0, Float64Array.of(1_000));
+    all.supervisor.open(config, []);
+    const line = all.begin(2, memory);
+    all.order();
+    all.runTo(0);
+    return {...all, permit: () => all.supervisor.hear(line, {alive: true, ticket: 1})};
+  }
+
+  it('gets its orders as messages until it has answered all of them', () => {
+    const {order, permit, runTo} = sharing();
+    order();
+    permit();
+    order();
+    expect(runTo(0)).toEqual(['0 2 gets order', '0 2 gets order']);
+    permit();
+    permit();
+    order();
+    expect(runTo(0)).toEqual([]);
+  });
+
+  it.each([
+    [499, 2_499],
+    [500, 2_000],
+  ])('that has not read it for %i ms and does not answer is killed at %i', (ms, killedMs) => {
+    const {order, permit, runTo} = sharing();
+    permit();
+    runTo(ms);
+    order({endMs: 7_000});
+    expect(runTo(3_000)).toEqual([
+      `${ms} 2 gets order`,
+      `${killedMs} 2 killed`,
+      `${killedMs} start`,
+    ]);
   });
 });
 
@@ -359,6 +401,18 @@ describe('the stand-in', () => {
       ['0 2 gets order'],
       ['0 drop', '0 news'],
     ]);
+  });
+
+  it('of a new daemon waits six seconds for the kill targets of a suspended service', () => {
+    const {supervisor, files, lineOf, order, answer, runTo} = site();
+    const line = lineOf(2, {version: '1', found: [held]});
+    files.isAnswering = false;
+    supervisor.open(config, [line]);
+    order({suspendMs: 60_000});
+    answer(line);
+    runTo(8_000);
+    supervisor.hear(line, {news: suspended, atMs: 9_000});
+    expect(runTo(60_000)).toEqual(['8000 drop', '8000 news', '14400 note reset', '14410 reset']);
   });
 
   it('follows the lease watcher', () => {

@@ -48,6 +48,20 @@ describe('the lookout', () => {
     expect(taken).toEqual([clone]);
   });
 
+  it('reports a service that runs frozen on a peer', () => {
+    const {lookout, taken} = site();
+    lookout.hearPeer(node2, only(db, 'FROZEN_STOP'));
+    lookout.hearPeer(node2, only(web, 'FROZEN_START'));
+    expect(taken).toEqual([web]);
+  });
+
+  it('does not count an instance of a clone that is still starting', () => {
+    const {lookout, taken} = site();
+    lookout.hearPeer(node2, only(clone, 'STARTED'));
+    lookout.hearPeer(node3, only(clone, 'STARTING'));
+    expect(taken).toEqual([]);
+  });
+
   it('believes a slot only if it is intact and has advanced', () => {
     const {lookout, taken} = site();
     const damaged = slot(6).map((byte, at) => (at === 70 ? byte ^ 1 : byte));
