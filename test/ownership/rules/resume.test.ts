@@ -7,7 +7,7 @@ import {cases, db, node1, node2, node3, node4, now, web, type Scene, type Twist}
 import {ago, broken, claim, copying, disk, etcd, file, heard, here, left} from './twists.ts';
 import {majority, noClaim, noLease, on, own, peer, recorded, reports, says} from './twists.ts';
 import {member, restarted, row, sharing, silent, stillSlot, three} from './twists.ts';
-import {saved, trusted, witness} from './twists.ts';
+import {fenced, saved, trusted, witness} from './twists.ts';
 
 function refusal({engine, service, reading}: Scene): unknown {
   const request = new StartRequest(engine, service, reading);
@@ -159,6 +159,34 @@ cases('beside a silent peer, by etcd, it', refusal, [suspended, witness, silent(
   'not with a claim against this node': ['higher-epoch', etcd({markedUs: {}})],
   'not without a lease': ['arbiter-unreachable', noLease, heard({echoMs: now})],
   'waits for a third node that is heard': ['arbiter-wait', three, etcd({markedUs: {}})],
+});
+
+/** This node reaches node3 again since so many ms. A heartbeat interval is 1 s. */
+const returned = (ms: number): Twist => peer({stateSinceMs: ago(ms)}, node3);
+/** The disk cannot rule out that node2 has taken over. */
+const doubted: Twist = [suspended, three, silent(), trusted({brokenMs: ago(10_000)})];
+
+cases('when a partition ends and one peer is still unreachable, a service', refusal, doubted, {
+  'waits for two intervals after the return of the other peer': ['peer-unheard', returned(500)],
+  'still waits just before they are over': ['peer-unheard', returned(1_999)],
+  'is given up when they are over': [unknown, returned(2_000)],
+  'is given up at once if the missing peer was fenced': [unknown, returned(500), fenced],
+});
+
+const oneWay = peer({proven: false});
+const unanswered = peer({wasEverConnected: false});
+
+cases('beside a peer that does not hear this node, a service', refusal, [suspended, witness], {
+  'resumes if the witness rules out a takeover': [null, oneWay],
+  'resumes by the witness if the peer has never answered': [null, unanswered],
+  'waits if the witness was restored since': ['one-way', oneWay, trusted({brokenMs: now})],
+  'waits unless the peer reports it as down': ['one-way', oneWay, says('START_READY')],
+  'waits if the peer has not reported on it': ['one-way', oneWay, noClaim],
+  'waits if there is another objection to the peer': [
+    'duplicate-node',
+    oneWay,
+    heard({hasStranger: true}),
+  ],
 });
 
 const newsAt =
