@@ -419,6 +419,8 @@ describe('ha apply', {timeout: 120_000}, () => {
     await eventually(async () => {
       expect((await two.ha('confirm-dead node1 --i-have-checked')).exit).toBe(0);
     }, 40_000);
+    // The daemon answers only after it has recorded its files, so the edit counts as a new one.
+    await two.history();
     two.write('secrets/second', 'of node2', 0o600);
     expect((await two.report('apply --why second')).exit).toBe(0);
     await one.daemon.up();
