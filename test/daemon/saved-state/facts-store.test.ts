@@ -113,6 +113,11 @@ describe('the facts of a node', () => {
       ahead: node2,
       holder: node2,
       outlives: 'frozen',
+      copies: {
+        record: {epoch: 3, version: 2, writer: nodeName('node1'), copies: [], acks: 0},
+        open: true,
+        openTo: [node2],
+      },
     };
     store.setService(serviceName('db'), db);
     const fences = [{node: node2, lied: true, spent: false, saidOn: 'b5f0'}];
