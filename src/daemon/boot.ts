@@ -66,6 +66,7 @@ export async function boot(reader: Reader): Promise<void> {
   flushCompileCache();
   // BEFORE the first heartbeat: later, this pause would count against the dead time.
   await urgency.releaseMemory();
+  await urgency.trimRegularly();
   const {incarnation} = prepared.value.facts;
   const version = readVersion();
   log.info(

@@ -4,7 +4,7 @@
  */
 
 import {takePrecedence} from './linux/cpu-priority.ts';
-import {hardenGuard, hurryDaemon, releaseMemory} from './linux/urgency.ts';
+import {hardenGuard, hurryDaemon, releaseMemory, trimRegularly} from './linux/urgency.ts';
 import {hurryProcess, takeTopPriority} from './niceness.ts';
 import {platform} from './platform.ts';
 
@@ -19,6 +19,8 @@ interface Urgency {
   hardenGuard(): Promise<void>;
   /** Gives back the memory that only the start needed. The process stands still meanwhile. */
   releaseMemory(): Promise<void>;
+  /** From now on, gives back the memory that the C library has freed but would otherwise keep. */
+  trimRegularly(): Promise<void>;
 }
 
 const byNiceness: Urgency = {
@@ -27,6 +29,7 @@ const byNiceness: Urgency = {
   hurryCheck: hurryProcess,
   hardenGuard: async () => takeTopPriority(),
   releaseMemory: async () => globalThis.gc?.(),
+  trimRegularly: async () => undefined,
 };
 
 function hurryCheck(pid: number): void {
@@ -36,5 +39,5 @@ function hurryCheck(pid: number): void {
 
 export const urgency: Urgency =
   platform === 'linux'
-    ? {hurryDaemon, takePrecedence, hurryCheck, hardenGuard, releaseMemory}
+    ? {hurryDaemon, takePrecedence, hurryCheck, hardenGuard, releaseMemory, trimRegularly}
     : byNiceness;

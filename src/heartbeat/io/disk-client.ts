@@ -7,6 +7,7 @@ import {backoff} from '../../base/common/backoff.ts';
 import type {DiskConfig} from '../../config/types.ts';
 import {attempt} from '../../base/host/faults.ts';
 import {addressesSavedIn} from '../../base/host/remote-host.ts';
+import {collectingFlag} from '../../base/host/collect-garbage.ts';
 import {leanFlags, programUrl, startHelper, type Helper} from '../../base/host/start-helper.ts';
 import {assert} from '../../base/common/assert.ts';
 import type {NodeName} from '../../base/common/ids.ts';
@@ -56,6 +57,7 @@ const helperFlags = [
   '--no-sparkplug',
   '--disable-sigusr1',
 ];
+const bucketFlags = [collectingFlag, ...leanFlags];
 /** The timeout for starting the disk process, ms. It is generous even for a busy machine. */
 const startMsMax = 10_000;
 const restartMsMin = 500;
@@ -136,7 +138,7 @@ export class DiskClient {
     this.#helper = startHelper({
       ...(this.#task.bucket === undefined
         ? {script: programUrl(new URL('./disk-helper.js', import.meta.url)), flags: helperFlags}
-        : {script: programUrl(new URL('./bucket/helper.js', import.meta.url)), flags: leanFlags}),
+        : {script: programUrl(new URL('./bucket/helper.js', import.meta.url)), flags: bucketFlags}),
       isUrgent: true,
       environment: {HA_STATE: addressesSavedIn()},
       argument: JSON.stringify(this.#task),

@@ -19,6 +19,7 @@ const policies = {ordinary: 0, realTime: 2, resetOnFork: 0x40000000};
 const onFault = 1;
 const scoreFile = '/proc/self/oom_score_adj';
 const neverKilled = -1_000;
+const trimEveryMs = 60_000;
 
 /**
  * Gives this process a higher priority while it loads, and keeps its code in memory afterwards.
@@ -66,6 +67,16 @@ export async function releaseMemory(): Promise<void> {
 }
 
 /**
+ * Returns the free pages of the C library's heap to the system at regular intervals. The library
+ * itself returns only those at the end of its heap. Short-lived buffers touch more and more of the
+ * others, so the process would appear to grow for hours.
+ */
+export async function trimRegularly(everyMs = trimEveryMs): Promise<void> {
+  const calls = await loadCalls();
+  if (calls !== null) setInterval(() => quietly(() => calls.trim()), everyMs).unref();
+}
+
+/**
  * Locks the mapped files, which a kernel without free memory would drop and read again and again.
  * Not mlockall(2): V8 aborts if it can not give a page of its heap back.
  */
@@ -90,10 +101,12 @@ function threads(): readonly number[] {
 async function loadCalls(): Promise<Calls | null> {
   try {
     const libc = (await import('koffi')).load(null);
+    let trim: ((keptBytes: number) => unknown) | undefined;
     return {
       schedule: libc.func('int sched_setscheduler(int, int, const int *)') as Calls['schedule'],
       lock: libc.func('int mlock2(uintptr_t, size_t, unsigned int)') as Calls['lock'],
-      trim: () => void libc.func('int malloc_trim(size_t)')(0),
+      // Only the GNU C library has this function, so it is looked up at the first call.
+      trim: () => void (trim ??= libc.func('int malloc_trim(size_t)'))(0),
     };
   } catch {
     return null;

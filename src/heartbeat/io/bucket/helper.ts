@@ -5,6 +5,7 @@
 
 import {createInterface} from 'node:readline';
 import {promised} from '../../../base/common/work.ts';
+import {collectGarbage} from '../../../base/host/collect-garbage.ts';
 import {saveAddressesIn} from '../../../base/host/remote-host.ts';
 import {BucketSlots} from '../../medium/bucket-slots.ts';
 import {Rounds} from '../../medium/round.ts';
@@ -37,9 +38,10 @@ if (peers.length > 0) await promised(port.timers, slots.prepare()).catch(() => n
 report({type: 'ready'});
 
 /** The daemon sends no command before the last one is done. */
-function round(command: DiskCommand): Promise<void> {
+async function round(command: DiskCommand): Promise<void> {
   const work = rounds.run(orderOf(command, peers), (step) => report(reportOf(command, step)));
-  return promised(port.timers, work);
+  await promised(port.timers, work);
+  collectGarbage();
 }
 
 function report(message: DiskReport): void {
