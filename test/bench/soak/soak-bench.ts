@@ -37,6 +37,13 @@ const serverCount = 48;
  */
 const serversPerRound = 16;
 
+/**
+ * These rounds are played without a pause before the measurement begins. They fill the log of the
+ * saved state, so that its snapshot already has all services in the first quarter. The number is a
+ * multiple of six, after which each service is back on its first node.
+ */
+const warmUpRounds = 30;
+
 const sections = `[hb#3]
 type = bucket
 url = ${bucketUrl}
@@ -125,10 +132,12 @@ async function soak(database: Database, lengthMs: number): Promise<readonly Row[
   const daemons = (): readonly string[] =>
     cluster.nodes.map((node) => readFileSync(node.path('/run/ha/daemon.pid'), 'utf8'));
   const first = daemons();
-  const [samples, switches] = await Promise.all([
+  const early = await warmUp(database);
+  const [samples, late] = await Promise.all([
     watch(database, lengthMs, counts),
     playRounds(database, lengthMs),
   ]);
+  const switches = [...early, ...late];
   const faults = await faultsOf(database);
   for (const fault of faults) say(fault);
   const none = (what: string, value: number): Row => row({what, value, unit: '', atMost: 0});
@@ -169,18 +178,35 @@ function switchedIn(round: number): readonly string[] {
 }
 
 /** Returns for each switchover whether it has worked. */
-async function playRounds({machines}: Database, lengthMs: number): Promise<readonly boolean[]> {
+async function switchOver({machines}: Database, round: number): Promise<readonly boolean[]> {
+  const {node} = machines[round % machines.length]!;
+  const switches: boolean[] = [];
+  for (const service of switchedIn(round)) {
+    const words = ['ha', 'switch', service, '--wait=120s'];
+    const {code, stdout, stderr} = await node.exec(words, {deadlineMs: 180_000});
+    say(`ha switch: exit ${String(code)}: ${code === 0 ? stdout.trim() : stdout + stderr}`);
+    switches.push(code === 0);
+  }
+  return switches;
+}
+
+async function warmUp(database: Database): Promise<readonly boolean[]> {
+  const switches: boolean[] = [];
+  for (let round = 0; round < warmUpRounds; round += 1) {
+    renewClaim(dirname(database.cluster.shared));
+    switches.push(...(await switchOver(database, round)));
+  }
+  return switches;
+}
+
+async function playRounds(database: Database, lengthMs: number): Promise<readonly boolean[]> {
+  const {machines} = database;
   const switches: boolean[] = [];
   const beganMs = performance.now();
   for (let round = 0; round * roundMs < lengthMs; round += 1) {
     await delay(Math.max(0, beganMs + round * roundMs - performance.now()));
     const machine = machines[round % machines.length]!;
-    for (const service of switchedIn(round)) {
-      const words = ['ha', 'switch', service, '--wait=120s'];
-      const {code, stdout, stderr} = await machine.node.exec(words, {deadlineMs: 180_000});
-      say(`ha switch: exit ${String(code)}: ${code === 0 ? stdout.trim() : stdout + stderr}`);
-      switches.push(code === 0);
-    }
+    switches.push(...(await switchOver(database, round)));
     await machine.node.must(['nft', '-f', '-'], {input: dropBeats});
     await delay(linkDownMs);
     await unblock(machine);
