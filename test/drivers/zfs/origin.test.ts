@@ -197,7 +197,8 @@ describe.skipIf(!hasZfs || !hasSshd)('a service on copies', {timeout: 300_000}, 
 
   it('starts where ZFS calls a dataset busy for a moment', async () => {
     const busy = 'echo "cannot set property for \'tank/web\': dataset is busy" >&2; exit 1';
-    const first = `[ "$1" = set ] && mkdir /run/was-busy 2>/dev/null && { ${busy}; }`;
+    const once = 'case $1 in set | mount) mkdir /run/busy-$1 2>/dev/null ;; *) false ;; esac';
+    const first = `${once} && { ${busy}; }`;
     const broken = '[ -e /run/broken ] && exit 1';
     const script = await folder.script('busy-zfs', `${first}\n${broken}\nexec /run/real-zfs "$@"`);
     const zfs = (await node1.run('sh', '-c', 'realpath "$(command -v zfs)"')).trim();
@@ -205,7 +206,7 @@ describe.skipIf(!hasZfs || !hasSshd)('a service on copies', {timeout: 300_000}, 
     await node1.run('mount', '--bind', script, zfs);
     expect(kinds(await stop(node1, 11))).toEqual(['done', 'done']);
     expect(kinds(await start(node1, 12))).toEqual(['done', 'done']);
-    await node1.run('test', '-d', '/run/was-busy');
+    await node1.run('ls', '/run/busy-set', '/run/busy-mount');
 
     // Nobody is told that the other nodes have everything if ZFS gives no answer here.
     await node1.run('touch', '/run/broken');

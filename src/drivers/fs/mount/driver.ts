@@ -21,6 +21,7 @@ import {
   type Seen,
 } from './inspect-mount.ts';
 import type {Mount} from '../../kit/mount-table.ts';
+import {untilFree} from '../../kit/until-free.ts';
 import {datasetMountCommand, describeDataset, lookDataset} from '../zfs-dataset.ts';
 import {ownerCommands} from '../owner.ts';
 import {askMount} from '../read-mounts.ts';
@@ -146,6 +147,13 @@ async function start(act: MountAct): Promise<Untimed> {
     dataset?.isLegacy === false
       ? datasetMountCommand(resource)
       : mountCommand(resource, device, {loop});
+  // ZFS may call a dataset busy for a moment after an unmount or a transfer.
+  const isBusy = (detail: string): boolean => dataset !== null && /dataset is busy/.test(detail);
+  return untilFree(act.context, () => mount(act, argv), isBusy);
+}
+
+async function mount(act: MountAct, argv: readonly string[]): Promise<Untimed> {
+  const {resource} = act;
   act.known.delete(keyOf(act));
   const result = await call({...act, action: 'start', argv});
   const outcome = outcomeOf(argv.join(' '), result);
