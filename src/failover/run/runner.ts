@@ -348,7 +348,7 @@ export class PlanRunner {
     this.#waiting[job.plan.kind].delete(job.plan.id);
     this.#running.set(job.plan.id, job);
     this.#busyServices.add(job.service.name);
-    if (job.plan.kind === 'start') this.#slots.take(job.plan.id);
+    if (job.plan.kind === 'start') this.#count('take', job.plan.id);
     const {runtime} = this.#ports;
     drive(runtime, this.#execute(job), (outcome) => {
       this.#apart(`the plan ${job.plan.id}`, () => this.#finish(job, outcome));
@@ -364,7 +364,7 @@ export class PlanRunner {
     const parked = this.#parked.get(id);
     if (parked === undefined) return false;
     this.#parked.delete(id);
-    this.#slots.take(id);
+    this.#count('take', id);
     parked.goOn();
     return true;
   }
@@ -375,11 +375,16 @@ export class PlanRunner {
    */
   *#park({plan, controller}: Job): Work<void> {
     if (this.#waiting.start.size === 0 || controller.signal.aborted) return;
-    this.#slots.leave(plan.id);
+    this.#count('leave', plan.id);
     yield* wait<void>((goOn) => {
       this.#parked.set(plan.id, {sinceMs: this.#ports.runtime.nowMs(), goOn});
       this.#startWhatFits();
     });
+  }
+
+  /** An error in the count must not keep an action from running or from reporting its result. */
+  #count(change: 'take' | 'leave', id: PlanId): void {
+    this.#apart('counting the running starts', () => this.#slots[change](id));
   }
 
   /** Counts the actions that occupy a slot. */
@@ -419,7 +424,7 @@ export class PlanRunner {
       this.#prober.forget(service.name);
       if (outcome.kind === 'done') this.#prober.keep(service, job.up);
     });
-    this.#slots.leave(plan.id);
+    this.#count('leave', plan.id);
     this.#apart('reporting the result of a start or stop', () =>
       this.#ports.onResult(plan, outcome),
     );

@@ -27,7 +27,7 @@ const core = new Set([
 /** As are these: the engine holds true what it was told to keep in memory for the next write. */
 const kept = new Set(['remember', 'setService', 'setNode']);
 /** What throws within a plan leaves its service in doubt, which only a person can end. */
-const plan = new Set(['Standing', 'StepReports', 'Undo']);
+const plan = new Set(['RecordRequests', 'Standing', 'StepReports', 'Undo']);
 const thrown: string[] = [];
 const classes = new Set<string>();
 
