@@ -132,7 +132,11 @@ describe.skipIf(!hasBtrfs || !existsSync('/usr/bin/rsync'))('snap', {timeout: 12
     // The signal cancels the copy and kills this shell, so the shell records the snapshot first.
     const meanwhile = `${record}; kill -USR2 $(cat ../pid); ${hang}`;
     const [stop] = await drive({meanwhile}, 'cancel sync#1');
-    expect(stop?.detail).toEqual(naming(/ended: rsync: cancelled/));
+    expect(stop).toMatchObject({
+      kind: 'done',
+      code: 'cancelled',
+      detail: naming('rsync: cancelled'),
+    });
     expect(await snapshots()).toBe('');
     expect(await sh('grep -c ha_snap ../seen')).toBe('2');
   });

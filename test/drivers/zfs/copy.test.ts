@@ -145,7 +145,7 @@ describe.skipIf(!hasZfs || !hasSshd)('a copy of datasets', {timeout: 180_000}, (
     expect((await copy('f', 'nosuch/f')).detail).toEqual(naming('pool or dataset', 'missing'));
     expect((await copy('f', 'small/f')).detail).toEqual(naming('out of space', 'free'));
     await way.close();
-    expect((await copy('f')).detail).toEqual(naming('node2', 'not be reached', 'ssh'));
+    expect((await copy('f')).detail).toEqual(naming('node2', /not be reached/, 'ssh'));
     await way.open();
     expect(await copy('f')).toMatchObject({kind: 'done'});
   });
