@@ -75,7 +75,7 @@ function edited(text: string, {kind, at, size, times, piece}: Edit): string {
   const apply = {
     cut: () => before,
     drop: () => before + after,
-    repeat: () => before + part.repeat(times) + after,
+    repeat: () => before + part.repeat(Math.min(times, Math.ceil(charsMax / part.length))) + after,
     swap: () => after + part + before,
     flip: () => before + flipped(part.slice(0, 1), times) + part.slice(1) + after,
     insert: () => before + piece.repeat(piece.length < 9 ? times : 1) + after,
