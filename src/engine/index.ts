@@ -22,6 +22,7 @@ import {readinessView} from './status/readiness-view.ts';
 import {roleChecks} from './status/role-view.ts';
 import {buildView} from './status/view-builder.ts';
 import {serviceView} from './status/service-view.ts';
+import {activeStates} from '../base/common/words.ts';
 import type {EngineView} from '../state/view.ts';
 import {beginChange} from './change/change.ts';
 import {isTooOld} from '../state/peer-release.ts';
@@ -159,6 +160,14 @@ export function saysReady(engine: Engine, name: ServiceName): boolean {
 export function runningNode(engine: Engine, name: ServiceName): NodeName | null {
   const service = engine.byName.get(name);
   return service === undefined ? null : serviceView(engine, service).owner;
+}
+
+/** Like `runningNode`, but also returns a node on which the service is only partly active. */
+export function activeNode(engine: Engine, name: ServiceName): NodeName | undefined {
+  const service = engine.byName.get(name);
+  if (service === undefined) return undefined;
+  const {owner, instances} = serviceView(engine, service);
+  return owner ?? instances.find(({state}) => activeStates.includes(state))?.node;
 }
 
 /**

@@ -1,7 +1,6 @@
 /** Connects `ha apply` to the engine and to the rest of the daemon. */
 
-import {performance} from 'node:perf_hooks';
-import {admit, view, type Engine} from '../../engine/index.ts';
+import {activeNode, admit, type Engine} from '../../engine/index.ts';
 import {standingOrders} from '../../state/order-record.ts';
 import type {ConfFiles, ConfFilesPorts} from '../reload/conf-files.ts';
 import type {Log} from '../log/log.ts';
@@ -9,7 +8,6 @@ import {resourcesOutdatedBy} from '../../engine/inventory/differences.ts';
 import {Applier} from './applier.ts';
 import type {ApplyPorts} from '../files/ports.ts';
 import {isAlive} from '../../state/peer.ts';
-import {activeStates} from '../../base/common/words.ts';
 
 export interface ApplierSetup extends Pick<
   ApplyPorts,
@@ -30,13 +28,7 @@ export function createApplier({log, engine, files, note, ...ports}: ApplierSetup
     hasFileError: () => files().hasError,
     isSkewed: () => [...engine().peers.values()].some((peer) => isAlive(peer) && peer.isSkewed),
     peers: () => new Map([...engine().peers.values()].map(({name, state}) => [name, state])),
-    running: () =>
-      new Map(
-        view(engine(), performance.now()).services.flatMap(({name, instances, owner}) => {
-          const node = owner ?? instances.find(({state}) => activeStates.includes(state))?.node;
-          return node === undefined ? [] : [[name, node] as const];
-        }),
-      ),
+    nodeOf: (service) => activeNode(engine(), service),
     olderUnder: (config) => resourcesOutdatedBy(engine(), config),
     frozen: () =>
       new Set(standingOrders(engine().standing.record).flatMap(({service}) => service ?? [])),

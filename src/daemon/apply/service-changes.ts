@@ -21,11 +21,11 @@ type Effect = readonly [change: ServiceChange['change'], text: string, isDangero
 
 /** `paths` has the files that change. */
 export function serviceChanges(
-  ports: Pick<ApplyPorts, 'config' | 'running' | 'frozen'> & Pick<Edit, 'isUp'>,
+  ports: Pick<ApplyPorts, 'config' | 'nodeOf' | 'frozen'> & Pick<Edit, 'isUp'>,
   after: ClusterConfig,
   paths: readonly string[],
 ): ServiceChange[] {
-  const [before, running, frozen] = [ports.config(), ports.running(), ports.frozen()];
+  const [before, frozen] = [ports.config(), ports.frozen()];
   const old = new Map(before.services.map((service) => [service.name, service]));
   const kept = new Set(after.services.map(({name}) => name));
   const renames = new Map(renamesBetween(before, after).map((one) => [one.from, one]));
@@ -39,12 +39,11 @@ export function serviceChanges(
       hasFile: roots.has(service.place.file),
       hasScripts: roots.has(`${name}.d`),
     };
-    const runs = (other: ServiceName): boolean => running.has(other);
-    return changeOf({...ports, was, now: service, before, after, runs}, running.get(name), files);
+    return changeOf({...ports, was, now: service, before, after}, files);
   };
   const alike = alikeBetween(before, after).filter(({next}) => !renamed.has(next.name));
   const endOf = (name: ServiceName): Effect => {
-    const [rename, node] = [renames.get(name), running.get(name)];
+    const [rename, node] = [renames.get(name), ports.nodeOf(name)];
     if (rename !== undefined) return renameOf(rename, node);
     const successors = namesOf(successorsAfter(old.get(name)!, undefined, {before, after}));
     const removal = removalOf(name, node, {losesScripts: roots.has(`${name}.d`), successors});
@@ -108,20 +107,17 @@ function removalOf(
   return ['removed', text, true];
 }
 
-interface Edit {
+interface Edit extends Pick<ApplyPorts, 'nodeOf'> {
   readonly was: ServiceConfig;
   readonly now: ServiceConfig;
   readonly before: ClusterConfig;
   readonly after: ClusterConfig;
-  /** Whether another service runs on any node. */
-  readonly runs: (service: ServiceName) => boolean;
   /** Whether a changed resource, `SERVICE/RID`, is up on the node. Absent if it was not asked. */
   readonly isUp?: (node: NodeName, resource: string) => boolean;
 }
 
 function changeOf(
   edit: Edit,
-  node: NodeName | undefined,
   {hasFile, hasScripts}: {readonly hasFile: boolean; readonly hasScripts: boolean},
 ): Effect | null {
   const {was, now} = edit;
@@ -129,6 +125,7 @@ function changeOf(
   const rids = changedResources(was.resources, now.resources);
   const isOwnFile = hasFile && now.origin === 'service';
   if (rids.length === 0 && was.digest === now.digest && !isOwnFile && !hasScripts) return null;
+  const node = edit.nodeOf(name);
   if (node !== undefined && !now.nodes.includes(node)) {
     return [
       'leaves-node',
@@ -199,7 +196,7 @@ function restartsOf(edit: Edit, owner: NodeName | undefined): readonly string[] 
 
 /** Returns the running services that both take a resource from this one and give one to it. */
 function swapPartnersOf(edit: Edit): readonly ServiceName[] {
-  const {before, after, runs} = edit;
+  const {before, after, nodeOf} = edit;
   // The daemon itself releases a removed resource that can be stopped alone, so nothing waits.
   const waitingFor = (name: ServiceName): readonly ServiceName[] => {
     const [was, now] = [before, after].map((one) => one.services.find((s) => s.name === name));
@@ -213,7 +210,7 @@ function swapPartnersOf(edit: Edit): readonly ServiceName[] {
   };
   const {name} = edit.now;
   return [...new Set(waitingFor(name))].filter(
-    (other) => runs(other) && waitingFor(other).includes(name),
+    (other) => nodeOf(other) !== undefined && waitingFor(other).includes(name),
   );
 }
 

@@ -11,15 +11,14 @@ const tryMsMax = 3_000;
 
 /** Returns the running services that their new checks would find failed. */
 export async function tryNewChecks(
-  {node, config, running}: Pick<ApplyPorts, 'node' | 'config' | 'running'>,
+  {node, config, nodeOf}: Pick<ApplyPorts, 'node' | 'config' | 'nodeOf'>,
   after: ClusterConfig,
 ): Promise<readonly ServiceChange[]> {
   const before = new Map(config().services.map((one) => [one.name, one.resources]));
-  const owners = running();
   const tried = after.services
-    .filter(({name}) => owners.get(name) === node)
-    .map(async (service): Promise<readonly ServiceChange[]> => {
-      const fresh = withNewCheck(before.get(service.name) ?? [], service);
+    .map((service) => ({service, fresh: withNewCheck(before.get(service.name) ?? [], service)}))
+    .filter(({service, fresh}) => fresh.length > 0 && nodeOf(service.name) === node)
+    .map(async ({service, fresh}): Promise<readonly ServiceChange[]> => {
       const faults = (await Promise.all(fresh.map(faultOf))).filter((fault) => fault !== null);
       if (faults.length === 0) return [];
       const text =

@@ -32,8 +32,8 @@ export interface ApplyPorts {
   readonly isSkewed: () => boolean;
   /** The other nodes of the configuration in force. */
   readonly peers: () => ReadonlyMap<NodeName, NodeState>;
-  /** The services that run, or may run, each with its node. */
-  readonly running: () => ReadonlyMap<ServiceName, NodeName>;
+  /** The node on which the service runs or may run. Ask only for those that a change concerns. */
+  readonly nodeOf: (service: ServiceName) => NodeName | undefined;
   /** What would run here with its old settings under these files, each as `SERVICE/RID`. */
   readonly olderUnder: (config: ClusterConfig) => readonly string[];
   /** The services with a standing freeze or stop. That outlasts their removal. */

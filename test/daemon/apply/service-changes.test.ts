@@ -1,7 +1,7 @@
 /** What `ha apply` says about the sections of a running service. */
 
 import {expect, test} from 'vitest';
-import {nodeName, serviceName} from '../../../src/base/common/ids.ts';
+import {nodeName} from '../../../src/base/common/ids.ts';
 import {serviceChanges} from '../../../src/daemon/apply/service-changes.ts';
 import {naming} from '../../naming.ts';
 import {accept, twoLinks} from '../../config/support.ts';
@@ -13,9 +13,14 @@ const head = '[DEFAULT]\nnodes = node1 node2\nmonitor = 5s\n';
 const configOf = (web: string, batch = '') =>
   accept({'cluster.conf': twoLinks, 'web.conf': head + web, 'batch.conf': head + ip(9) + batch});
 
+const onNode1 =
+  (...running: readonly string[]) =>
+  (service: string) =>
+    running.includes(service) ? nodeName('node1') : undefined;
+
 const portsOf = (before: string) => ({
   config: () => configOf(before),
-  running: () => new Map([[serviceName('web'), nodeName('node1')]]),
+  nodeOf: onNode1('web'),
   frozen: () => new Set<never>(),
 });
 
@@ -47,7 +52,7 @@ test('after a swap of storage, both services must stop before either starts', ()
   const ports = {
     ...portsOf(''),
     config: () => configOf(fs + app, other),
-    running: () => new Map(['web', 'batch'].map((one) => [serviceName(one), nodeName('node1')])),
+    nodeOf: onNode1('web', 'batch'),
   };
   const changes = serviceChanges(ports, configOf(other + app, fs), ['web.conf', 'batch.conf']);
   const steps = ['ha stop batch', 'ha stop web', 'ha start batch', 'ha start web'];

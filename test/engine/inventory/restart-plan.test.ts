@@ -1,7 +1,6 @@
 /** The command that is offered after an edit ends its alarm, and touches only what differs. */
 
 import {describe, expect, it} from 'vitest';
-import {serviceName} from '../../../src/base/common/ids.ts';
 import {serviceChanges} from '../../../src/daemon/apply/service-changes.ts';
 import type {ClusterConfig} from '../../../src/config/types.ts';
 import {resourcesOutdatedBy} from '../../../src/engine/inventory/differences.ts';
@@ -27,8 +26,8 @@ function typeOn(host: Host, line: string): void {
 function applied({one, two}: Pair, old: ClusterConfig, next: ClusterConfig): string {
   const isUp = (node: string, resource: string): boolean =>
     resourcesOutdatedBy((node === node1 ? one : two).desk.engine, next).includes(resource);
-  const running = () => new Map([[serviceName('shop'), node1]]);
-  const ports = {config: () => old, running, frozen: () => new Set<never>(), isUp};
+  const nodeOf = (service: string) => (service === 'shop' ? node1 : undefined);
+  const ports = {config: () => old, nodeOf, frozen: () => new Set<never>(), isUp};
   return serviceChanges(ports, next, ['shop.conf'])[0]!.text;
 }
 
