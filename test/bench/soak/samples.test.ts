@@ -23,3 +23,8 @@ test('the book of alerts may fill for half of the run, and no longer', () => {
   expect(metBy([10, 20, 30, 30], 'node1 alerts.json')).toEqual([true]);
   expect(metBy([10, 20, 30, 40], 'node1 alerts.json')).toEqual([false]);
 });
+
+test('the snapshot of the saved state may vary, but only up to its size with all services', () => {
+  expect(metBy([5, 17, 92, 92], 'node1 facts.json')).toEqual([true]);
+  expect(metBy([5, 120, 120, 120], 'node1 facts.json')).toEqual([false]);
+});

@@ -26,12 +26,19 @@ const records = /^(?:journal|actions|facts(?=-\d+\.log|$))/;
 /** It has the faults of the last hour, so it still fills in the second half hour. */
 const book = 'alerts.json';
 
+/**
+ * The snapshot of the saved state is rewritten about once an hour. It has about 2 kB for each
+ * service that runs on the node at that moment, so it may differ between two quarters without
+ * growing. Its target is therefore the size that it has when all 50 services run there.
+ */
+const snapshot = {name: 'facts.json', kilobytesMax: 100} as const;
+
 export function sampleOf(node: ClusterNode): Sample {
   const used = pidsInGroup(dirname(node.processesFile)).flatMap(usageOf);
   const programs = [...Map.groupBy(used, ({name}) => name), ['all processes', used] as const];
   const state = node.path('/var/lib/ha');
   const kindOf = (name: string): string =>
-    records.exec(name)?.[0] ?? (name === book ? book : 'other state');
+    records.exec(name)?.[0] ?? (name === book || name === snapshot.name ? name : 'other state');
   const sumOf = (names: readonly string[]): number =>
     names.reduce((sum, name) => sum + kilobytesOf(join(state, name)), 0);
   const size = (name: string, value: number) => ({of: `${node.name} ${name}`, unit: 'kB', value});
@@ -98,7 +105,8 @@ export function compared(samples: readonly Sample[]): readonly Row[] {
     const [before, value] = [medianIn(early, key), medianIn(late, key)];
     if (before === 0 && value === 0) return [];
     const beside = `${figure(before)} in the ${which} quarter`;
-    const target = isRecord ? {} : {atMost: Number((before * allowedFactor).toPrecision(4))};
+    const atMost = of.endsWith(snapshot.name) ? snapshot.kilobytesMax : before * allowedFactor;
+    const target = isRecord ? {} : {atMost: Number(atMost.toPrecision(4))};
     return [row({what: of, at: 'last quarter', value, unit, beside, ...target})];
   });
 }

@@ -38,9 +38,9 @@ const serverCount = 48;
 const serversPerRound = 16;
 
 /**
- * These rounds are played without a pause before the measurement begins. They fill the log of the
- * saved state, so that its snapshot already has all services in the first quarter. The number is a
- * multiple of six, after which each service is back on its first node.
+ * These rounds are played without a pause before the measurement begins, so that what a daemon does
+ * only rarely, such as compacting its saved state, has happened once. The number is a multiple of
+ * six, after which each service is back on its first node.
  */
 const warmUpRounds = 30;
 
