@@ -29,6 +29,6 @@ export const endings: readonly Defect[] = [
     file: 'ownership/slot-trust.ts',
     find: 'remember(engine, {stillSlots});',
     replace: 'remember(engine, {stillSlots: stillSlots.slice(0, 0)});',
-    by: {test: 'test/ownership/slot-trust.test.ts', title: 'is remembered'},
+    by: {test: 'test/ownership/rules/endings.test.ts', title: 'stands still if a read'},
   },
 ];
