@@ -201,11 +201,9 @@ export class Copies {
     const {services} = this.#ports.config();
     const asked = about === undefined ? services : services.filter(({name}) => name === about);
     const files = asked.flatMap((service) => {
-      const {name, filesCopy} = service;
-      const isUp = this.#ports.isUp(name);
-      // This code runs for every service, so look up the active node only if it is needed.
-      const owner = filesCopy === null || isUp ? null : this.#ports.ownerOf(name);
-      return filesView({service, node, isUp, owner, ...known});
+      const isUp = this.#ports.isUp(service.name);
+      const findOwner = (): NodeName | null => this.#ports.ownerOf(service.name);
+      return filesView({service, node, isUp, findOwner, ...known});
     });
     return [...files, ...(this.#replicas?.data.views() ?? [])];
   }

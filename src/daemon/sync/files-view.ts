@@ -14,8 +14,8 @@ export interface FilesQuestion {
   readonly node: NodeName;
   /** True if the service runs on this node. */
   readonly isUp: boolean;
-  /** The peer that runs the service. Null if no peer runs it. */
-  readonly owner: NodeName | null;
+  /** Returns the peer that runs the service, or null if no peer runs it. */
+  readonly findOwner: () => NodeName | null;
   /** The checksums of the files on this node. Null if the files were not read yet. */
   readonly own: NodeSums | null;
   readonly of: (node: NodeName) => {readonly sums: NodeSums | null; readonly fault: string};
@@ -43,13 +43,15 @@ export function filesView(question: FilesQuestion): readonly CopyView[] {
  * with those of all other nodes if the service runs nowhere.
  */
 function judged(
-  {service, isUp, owner, own, of}: FilesQuestion,
+  {service, isUp, findOwner, own, of}: FilesQuestion,
   others: readonly NodeName[],
 ): Pick<CopyView, 'state' | 'logs'> {
   const mine = own?.files[service.name]?.sum;
   if (mine === undefined)
     return {state: 'n/a', logs: ["the service's configuration files have not been read yet"]};
-  const isPassive = !isUp && owner !== null && others.includes(owner);
+  // This code runs for every service, so look up the active node only if it makes a difference.
+  const owner = isUp || others.length === 1 ? null : findOwner();
+  const isPassive = owner !== null && others.includes(owner);
   const known = (isPassive ? [owner] : others).map((name) => ({name, ...of(name)}));
   const behind = known.filter(({sums}) => sums !== null && sums.files[service.name]?.sum !== mine);
   if (behind.length > 0) {

@@ -22,7 +22,14 @@ const sums = (sum: string): NodeSums => ({
 /** node3 has older files than the other two. */
 const seenBy = (node: NodeName, owner: NodeName | null) => {
   const of = (name: NodeName) => ({sums: sums(name === node3 ? 'old' : 'new'), fault: ''});
-  const [row] = filesView({service, node, owner, isUp: node === owner, own: of(node).sums, of});
+  const [row] = filesView({
+    service,
+    node,
+    findOwner: () => owner,
+    isUp: node === owner,
+    own: of(node).sums,
+    of,
+  });
   return [row?.state, row?.logs];
 };
 
