@@ -82,6 +82,8 @@ export class SimNode {
   #isDiscarded = false;
   /** True if its kernel is dead, and its power still on. */
   #isHung = false;
+  /** True while the whole machine is paused. No process starts or continues on it then. */
+  #isSuspended = false;
   #daemon: Daemon | null = null;
   /** The daemon that was shutting down at the last repair. */
   #leaver: Daemon | null = null;
@@ -166,6 +168,7 @@ export class SimNode {
   crash(): void {
     this.#isHung = false;
     if (!this.machine.powered) return;
+    this.#isSuspended = false;
     this.endDaemon();
     this.machine.powerOff();
     this.#report('power-off');
@@ -191,6 +194,7 @@ export class SimNode {
     const ports = this.#ports;
     const {clock, auth, chance} = ports;
     if (this.#daemon !== null || !machine.powered) return;
+    if (this.#isSuspended) return this.#startSoon();
     const incarnation = machine.storage.nextIncarnation(
       wallOffsetMs + clock.nowMs() + machine.dateOffMs,
     );
@@ -312,13 +316,15 @@ export class SimNode {
   pause(paused: boolean): void {
     const daemon = this.#daemon;
     if (daemon === null || daemon.paused === paused) return;
+    if (!paused && this.#isSuspended) return;
     this.#report(paused ? 'paused' : 'resumed');
     if (paused) daemon.pause();
     else daemon.resume();
   }
 
   suspend(suspended: boolean): void {
-    const {watchdog} = this.machine;
+    const {watchdog, powered} = this.machine;
+    this.#isSuspended = suspended && powered;
     if (suspended) watchdog.suspend();
     else watchdog.wake();
     this.guards.suspend(suspended);

@@ -92,7 +92,7 @@ export class Circumstances implements Observer {
     return this.#starts.get(machine)?.get(this.#ledger.world.firstName(service));
   }
 
-  /** When the whole machine last woke from a pause. Infinity while it is paused. */
+  /** When the last pause of the whole machine ended. Infinity while it is paused. */
   suspendedUntilMs(node: NodeName): number {
     return this.#suspendedUntilMs.get(node) ?? -Infinity;
   }
@@ -105,6 +105,8 @@ export class Circumstances implements Observer {
 
   onDaemon(node: NodeName, event: DaemonEvent): void {
     this.#noteUnwatched();
+    // A machine that boots is running, even if it was paused when it lost power.
+    if (event === 'power-on') this.#suspendedUntilMs.delete(node);
     if (event === 'power-off') this.#unwatchedMs.delete(node);
     if (event === 'power-off') this.#hurtGuards.delete(node);
   }
