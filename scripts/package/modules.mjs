@@ -3,7 +3,7 @@
 import {spawnSync} from 'node:child_process';
 import {cp, readFile, rm, writeFile} from 'node:fs/promises';
 import {existsSync, globSync, mkdtempSync, readFileSync} from 'node:fs';
-import {dirname, join} from 'node:path';
+import {join} from 'node:path';
 import {root, run, say} from '../lib/process.mjs';
 
 /** What of them only builders and readers need. */
@@ -42,6 +42,16 @@ async function installed(names, {os, cpu, work}) {
   return join(folder, 'node_modules');
 }
 
+/** Returns the licence of the module in `folder`. Some modules have it only in their README. */
+function licenceOf(folder) {
+  const read = (name) => readFileSync(join(root, folder, name), 'utf8').trim();
+  const files = globSync('{LICENSE,LICENCE,license}{,.md,.txt}', {cwd: join(root, folder)});
+  if (files.length > 0) return files.sort().map(read).join('\n\n');
+  const section = read('README.md').split(/^#+ licen[sc]e\s*$/im)[1];
+  if (section === undefined) throw new Error(`The licence text of ${folder} was not found.`);
+  return section.split(/^#/m)[0].trim();
+}
+
 /** The licences of everything that the package brings, also of what is part of a bundled file. */
 async function licences() {
   const lock = JSON.parse(readFileSync(join(root, 'package-lock.json'), 'utf8'));
@@ -50,12 +60,12 @@ async function licences() {
     (name) => name === 'node_modules/preact' || (name !== '' && lock.packages[name].dev !== true),
   );
   const own = await readFile(join(root, 'LICENSE'), 'utf8');
-  const texts = names.flatMap((name) =>
-    globSync(`${name}/{LICENSE,LICENCE,license}{,.md,.txt}`, {cwd: root}).map((path) => {
-      const text = readFileSync(join(root, path), 'utf8').trim();
-      return `${'-'.repeat(72)}\n${dirname(path).replace('node_modules/', '')}\n\n${text}\n`;
-    }),
-  );
+  const texts = names
+    // The builds of koffi for each system are covered by the licence of koffi.
+    .filter((name) => !name.includes('/@koromix/') && existsSync(join(root, name)))
+    .map(
+      (name) => `${'-'.repeat(72)}\n${name.replace('node_modules/', '')}\n\n${licenceOf(name)}\n`,
+    );
   return [own, ...texts].join('\n');
 }
 

@@ -12,7 +12,7 @@ import {outputOf} from './output.mjs';
 import {checkPrerequisites} from './prerequisites.mjs';
 import {writeAptRepository, writeDnfRepository} from './repositories.mjs';
 import {writeSboms} from './sbom.mjs';
-import {signDetached, signRpm, writePublicKey} from './signing.mjs';
+import {signDetached, signRpm, untilUnlocked, writePublicKey} from './signing.mjs';
 import {setModes} from './tree.mjs';
 
 const {version} = manifest;
@@ -66,6 +66,7 @@ async function release(kinds, {key, url, target, fast}) {
     const made = await makeKinds(kinds, {work, target: draft, version, date, level: fast ? 0 : 6});
     say('writing the SBOMs ...');
     await writeSboms(made, date);
+    await untilUnlocked(signer);
     writeRepositories(draft, {files: made.map(({file}) => file), url, date, signer});
     say('signing the checksums ...');
     writePublicKey(draft, signer);
@@ -86,6 +87,8 @@ try {
   if (values.help) process.stdout.write(help);
   else await release(kinds, {...values, target: resolve(values.target)});
 } catch (error) {
-  say(error.message);
+  const isUsage = error.code?.startsWith('ERR_PARSE_ARGS');
+  // Node's further advice is about positional arguments that begin with a dash.
+  say(isUsage ? `${error.message.split('. ')[0]}.\n${help}` : error.message);
   process.exitCode = 1;
 }

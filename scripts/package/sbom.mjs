@@ -1,7 +1,7 @@
 // A software bill of materials (SBOM) for each package, in the CycloneDX format. npm describes
 // every module in package-lock.json, and this file keeps those that the package really contains.
 
-import {globSync, readFileSync, writeFileSync} from 'node:fs';
+import {existsSync, globSync, readFileSync, writeFileSync} from 'node:fs';
 import {basename, join} from 'node:path';
 import {ownNode, root} from '../lib/process.mjs';
 import {bundledModules} from './bundle.mjs';
@@ -34,6 +34,13 @@ function describeNode(component) {
   return {...component, type: 'platform', description: 'Node.js', cpe, components};
 }
 
+/** npm ignores the older key `licenses`, in which some modules still declare their licence. */
+function olderLicences({name}) {
+  const file = join(root, 'node_modules', name, 'package.json');
+  const {licenses} = existsSync(file) ? JSON.parse(readFileSync(file, 'utf8')) : {};
+  return licenses?.map(({type}) => ({license: {name: type}}));
+}
+
 function describe(all, {file, references, date}) {
   const components = references.map((reference) => {
     const found = all.components.find((one) => one['bom-ref'] === reference);
@@ -41,7 +48,8 @@ function describe(all, {file, references, date}) {
       throw new Error(`${reference} is installed but is not in package-lock.json. Run npm ci.`);
     }
     // npm's scope and properties say how a module is installed, which no longer applies.
-    const component = {...found, scope: 'required', properties: []};
+    const licenses = found.licenses ?? olderLicences(found);
+    const component = {...found, licenses, scope: 'required', properties: []};
     return found.name.startsWith('node-linux-') ? describeNode(component) : component;
   });
   // npm takes the name from the directory of the clone.

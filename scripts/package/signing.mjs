@@ -2,6 +2,8 @@
 
 import {writeFileSync} from 'node:fs';
 import {join} from 'node:path';
+import {createInterface} from 'node:readline/promises';
+import {say} from '../lib/process.mjs';
 import {outputOf} from './output.mjs';
 
 export const publicKeyName = 'understudy.asc';
@@ -40,8 +42,47 @@ export function findSigner(name, date) {
   const seconds = Math.max(date.getTime() / 1000, ...signing.map((one) => Number(one[5])));
   const signer = {fingerprint: records.find(([type]) => type === 'fpr')[9], seconds};
   // This asks for the passphrase now rather than after the build.
-  outputOf([...gpgFor(signer), '--armor', '--detach-sign'], {input: ''});
+  const problem = signingProblem(signer);
+  if (problem !== null) throw new Error(problem);
   return signer;
+}
+
+/** Makes a trial signature. Returns why that has failed, or null if it has succeeded. */
+function signingProblem(signer) {
+  try {
+    outputOf([...gpgFor(signer), '--armor', '--detach-sign'], {input: ''});
+    return null;
+  } catch (error) {
+    // gpg first warns about the time option, which is never the cause.
+    const cause = /signing failed: (.*)/.exec(error.message)?.[1] ?? error.message;
+    return (
+      `gpg could not sign (${cause}). If the key has a passphrase, enter it when gpg asks. ` +
+      'If gpg did not ask, run export GPG_TTY=$(tty) before this command.'
+    );
+  }
+}
+
+/**
+ * Makes sure that the key can still sign. The agent may forget the passphrase during the build, and
+ * its prompt times out. On a terminal, the maintainer can try again instead of losing the build.
+ */
+export async function untilUnlocked(signer) {
+  for (let problem = signingProblem(signer); problem !== null; problem = signingProblem(signer)) {
+    if (!process.stdin.isTTY) throw new Error(problem);
+    say(problem);
+    await untilEnter('The packages are built. Press Enter to sign them, or Ctrl-C to give up. ');
+  }
+}
+
+async function untilEnter(prompt) {
+  const terminal = createInterface({input: process.stdin, output: process.stderr});
+  try {
+    await terminal.question(prompt);
+  } catch {
+    throw new Error('The packages were not signed, so no release was made.');
+  } finally {
+    terminal.close();
+  }
 }
 
 const timeOption = ({seconds}) => `--faked-system-time=${seconds}!`;

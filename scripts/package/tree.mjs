@@ -85,6 +85,7 @@ export async function layShare(tree, {share, zsh, version}) {
 
 async function layDocuments(target) {
   await put(join(target, 'NEWS.gz'), zipped(await readFile(join(root, 'CHANGELOG.md'))));
+  await cp(join(root, 'SECURITY.md'), join(target, 'SECURITY.md'));
   const folders = ['ansible', 'freebsd', 'grafana', 'linux', 'openha', 'prometheus', 'ucarp'];
   for (const name of folders) {
     await cp(join(root, 'conf', name), join(target, 'examples', name), {recursive: true});

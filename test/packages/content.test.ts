@@ -45,6 +45,7 @@ const everywhere = [
   'share/man/man5/ha.conf.5.gz',
   'share/man/man5/ha-service.5.gz',
   'share/man/man7/ha-concepts.7.gz',
+  'share/doc/understudy/SECURITY.md',
   'share/doc/understudy/manual/recipes/index.md',
   'share/doc/understudy/examples/prometheus/alerts.yml',
 ];

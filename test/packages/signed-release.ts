@@ -1,7 +1,7 @@
 /** Releases for the tests, built from a copy of this tree and signed with a temporary key. */
 
 import {execFile} from 'node:child_process';
-import {mkdir, symlink} from 'node:fs/promises';
+import {mkdir, symlink, writeFile} from 'node:fs/promises';
 import {join} from 'node:path';
 import {promisify} from 'node:util';
 import {projectRoot} from '../tidy/files.ts';
@@ -24,6 +24,28 @@ export async function makeKeyring(home: string): Promise<void> {
   await shell(home, "gpg --batch --passphrase '' --quick-gen-key release rsa3072 sign never", {
     GNUPGHOME: home,
   });
+}
+
+/**
+ * Creates a keyring whose key `release` needs its passphrase for every signature. A script answers
+ * the agent's prompts in place of a person, and lets the prompt with the number `missed` time out.
+ */
+export async function makeLockedKeyring(home: string, missed: number): Promise<void> {
+  await mkdir(home, {mode: 0o700});
+  const pinentry = `#!/bin/sh
+echo OK
+while read -r command _; do
+  if [ "$command" != GETPIN ]; then echo OK; continue; fi
+  echo >>${home}/prompts
+  if [ "$(wc -l <${home}/prompts)" = ${missed} ]; then echo 'ERR 83886142 Timeout'
+  else printf 'D secret\\nOK\\n'; fi
+done
+`;
+  await writeFile(join(home, 'pinentry'), pinentry, {mode: 0o700});
+  const settings = `pinentry-program ${home}/pinentry\nignore-cache-for-signing\n`;
+  await writeFile(join(home, 'gpg-agent.conf'), settings);
+  const options = '--batch --pinentry-mode loopback --passphrase secret';
+  await shell(home, `gpg ${options} --quick-gen-key release rsa3072 sign never`, {GNUPGHOME: home});
 }
 
 export async function stopAgent(home: string): Promise<void> {
