@@ -118,7 +118,7 @@ export interface PeerOnMedium {
   missedAt: number | null;
   /**
    * For the witness, since when it has shown no lease of the peer while the peer's permanent
-   * `member` entry has stayed at this revision.
+   * `member` entry has stayed at this revision, and its heartbeats have kept arriving.
    */
   leaseless: {readonly sinceMs: number; readonly memberRevision: number} | null;
 }

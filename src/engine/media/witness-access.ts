@@ -89,16 +89,19 @@ export function acceptWitness(engine: Engine): void {
  *
  * This detects two clones of one idle etcd, which can stay at the same revision. A peer sends
  * receipts only while it holds a lease, and that lease expires in the clone that the peer does not
- * use. A peer that had really lost its lease would stop sending receipts within one TTL.
+ * use. A peer that had really lost its lease would stop sending receipts within one TTL, provided
+ * that it is running. The clock of a paused machine may stand still, so that the peer still believes
+ * in its lease when it wakes. The TTL is therefore counted anew after a gap in its heartbeats.
  */
 function checkLease(engine: Engine, {node, present, member}: ArbiterRow, issuedMs: number): void {
-  const {config, peerView, nowMs} = engine;
+  const {config, peers, peerView, nowMs} = engine;
   const trust = trustOf(engine);
+  const mayBePaused = nowMs - peers.get(node)!.lastSignOfLifeMs > 2 * config.timing.beatMs;
   const onMedium = peerStateOnMedium(trust, node);
   const memberRevision = member?.revision ?? 0;
   // Track since when the witness has shown the peer as a member without a lease (`leaseless`).
   if (present !== null || member === null) onMedium.leaseless = null;
-  else if (onMedium.leaseless?.memberRevision !== memberRevision)
+  else if (mayBePaused || onMedium.leaseless?.memberRevision !== memberRevision)
     onMedium.leaseless = {sinceMs: nowMs, memberRevision};
   const {leaseless, awaited} = onMedium;
   if (leaseless === null || awaited === null || peerView.twinMs(node, nowMs) > 0) return;
