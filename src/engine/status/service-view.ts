@@ -24,7 +24,7 @@ import {roleView} from './role-view.ts';
 import {parentsDownOf} from '../placement/parents-down.ts';
 import {preferredTo} from '../placement/preferred.ts';
 import {isUnwell} from '../service/failing.ts';
-import {isOut} from './unheard.ts';
+import {isOut, mayHaveReturned} from './unheard.ts';
 import {heldByView} from './inventory-view.ts';
 import {localView} from './local-view.ts';
 
@@ -128,6 +128,7 @@ function instanceView(engine: Engine, service: ServiceRuntime, node: NodeName): 
     owner: lastOwner(engine, service) === node,
     ...(unguardedOn(peer, service.config.name) === 'service' && {unguarded: true}),
     ...(isOut(engine, service, peer) && {isOut: true}),
+    ...(mayHaveReturned(engine, service, peer) && {mayHaveReturned: true}),
     ...(current && saysUnwell && {isUnwell: true}),
     local: null,
   };

@@ -9,6 +9,7 @@ import {isBoundByLease, isLeasedByMajority, leasesOf} from '../../config/times/i
 import {mainNodes} from '../../config/times/sites.ts';
 import {lastOwner} from '../../ownership/epoch.ts';
 import {NodeLease} from '../../ownership/node-lease.ts';
+import {isEndingOutdated} from '../../ownership/outdated-endings.ts';
 import {TurnEvidence} from '../../ownership/evidence.ts';
 import {outlivesPeerLease} from '../../ownership/arbiter.ts';
 import type {PeerRuntime} from '../../state/peer.ts';
@@ -79,9 +80,26 @@ function endsWithLease({config}: Engine, service: ServiceRuntime): boolean {
   });
 }
 
+/**
+ * Returns true if the peer has shut down or was powered off, but may since have booted and taken the
+ * service over without this node noticing.
+ */
+export function mayHaveReturned(
+  engine: Engine,
+  service: ServiceRuntime,
+  peer: PeerRuntime,
+): boolean {
+  const isGone = peer.state === 'left' || peer.state === 'dead';
+  return isGone && isEndingOutdated(engine, peer, service.config.serviceClass);
+}
+
 /** Returns the unreachable nodes that may be running the service. */
 export function unheardRunners(engine: Engine, service: ServiceRuntime): readonly PeerRuntime[] {
   return service.config.nodes
     .flatMap((node) => engine.peers.get(node) ?? [])
-    .filter((peer) => peer.state === 'silent' && !isOut(engine, service, peer));
+    .filter((peer) =>
+      peer.state === 'silent'
+        ? !isOut(engine, service, peer)
+        : mayHaveReturned(engine, service, peer),
+    );
 }

@@ -60,6 +60,7 @@ function answerOf(view: DaemonView, service: ServiceView, one: InstanceView): 'y
     if (codes.length > 0 || isUnwell) return 'check';
     return node?.isOverdue || hasLostAllLinks(view, one) ? 'late' : 'yes';
   }
+  if (one.mayHaveReturned) return 'silent';
   // A node whose heartbeats are overdue may have taken over what this node had to suspend.
   if (node?.isOverdue && state === 'STOPPED' && service.instances.some(isSuspended))
     return 'silent';
