@@ -11,6 +11,7 @@ import {isMoving, isRunning} from '../../../operator/status/model.ts';
 import {servingOf} from '../../../operator/status/serving.ts';
 import type {DaemonView} from '../../../operator/control/daemon-view.ts';
 import type {Daemon} from '../daemon.ts';
+import type {Observer} from '../observer.ts';
 import type {Resource} from '../resource.ts';
 import type {World} from '../world.ts';
 import type {Circumstances} from './circumstances.ts';
@@ -60,7 +61,11 @@ interface Period {
 }
 
 /** Compares each node's status with what the clients have got for at least the permitted lag. */
-export function watchStatus(ledger: Ledger, circumstances: Circumstances, report: Report): void {
+export function watchStatus(
+  ledger: Ledger,
+  circumstances: Circumstances,
+  report: Report,
+): Observer {
   const {world} = ledger;
   const periods = new Map<ServiceName, Period>();
   const judge = (nodes: readonly NodeName[], service: ServiceConfig, truth: Truth): void => {
@@ -90,6 +95,18 @@ export function watchStatus(ledger: Ledger, circumstances: Circumstances, report
     world.clock.at(nowMs + checkEveryMs, inspect);
   };
   world.clock.at(checkEveryMs, inspect);
+  return {onTruth: (_node, name) => endPeriodIfUnserved(world, periods, name)};
+}
+
+/** An outage ends a period of service, even if it is over again before the next inspection. */
+function endPeriodIfUnserved(
+  world: World,
+  periods: Map<ServiceName, Period>,
+  firstName: ServiceName,
+): void {
+  const service = world.config.services.find(({name}) => world.firstName(name) === firstName);
+  if (service === undefined || periods.get(service.name)?.truth !== 'served') return;
+  if (servers(world, service).length === 0) periods.delete(service.name);
 }
 
 /** One check with its timeout, and the time in which a peer hears of its result or misses it. */

@@ -90,10 +90,10 @@ export function checksOfCopies(world: World, replication: Replication, report: R
   const history = new History(world, contact);
   const downtime = new Downtime(ledger, contact, history);
   watchDuties(world, () => downtime.duties(), report);
-  watchStatus(ledger, witnesses.circumstances, report);
+  const status = watchStatus(ledger, witnesses.circumstances, report);
   const more = [contact, history, downtime, new Restless(world, report), new Media(world, report)];
   return {
-    observers: [...Object.values(witnesses), once, ...more, orders, writes],
+    observers: [...Object.values(witnesses), once, status, ...more, orders, writes],
     checkEnd(quietMs: number): void {
       if (quietMs === 0 || !writes.checkEnd()) return;
       checkRecovery(world, report);
