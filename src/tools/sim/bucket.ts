@@ -63,6 +63,10 @@ export class SimBucket extends SharedDisk<Stored> {
     return this.config.device.get(node)!;
   }
 
+  override replace(_isOther: boolean, ageMs: number | null): void {
+    super.replace(false, ageMs);
+  }
+
   /** A cloned machine has the same URL in its configuration, so it uses the same bucket. */
   forClone(): SharedDisk {
     this.faults.isDamaged = true;
