@@ -112,7 +112,7 @@ export interface InstanceView {
   readonly unguarded?: true;
   /** Set if the node is unreachable, but is known not to run the service. */
   readonly isOut?: true;
-  /** Set if the node has shut down or was powered off, but may have taken over unnoticed since. */
+  /** Set if the node last had no daemon, but may have returned and taken over unnoticed since. */
   readonly mayHaveReturned?: true;
   /**
    * Set if the service is suspended there, or if a required resource is down or has failed its

@@ -26,7 +26,7 @@ import {claimOf, type Engine} from '../../state/state.ts';
 import {needsOf} from '../placement/relations.ts';
 import {ordersAbout} from '../../state/order-record.ts';
 import {absences} from '../../base/common/outage.ts';
-import {unheardRunners} from './unheard.ts';
+import {mayHaveReturned, unheardRunners} from './unheard.ts';
 
 /**
  * The alarm DOWN is raised after this many dead times, when no takeover can still be in progress.
@@ -69,8 +69,10 @@ export function isMissing(engine: Engine, service: ServiceRuntime): boolean {
     return false;
   // A service is not missing during its node's announced maintenance, because it keeps running
   // there without a daemon.
-  const unheard = unheardRunners(engine, service);
-  return !unheard.some(({keepingUntilMs}) => engine.nowMs < (keepingUntilMs ?? -Infinity));
+  const keepers = unheardRunners(engine, service).filter(
+    (peer) => !mayHaveReturned(engine, service, peer),
+  );
+  return !keepers.some(({keepingUntilMs}) => engine.nowMs < (keepingUntilMs ?? -Infinity));
 }
 
 /**

@@ -81,14 +81,17 @@ function endsWithLease({config}: Engine, service: ServiceRuntime): boolean {
 }
 
 /**
- * Returns true if the peer has shut down or was powered off, but may since have booted and taken the
- * service over without this node noticing.
+ * Returns true if the peer was last known to have no daemon, but may since have started one and
+ * taken the service over without this node noticing.
  */
 export function mayHaveReturned(
   engine: Engine,
   service: ServiceRuntime,
   peer: PeerRuntime,
 ): boolean {
+  // After `ha daemon stop --keep`, the peer's next daemon can take over on this node's lost lease.
+  if (peer.state === 'silent' && peer.keepingUntilMs !== null)
+    return isOut(engine, service, peer) && new NodeLease(engine).mustBeginStop(service);
   const isGone = peer.state === 'left' || peer.state === 'dead';
   return isGone && isEndingOutdated(engine, peer, service.config.serviceClass);
 }
@@ -97,9 +100,9 @@ export function mayHaveReturned(
 export function unheardRunners(engine: Engine, service: ServiceRuntime): readonly PeerRuntime[] {
   return service.config.nodes
     .flatMap((node) => engine.peers.get(node) ?? [])
-    .filter((peer) =>
-      peer.state === 'silent'
-        ? !isOut(engine, service, peer)
-        : mayHaveReturned(engine, service, peer),
+    .filter(
+      (peer) =>
+        (peer.state === 'silent' && !isOut(engine, service, peer)) ||
+        mayHaveReturned(engine, service, peer),
     );
 }
