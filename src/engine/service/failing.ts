@@ -21,9 +21,12 @@ export function isUnwell(service: ServiceRuntime): boolean {
     // (`stoppedByOperator`).
     const failed = faults.some(({rid, kind}) => kind !== 'impaired' && isNeeded(rid));
     const isBeingRepaired = plan?.repair === true && (progress === null || isNeeded(progress.rid));
+    // After a suspension, the addresses that the guard has removed must first be added again.
+    const isResuming = service.sidePlan?.purpose === 'resume';
     return (
       failed ||
       isBeingRepaired ||
+      isResuming ||
       (stoppedByOperator.size > 0 && [...stoppedByOperator].some(isNeeded))
     );
   }
