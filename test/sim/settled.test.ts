@@ -40,6 +40,27 @@ it.each([
   expect(brokenRule(engineStep, text)).toBeNull();
 });
 
+it('finds nothing to do when a follower of a pending failback starts', {timeout: 60_000}, () => {
+  const services = 'service web failback=1m\nservice app affinity=web start=4s';
+  const faults = 'crash node1\nrun 25s\nboot node1\nrun 8s\nha node2 restart app\nrun 8s';
+  const text = `cluster disks=1\n${services}\n${boot}run 10s\n${faults}\n`;
+  expect(brokenRule(engineStep, text)).toBeNull();
+});
+
+it(
+  'finds nothing to do while a node relies on what a third node has heard',
+  {timeout: 60_000},
+  () => {
+    const cluster = 'cluster nodes=3 links=1 disks=0 dead=2.75s lease=short quorum=stop';
+    const cut = 'cut * node1>*\ncut * *>node1\nrun 5391ms';
+    const restart =
+      'kill-daemon node3\nrun 5613ms\nstart-daemon node3\nrun 3s\nrepair-all\nrun 20s';
+    const start = `${boot}boot node3\nrun 5s`;
+    const text = `${cluster}\nservice web orchestrate=start\n${start}\n${cut}\n${restart}\n`;
+    expect(brokenRule(engineStep, text)).toBeNull();
+  },
+);
+
 it('finds nothing to do after the steps of the real engine', () => {
   expect(brokenRule(engineStep)).toBeNull();
 });

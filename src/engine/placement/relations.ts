@@ -334,6 +334,7 @@ export function wakeRelated(engine: Engine, name: ServiceName): void {
     const rival = engine.byName.get(theirs.service.name);
     if (rival !== undefined) markDirty(engine, rival);
   }
+  wakeFailbacksWith(engine, name);
   // Mark the services that it forbids on its node and that are about to start.
   const forbids = engine.byName.get(name)?.config.placement.hardAntiAffinity ?? [];
   for (const service of forbids.flatMap((other) => engine.byName.get(other) ?? [])) {
@@ -349,6 +350,22 @@ export function wakeRelated(engine: Engine, name: ServiceName): void {
     const isNamed = names.some((text) => text === name || text.startsWith(`${name}@`));
     if (isNamed || forbids.includes(other)) markDirty(engine, service);
   }
+}
+
+/**
+ * Re-evaluates the services whose failback would take the service `name` along, because it follows
+ * them through `hard_affinity`, directly or indirectly.
+ */
+export function wakeFailbacksWith(engine: Engine, name: ServiceName): void {
+  const {byName} = engine;
+  const follower = byName.get(name);
+  if (follower === undefined || follower.config.placement.hardAffinity.length === 0) return;
+  const group = new Set([follower]);
+  for (const {config} of group) {
+    for (const one of config.placement.hardAffinity.flatMap((other) => byName.get(other) ?? []))
+      group.add(one);
+  }
+  for (const one of group) if (one.failback.status !== null) markDirty(engine, one);
 }
 
 const related = new WeakMap<readonly ServiceConfig[], readonly ServiceConfig[]>();

@@ -22,6 +22,7 @@ import type {AgedCheck, Check, ReadyClaim} from '../../base/common/readiness.ts'
 import {announceService} from '../../state/claims.ts';
 import type {ServiceRuntime} from '../../state/service.ts';
 import {markDirty, type Engine} from '../../state/state.ts';
+import {wakeFailbacksWith} from '../placement/relations.ts';
 import {asksPeersToRecheck, failsSinceStart} from '../service/ailing.ts';
 import {isUnwell} from '../service/failing.ts';
 import {beginReadinessRoundIfDue, clearObsoleteFailureMark} from './rounds.ts';
@@ -108,6 +109,7 @@ export function hearReady(
   else heard.set(node, {checks: [], atMs: engine.nowMs, ...(isSameWord && known), claim});
   if (!isSameWord) engine.readyNewsCount += 1;
   markDirty(engine, service);
+  wakeFailbacksWith(engine, service.config.name);
 }
 
 /** Stores the detailed check results that a peer has sent over TCP. */

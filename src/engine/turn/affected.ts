@@ -186,9 +186,11 @@ function awaitsAcknowledgement(service: ServiceRuntime, peer: PeerRuntime): bool
 
 /**
  * True if any heartbeat may end the service's wait: it needs a majority's reports on an unreachable
- * node, or it is suspended until this node has a lease again.
+ * node, or it is suspended until this node has a lease again. A heartbeat can also shorten the wait
+ * for an unreachable node that a third node has recently heard.
  */
-function awaitsHeartbeat({waiting, lease}: ServiceRuntime): boolean {
+function awaitsHeartbeat({waiting, waitUntilMs, lease}: ServiceRuntime): boolean {
+  if (waiting?.reason === 'peer-alive' && waitUntilMs !== null) return true;
   return waiting?.reason === 'quorum-wait' || lease.suspension !== null;
 }
 
