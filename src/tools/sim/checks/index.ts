@@ -151,7 +151,6 @@ export function createChecks(world: World, {hasAlerts = false} = {}): Checks {
   const history = new History(world, contact);
   const downtime = new Downtime(ledger, contact, history);
   watchDuties(world, () => [downtime, ...timed].flatMap((one) => one.duties()), report);
-  const status = watchStatus(ledger, circumstances, report);
   return {
     observers: [
       ledger,
@@ -160,7 +159,7 @@ export function createChecks(world: World, {hasAlerts = false} = {}): Checks {
       circumstances,
       history,
       new SingleEffect({ledger, byHand, circumstances}, report),
-      status,
+      watchStatus(ledger, circumstances, report),
       new Grants(ledger, report),
       new BySite(ledger, report),
       new LeaseMonotony(ledger, circumstances, report),
