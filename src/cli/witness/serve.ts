@@ -221,8 +221,9 @@ export async function remove(invocation: Invocation): Promise<number> {
 
 /**
  * Rebuilds a witness from a backup of witness.json. The backup has no etcd data, so all leases are
- * lost. A running daemon notices that etcd was rebuilt, and refuses to use it until the daemon is
- * reloaded. So this command tells the operator to reload the daemon on every cluster node.
+ * lost. A running daemon notices that etcd was rebuilt, and refuses to use it until its peers have
+ * noticed that too. So this command tells the operator what to do if a node is down. The reload is
+ * for daemons of release 0.5, which wait for it in any case.
  */
 export async function restore(invocation: Invocation): Promise<number> {
   const {world, command, operands, paths} = invocation;
@@ -244,7 +245,10 @@ export async function restore(invocation: Invocation): Promise<number> {
   if (!record.ok) return fail(invocation, `${file}: ${record.error}`, exitCodes.configuration);
   const exit = await settled(invocation, record.value, {changed: [], port: 'renew'});
   if (exit === exitCodes.done && record.value.clusters.length > 0) {
-    world.stderr.write('On each node that uses this witness, run: ha daemon reload\n');
+    world.stderr.write(
+      'On each node that uses this witness, run: ha daemon reload\n' +
+        'If a node of a cluster is down, also run on another node: ha hb --reset arbitrator#1\n',
+    );
   }
   return exit;
 }

@@ -96,7 +96,7 @@ export function acceptIfShared(engine: Engine, trust: MediumTrust): void {
  * has found it replaced too. That peer no longer uses the original, and takes nothing over until
  * the new witness has passed the test.
  */
-function isSharedWith(engine: Engine, trust: MediumTrust, peer: PeerRuntime): boolean {
+export function isSharedWith(engine: Engine, trust: MediumTrust, peer: PeerRuntime): boolean {
   const {name} = peer;
   const hasNoticed = isAnswering(peer) && trust.peers.get(name)?.reported?.isReplaced === true;
   if (hasNoticed && trust.id === engine.config.arbiter?.id) return true;

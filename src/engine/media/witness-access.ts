@@ -22,14 +22,19 @@
  */
 
 import type {ArbiterOutcome, ArbiterRow} from '../../arbitration/arbiter.ts';
+import {proofNeeded, proofRank} from '../../base/common/proof.ts';
 import {holdsWitnessLease} from '../../ownership/arbiter.ts';
+import {isAnswering} from '../../ownership/quorum.ts';
+import {isDown} from '../../state/claims.ts';
 import type {MediumTrust} from '../../state/medium-trust.ts';
-import {isAlive} from '../../state/peer.ts';
+import {isAlive, isOff, type PeerRuntime} from '../../state/peer.ts';
+import type {ServiceRuntime} from '../../state/service.ts';
 import type {Engine} from '../../state/state.ts';
 import {
   acceptReplacedMedium,
   acceptIfShared,
   breakHistory,
+  isSharedWith,
   noteIdentity,
   noteVersion,
 } from './history.ts';
@@ -79,9 +84,31 @@ export function checkWitnessAnswer(
 
 /**
  * Accepts a witness that was rebuilt or restored. An operator does this with `ha daemon reload`.
+ *
+ * Reloads also happen for other reasons, such as `ha apply`, so a reload is no assurance that the
+ * peers have stopped using the original. It therefore has no effect here if the new lease could
+ * keep a service running that a peer is about to take over.
  */
 export function acceptWitness(engine: Engine): void {
-  if (engine.config.arbiter !== null) acceptReplacedMedium(engine, trustOf(engine));
+  if (engine.config.arbiter === null) return;
+  const trust = trustOf(engine);
+  const isAtRisk =
+    engine.services.some(runsExclusively) &&
+    [...engine.peers.values()].some((peer) => mayUseOriginal(engine, trust, peer));
+  if (!isAtRisk) acceptReplacedMedium(engine, trust);
+}
+
+/** Returns true if the service may be running here, and must never run on two nodes. */
+function runsExclusively({config, state, lease}: ServiceRuntime): boolean {
+  const needsProof = proofRank(proofNeeded[config.serviceClass]) >= proofRank('P2');
+  return needsProof && !isDown(state) && lease.suspension === null;
+}
+
+/** Returns true if the peer may be running, and is not known to use the same witness. */
+function mayUseOriginal(engine: Engine, trust: MediumTrust, peer: PeerRuntime): boolean {
+  if (peer.left || isOff(peer) || isSharedWith(engine, trust, peer)) return false;
+  // peer 0.5: that release does not report a replaced witness, so the reload has to stand for it.
+  return peer.sendsReceipts || !isAnswering(peer);
 }
 
 /**
@@ -90,8 +117,9 @@ export function acceptWitness(engine: Engine): void {
  * This detects two clones of one idle etcd, which can stay at the same revision. A peer sends
  * receipts only while it holds a lease, and that lease expires in the clone that the peer does not
  * use. A peer that had really lost its lease would stop sending receipts within one TTL, provided
- * that it is running. The clock of a paused machine may stand still, so that the peer still believes
- * in its lease when it wakes. The TTL is therefore counted anew after a gap in its heartbeats.
+ * that it is running. The clock of a paused machine may stand still, so that the peer still
+ * believes in its lease when it wakes. The TTL is therefore counted anew after a gap in its
+ * heartbeats.
  */
 function checkLease(engine: Engine, {node, present, member}: ArbiterRow, issuedMs: number): void {
   const {config, peers, peerView, nowMs} = engine;
