@@ -219,7 +219,7 @@ export function confirmDeadHint({name}: PeerRuntime): string {
  * is latched until a fresh report replaces it. The latched state takes precedence, because a report
  * that contradicts it must be an old one from a shared disk.
  */
-function lastStateOn(service: ServiceRuntime, peer: PeerRuntime): ServiceState | undefined {
+export function lastStateOn(service: ServiceRuntime, peer: PeerRuntime): ServiceState | undefined {
   const {latch} = service.holders;
   return latch?.node === peer.name ? latch.state : claimOf(service, peer)?.state;
 }

@@ -12,9 +12,10 @@ import {NodeLease} from '../../ownership/node-lease.ts';
 import {isEndingOutdated} from '../../ownership/outdated-endings.ts';
 import {TurnEvidence} from '../../ownership/evidence.ts';
 import {outlivesPeerLease} from '../../ownership/arbiter.ts';
+import {lastStateOn} from '../../ownership/peers-stopped.ts';
 import type {PeerRuntime} from '../../state/peer.ts';
 import type {ServiceRuntime} from '../../state/service.ts';
-import {claimOf, heardAgeMs, type Engine} from '../../state/state.ts';
+import {heardAgeMs, type Engine} from '../../state/state.ts';
 
 /** Returns true if the peer is unreachable, but is known not to run the service. */
 export function isOut(engine: Engine, service: ServiceRuntime, peer: PeerRuntime): boolean {
@@ -23,9 +24,9 @@ export function isOut(engine: Engine, service: ServiceRuntime, peer: PeerRuntime
   // While this node was down, an operator may have started the service at the disaster recovery
   // site, where it then runs without a lease.
   if (drpnodes.includes(peer.name) && !peer.wasEverConnected) return false;
+  const lastState = lastStateOn(service, peer);
   // A frozen service keeps running after its lease has expired.
-  const isFrozen = claimOf(service, peer)?.state === 'FROZEN_START';
-  if (isFrozen || isFrozenThere(engine, peer, service)) return false;
+  if (lastState === 'FROZEN_START' || isFrozenThere(engine, peer, service)) return false;
   const owner = flex === undefined ? lastOwner(engine, service) : null;
   // The peer cannot have taken the service over in two cases. In the first, the start failed here,
   // and the peer has neither learned of that failure nor obtained a proof against this node.
@@ -49,7 +50,7 @@ export function isOut(engine: Engine, service: ServiceRuntime, peer: PeerRuntime
   const permitsTakeover = decision === 'take' || cause.reason === 'manual-takeover';
   // An expired lease (P2) normally suffices. But a service that has survived a stop may also
   // outlive the lease, so it requires at least a watchdog reset (P3).
-  const needed = claimOf(service, peer)?.state === 'STOP_FAILED' ? 'P3' : 'P2';
+  const needed = lastState === 'STOP_FAILED' ? 'P3' : 'P2';
   if (proof !== 'P4' && !endsWithLease(engine, service)) return false;
   // The witness may know of a freeze that no heartbeat has reported.
   if (proof !== 'P4' && outlivesPeerLease(engine, peer.name, name)) return false;
@@ -103,6 +104,7 @@ export function unheardRunners(engine: Engine, service: ServiceRuntime): readonl
     .filter(
       (peer) =>
         (peer.state === 'silent' && !isOut(engine, service, peer)) ||
+        (peer.state === 'left' && lastStateOn(service, peer) === 'STOP_FAILED') ||
         mayHaveReturned(engine, service, peer),
     );
 }
