@@ -20,7 +20,7 @@ export const servingWords = ['yes', 'no', 'unknown'] as const;
  * - `kept`: the daemon has left it running on purpose, and is not overdue.
  * - `check`: it is STARTED, but a resource is stopped or fails a check.
  * - `late`: it served at its node's last heartbeat, but that heartbeat may be outdated. Either the
- *   next one is overdue, or heartbeats arrive only through a disk or bucket, which takes seconds.
+ *   next one is overdue, or nothing shows that it was sent recently (`mayBeOutdated`).
  */
 const doubts = ['silent', 'stop-failed', 'unprobed', 'kept', 'late', 'check'] as const;
 type Doubt = (typeof doubts)[number];
@@ -58,7 +58,7 @@ function answerOf(view: DaemonView, service: ServiceView, one: InstanceView): 'y
     const codes = outagesOn(view, service, one);
     if (codes.some((code) => code !== 'RESOURCE_UNKNOWN')) return 'no';
     if (codes.length > 0 || isUnwell) return 'check';
-    return node?.isOverdue || hasLostAllLinks(view, one) ? 'late' : 'yes';
+    return node?.isOverdue || mayBeOutdated(view, one) ? 'late' : 'yes';
   }
   if (one.mayHaveReturned) return 'silent';
   // A node whose heartbeats are overdue may have taken over what this node had to suspend.
@@ -78,12 +78,19 @@ function answerOf(view: DaemonView, service: ServiceView, one: InstanceView): 'y
   return node.keeping && !isOverdue ? 'kept' : 'silent';
 }
 
-/** Returns true if the instance's node is a peer whose heartbeats arrive on no network link. */
-function hasLostAllLinks({media}: DaemonView, {node}: InstanceView): boolean {
-  const links = media
-    .filter(({kind}) => kind !== 'disk')
-    .flatMap(({peers}) => peers.filter((one) => one.node === node));
-  return links.length > 0 && links.every(({rx}) => rx === 'down');
+/**
+ * Returns true if the instance's node is a peer whose heartbeats may be old when they arrive. That
+ * is so if they arrive only through a disk or bucket, which takes seconds. It is also so if they
+ * acknowledge no recent heartbeat of this node, because they may then have been delayed for any
+ * length of time.
+ */
+function mayBeOutdated({media}: DaemonView, {node}: InstanceView): boolean {
+  const paths = media.flatMap(({kind, peers}) =>
+    peers.filter((one) => one.node === node).map(({rx, tx}) => ({kind, rx, tx})),
+  );
+  const links = paths.filter(({kind}) => kind !== 'disk');
+  if (links.length === 0) return false;
+  return links.every(({rx}) => rx === 'down') || paths.every(({tx}) => tx !== 'up');
 }
 
 /** The alarms by which the history, too, counts a running service as away. */
