@@ -40,7 +40,8 @@ import {byAddition} from '../base/common/proof.ts';
  *
  * A confirmation stays valid even without such access, because its purpose is to work
  * without a lease. That holds only until this machine reboots, because the peer may have returned
- * and taken over while this machine was off.
+ * and taken over while this machine was off. If the peer could have done so by fencing this node,
+ * then not even access to the leases would show it.
  */
 export function isEndingOutdated(
   engine: Engine,
@@ -51,12 +52,14 @@ export function isEndingOutdated(
   const leaseCount = leasesOf(config).length;
   if (!peer.left && !isOff(peer)) return false;
   // `isExcludedAsDead` is true for a confirmation that was made during this machine's current boot.
-  if (isExcludedAsDead(engine, peer) || seesLease(engine, peer)) return false;
+  if (isExcludedAsDead(engine, peer)) return false;
   // The fence state `confirmed` means that fencing has succeeded, and is no operator's
   // confirmation.
   const isFenced = peer.fence.state === 'confirmed';
   // Only a confirmation is left, and it dates from an earlier boot or from the node's addition.
-  if (!peer.left && !isFenced) return true;
+  if (!peer.left && !isFenced)
+    return !seesLease(engine, peer) || mayHaveFencedThisNode(engine, peer, serviceClass);
+  if (seesLease(engine, peer)) return false;
   // Without leases, a later daemon has no expired lease on which it could take over.
   if (leaseCount === 0) return false;
   // A recent ending is still valid, because a later daemon takes nothing over until it has listened
@@ -72,6 +75,20 @@ export function isEndingOutdated(
     byMajority: isLeasedByMajority(config),
   };
   return isBoundByLease({serviceClass, nodeCount: 2, ...leased});
+}
+
+/**
+ * Returns true if a peer that was confirmed dead before this machine's reboot may have returned,
+ * fenced this node and started the service without any lease. That is possible for class `data`,
+ * which needs no lease on a node without a watchdog, unless quorum is the lease.
+ */
+function mayHaveFencedThisNode(
+  {config, node}: Engine,
+  {confirmedDead}: PeerRuntime,
+  serviceClass: ServiceClass,
+): boolean {
+  if (serviceClass !== 'data' || isLeasedByMajority(config)) return false;
+  return confirmedDead?.by !== byAddition && config.fences.some((one) => one.node === node);
 }
 
 /**
