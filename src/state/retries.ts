@@ -74,6 +74,8 @@ export interface FailedStop {
   /** The node to which the service was being moved. */
   readonly successor: NodeName | null;
   readonly isRestart: boolean;
+  /** True if no operator had asked for the stop, so that the service is to start again after it. */
+  readonly resumes: boolean;
   tries: number;
   /** When the stop is repeated. Null until the first probe after an attempt. */
   nextMs: number | null;

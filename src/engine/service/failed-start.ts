@@ -94,11 +94,12 @@ export function setFailureMark({retry}: ServiceRuntime, mark: RetryRuntime['fail
  * Creates the entry for a failed stop. If the stop was part of a switchover or a restart, the entry
  * remembers that (`successor` is the target node), so that the operation can continue later.
  */
-function failedStop({config, handTo, pendingStart}: ServiceRuntime): FailedStop {
+function failedStop({config, handTo, pendingStart, resumes}: ServiceRuntime): FailedStop {
   const goal = {
     // `handTo` is the target's position in `nodes`, counted from 1, or 0 without a switchover.
     successor: config.nodes[handTo - 1] ?? null,
     isRestart: pendingStart.kind === 'restart',
+    resumes: resumes === true,
   };
   return {...goal, tries: 0, nextMs: null, left: null, isDue: false};
 }

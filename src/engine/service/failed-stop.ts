@@ -79,12 +79,16 @@ export function endFailedStop(engine: Engine, service: ServiceRuntime, why: Caus
   sendEvent(engine, service, {type: 'probe.done', probed: 'down', cause: why});
 }
 
-/** Continues the switchover or restart that a failed stop had interrupted. */
+/**
+ * Continues the switchover or restart that a failed stop had interrupted. A service that the daemon
+ * had stopped by itself, for example for lack of a lease, is again marked to start when it can.
+ */
 function continueOperation(
   engine: Engine,
   service: ServiceRuntime,
-  {successor, isRestart}: FailedStop,
+  {successor, isRestart, resumes}: FailedStop,
 ): void {
+  if (resumes) service.resumes = true;
   const {nodes, flex, orchestrate} = service.config;
   // `successor` is the target of the switchover. The move of a clone's instance (`flex`) is not
   // continued.
