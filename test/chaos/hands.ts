@@ -169,6 +169,16 @@ export class Hands {
     });
   }
 
+  /** Waits until the daemon, if there is one, has probed its services or its guard has acted. */
+  async untilProbed(name: string): Promise<void> {
+    await waitFor(`${name} has probed its services`, async () => {
+      if (this.daemonOf(name) === null) return true;
+      const {guard, services} = await askView(this.pair.node(name));
+      const own = services.flatMap(({instances}) => instances.flatMap(({local}) => local ?? []));
+      return (guard?.last ?? null) !== null || own.every(({probe}) => probe !== null);
+    });
+  }
+
   fillState(name: string): void {
     try {
       writeFileSync(this.#filler(name), Buffer.alloc(fillerBytes), {flag: 'a'});

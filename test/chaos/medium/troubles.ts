@@ -62,7 +62,8 @@ function emptyInPartition(scene: Scene): readonly Timed[] {
 /**
  * The owner is cut off, and its daemon and guard are killed and started again. Nothing can end a
  * service while both are dead, which is a documented limit. Therefore the other node's start
- * script waits until the new daemon has had a second, however long a loaded machine needs for it.
+ * script waits until the new daemon has had a second. That second begins when the daemon has a
+ * guard and has probed the service, because until then it does not know what the guard must end.
  */
 function restartInPartition(scene: Scene): readonly Timed[] {
   const {hands, medium, owner, other, takeoverMs} = scene;
@@ -79,6 +80,7 @@ function restartInPartition(scene: Scene): readonly Timed[] {
     await waitFor(`the guard of ${owner} has ended`, () => !guards.some(lives));
     await hands.revive(owner);
     await hands.untilGuarded(owner);
+    await hands.untilProbed(owner);
     await delay(1_000);
     hands.pair.service.mend(other, 'start');
   };
