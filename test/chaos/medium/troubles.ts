@@ -63,7 +63,8 @@ function emptyInPartition(scene: Scene): readonly Timed[] {
  * The owner is cut off, and its daemon and guard are killed and started again. Nothing can end a
  * service while both are dead, which is a documented limit. Therefore the other node's start
  * script waits until the new daemon has had a second. That second begins when the daemon has a
- * guard and has probed the service, because until then it does not know what the guard must end.
+ * guard and has probed the service. On a loaded machine, the daemon needs about that long to find
+ * out what the guard must end, and until then it enforces no deadline that has already passed.
  */
 function restartInPartition(scene: Scene): readonly Timed[] {
   const {hands, medium, owner, other, takeoverMs} = scene;

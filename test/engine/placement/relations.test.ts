@@ -12,5 +12,6 @@ it('looks at no service without relations when another one changes its state', (
   const {engine} = new Desk({...clusterConfig({}), services});
   const get = vi.spyOn(engine.byName, 'get');
   wakeRelated(engine, web);
-  expect(get.mock.calls.flat()).toEqual([web, 'cache']);
+  // The changed service is looked up twice: for the failbacks that it follows, and for its rivals.
+  expect(get.mock.calls.flat()).toEqual([web, web, 'cache']);
 });
