@@ -300,7 +300,7 @@ function stopForLostLease(
   service: ServiceRuntime,
   {leaseLost: lapsedDuringStall, reading}: Review,
 ): void {
-  const leftMs = Math.round(reading.nodeLease.mustBeStoppedMs(service) - engine.nowMs);
+  const leftMs = timeLeftForStopMs(engine, service, reading);
   const why = cause(
     'lease-lost',
     'stopping the service, because this node has no valid lease and the other nodes do not ' +
@@ -317,6 +317,20 @@ function stopForLostLease(
   service.resumes = true;
   abortPlan(engine, service);
   sendEvent(engine, service, {type: 'stop', failed: false, cause: why});
+}
+
+/**
+ * Returns how long a stop may still take. The guard's deadline can lie before the end of the lease,
+ * for example after a restart of both the daemon and the guard.
+ */
+function timeLeftForStopMs(
+  {guard, nowMs}: Engine,
+  service: ServiceRuntime,
+  {nodeLease}: TurnEvidence,
+): number {
+  const {name} = service.config;
+  const guardMs = guard.deadlines.get(name) ?? guard.expiredDeadlines.get(name) ?? Infinity;
+  return Math.max(0, Math.round(Math.min(nodeLease.mustBeStoppedMs(service), guardMs) - nowMs));
 }
 
 /**

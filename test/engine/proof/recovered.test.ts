@@ -81,3 +81,15 @@ it('the first lease of a new daemon lifts the recovered deadline', () => {
   desk.give({type: 'disk-state', disk, action: 'write', issuedMs: desk.nowMs, fault: null});
   expect(endMsOf(desk)).toBe(18_500);
 });
+
+it('the alarm about the stop counts the time up to the recovered deadline', () => {
+  const desk = restarted(savedAt(9_000));
+  measure(desk, 'loose');
+  desk.probe('up');
+  desk.runUntil(11_500);
+  const news = {kind: 'stopping', service: web, lateMs: 0, remains: []} as const;
+  desk.give({type: 'guard', report: {kind: 'news', news}});
+  desk.runUntil(11_600);
+  const alarms = desk.effects.flatMap((one) => (one.type === 'notice' ? one.cause.detail : []));
+  expect(alarms).toContainEqual(expect.stringContaining('(2000 ms left for the stop)'));
+});
