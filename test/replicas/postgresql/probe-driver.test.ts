@@ -13,7 +13,7 @@ import {World, type Node} from '../../drivers/postgresql/nodes.ts';
 const real = test.skipIf(!canRun);
 const patient = {timeout: 400_000};
 
-/** `skip` moves the clock of the drivers. */
+/** `skip` moves the clock of the drivers, and `stopClock` makes it stand still. */
 async function pair(settings = '') {
   const world = await World.of(2);
   for (const node of world.nodes) await node.configure(settings);
@@ -23,7 +23,8 @@ async function pair(settings = '') {
   const clock = vi.spyOn(performance, 'now').mockImplementation(() => now() + skippedMs);
   onTestFinished(() => clock.mockRestore());
   const [one, two] = world.nodes as [Node, Node];
-  return {world, one, two, skip: (ms: number) => void (skippedMs += ms)};
+  const stopClock = (): void => void clock.mockReturnValue(performance.now());
+  return {world, one, two, skip: (ms: number) => void (skippedMs += ms), stopClock};
 }
 
 async function round(node: Node) {
@@ -73,7 +74,7 @@ const peer = 'local all all peer';
 const copies = 'host postgres,replication ha_replica 127.0.0.0/8 scram-sha-256';
 
 real('an idle pair starts no program, and takes no sender', patient, async () => {
-  const {world, one, two, skip} = await pair();
+  const {world, one, two, skip, stopClock} = await pair();
   const rounds = async (count: number): Promise<void> => {
     for (let at = 0; at < count; at += 1) {
       skip(6_000);
@@ -97,6 +98,8 @@ real('an idle pair starts no program, and takes no sender', patient, async () =>
 
   await world.settle([two]);
   skip(1_000);
+  // Probes share a query only if they begin within 100 ms, which a busy machine cannot ensure.
+  stopClock();
   const look = vi.spyOn(Server.prototype, 'look');
   onTestFinished(() => look.mockRestore());
   await round(one);
