@@ -82,12 +82,15 @@ it('the first lease of a new daemon lifts the recovered deadline', () => {
   expect(endMsOf(desk)).toBe(18_500);
 });
 
-it('the alarm about the stop counts the time up to the recovered deadline', () => {
+it.each([
+  ['counts the time up to the recovered deadline', 'stopping'],
+  ['counts up to a deadline on which the guard has already acted', 'left'],
+] as const)('the alarm about the stop %s', (_, kind) => {
   const desk = restarted(savedAt(9_000));
   measure(desk, 'loose');
   desk.probe('up');
   desk.runUntil(11_500);
-  const news = {kind: 'stopping', service: web, lateMs: 0, remains: []} as const;
+  const news = {kind, service: web, lateMs: 0, remains: []};
   desk.give({type: 'guard', report: {kind: 'news', news}});
   desk.runUntil(11_600);
   const alarms = desk.effects.flatMap((one) => (one.type === 'notice' ? one.cause.detail : []));
