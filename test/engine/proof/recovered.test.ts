@@ -3,6 +3,7 @@
 import {describe, expect, it} from 'vitest';
 import type {SavedDeadlines} from '../../../src/guard/types.ts';
 import type {NodeFacts} from '../../../src/state/saved-state.ts';
+import {naming} from '../../naming.ts';
 import {clusterConfig, Desk, disk, startedHere, web} from '../rig.ts';
 
 const config = clusterConfig({serviceClass: 'exclusive', disk: true});
@@ -94,5 +95,5 @@ it.each([
   desk.give({type: 'guard', report: {kind: 'news', news}});
   desk.runUntil(11_600);
   const alarms = desk.effects.flatMap((one) => (one.type === 'notice' ? one.cause.detail : []));
-  expect(alarms).toContainEqual(expect.stringContaining('(2000 ms left for the stop)'));
+  expect(alarms).toContainEqual(naming('2000 ms'));
 });
