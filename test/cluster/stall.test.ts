@@ -2,21 +2,17 @@
 
 import {setTimeout as delay} from 'node:timers/promises';
 import {describe, expect} from 'vitest';
+import {runGuarded} from './kit/guarded.ts';
 import {pairTest, type Pair} from './kit/pair.ts';
 import {waitFor} from './harness/wait-for.ts';
 
 /** More than the dead time, and than the lease of the disk. */
 const longPauseMs = 8_000;
 
-async function running(pair: Pair): Promise<void> {
-  await pair.start();
-  await pair.untilRuns('node1', 'node2');
-}
-
 describe('the daemon of the active node', () => {
   const patient = {io: '1500ms'}; // A busy machine makes the pause longer.
   pairTest('stopped and continued before anybody acts changes nothing', patient, async (pair) => {
-    await running(pair);
+    await runGuarded(pair);
     pair.daemon('node1').signal('SIGSTOP');
     await delay(1_000); // the pause itself: less than the dead time
     pair.daemon('node1').signal('SIGCONT');
@@ -25,7 +21,7 @@ describe('the daemon of the active node', () => {
   });
 
   pairTest('stopped for long: on return it yields to the new owner', {}, async (pair) => {
-    await running(pair);
+    await runGuarded(pair);
     pair.daemon('node1').signal('SIGSTOP');
     await pair.untilState('node2', 'STARTED');
     pair.daemon('node1').signal('SIGCONT');
@@ -52,7 +48,8 @@ async function freezeBoth(pair: Pair): Promise<void> {
 describe('whole machines', () => {
   const address = {disk: 'none', serviceClass: 'address'} as const;
   pairTest('both frozen together for longer than dead: nothing moves', address, async (pair) => {
-    await running(pair);
+    await pair.start();
+    await pair.untilRuns('node1', 'node2');
     await freezeBoth(pair);
     await pair.untilRuns('node1', 'node2');
     expect(pair.starts()).toEqual(['node1']);
@@ -60,14 +57,14 @@ describe('whole machines', () => {
   });
 
   pairTest('both frozen beyond the lease: the same processes go on', {}, async (pair) => {
-    await running(pair);
+    await runGuarded(pair);
     await freezeBoth(pair);
     await pair.untilRuns('node1', 'node2');
     expect(pair.service.entries().map(({what}) => what)).toEqual(['start', 'started']);
   });
 
   pairTest('the active one frozen: on return it stops what the other has', {}, async (pair) => {
-    await running(pair);
+    await runGuarded(pair);
     await pair.node('node1').freeze();
     await pair.untilState('node2', 'STARTED');
     pair.node('node1').thaw();
@@ -77,7 +74,7 @@ describe('whole machines', () => {
   });
 
   pairTest('the passive one frozen: it accuses nobody when it is back', {}, async (pair) => {
-    await running(pair);
+    await runGuarded(pair);
     await pair.node('node2').freeze();
     await delay(longPauseMs); // the pause itself
     pair.node('node2').thaw();
