@@ -116,7 +116,7 @@ describe('a program that hides its environment', () => {
     await same.start(one, contextFor(one));
     await same.stop(one, contextFor(one));
     const [boot] = await readdir(`${places().HA_STATE}/apps`);
-    const file = `${places().HA_STATE}/apps/${boot}/${serviceOf([one]).name}.app.1.new`;
+    const file = `${places().HA_STATE}/apps/${boot}/${serviceOf([one]).name}.app.1.tmp`;
     // A write to a pipe waits until somebody reads it.
     await promisify(execFile)('mkfifo', [file]);
     await rename(file, `${folder.path}/pipe`);

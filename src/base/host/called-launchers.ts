@@ -6,7 +6,7 @@
 import {rm} from 'node:fs/promises';
 import {textOf} from '../os/linux/file-text.ts';
 import {BootFolder} from './boot-folder.ts';
-import {replaceWhole} from './durable-file.ts';
+import {replaceFile} from './replace-file.ts';
 
 export interface Called {
   readonly folder: string;
@@ -33,7 +33,8 @@ export class CalledLaunchers {
     if (path === null) return;
     const forget = (): Promise<void> => rm(path, {force: true}).catch(() => undefined);
     if (called === null) return forget();
-    await replaceWhole(path, [called.folder, ...called.names].join('\n')).catch(forget);
+    const text = [called.folder, ...called.names].join('\n');
+    await replaceFile(path, text, {sync: 'content'}).catch(forget);
   }
 
   async #pathOf(service: string, rid: string): Promise<string | null> {

@@ -4,12 +4,13 @@
  */
 
 import {existsSync} from 'node:fs';
-import {mkdir, readdir, rename, rmdir, writeFile} from 'node:fs/promises';
+import {mkdir, readdir, rmdir, writeFile} from 'node:fs/promises';
 import {dirname} from 'node:path';
 import {faultOf} from './boot-folder.ts';
 import {baseRecord, findBase, leaveServices, type NodePlaces} from './cgroup-place.ts';
 import {attempt} from './faults.ts';
 import {pidsInGroup} from './process-set.ts';
+import {replaceFile} from './replace-file.ts';
 
 export class Cgroups {
   readonly #places: NodePlaces;
@@ -102,8 +103,7 @@ export class Cgroups {
     const file = baseRecord(this.#places);
     try {
       await mkdir(dirname(file), {recursive: true, mode: 0o700});
-      await writeFile(`${file}.${process.pid}`, `${this.#base}\n`, {mode: 0o600});
-      await rename(`${file}.${process.pid}`, file);
+      await replaceFile(file, `${this.#base}\n`, {sync: 'nothing', isShared: true});
     } catch {
       // A process in the daemon's cgroup finds the place without it. The next start tries again.
       this.#recorded = null;

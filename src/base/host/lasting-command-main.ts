@@ -8,10 +8,10 @@ import {once} from 'node:events';
 import {fstatSync, ftruncateSync, openSync} from 'node:fs';
 import {createInterface} from 'node:readline';
 import {formatDuration} from '../common/duration.ts';
-import {replaceDurably} from './durable-file.ts';
 import {fixedPath} from './fixed-path.ts';
 import type {LastingEnd, LastingOrder} from './lasting-command.ts';
 import {Deadline} from '../os/deadline.ts';
+import {replaceFile} from './replace-file.ts';
 
 process.title = 'ha-patch';
 
@@ -38,7 +38,7 @@ async function carryOut({folder, command, limitMs, environment}: LastingOrder): 
     (error: Error): LastingEnd => ({isDone: false, how: `did not start: ${error.message}`}),
   );
   const tell = (end: LastingEnd): Promise<void> =>
-    replaceDurably(`${folder}/end`, JSON.stringify(end));
+    replaceFile(`${folder}/end`, JSON.stringify(end));
   const end = await Deadline.in(limitMs).race(ended, null);
   if (end !== null) return tell(end);
   process.kill(-process.pid, 'SIGTERM');

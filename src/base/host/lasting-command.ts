@@ -7,9 +7,9 @@
 import {mkdir, open, readFile, rm, writeFile} from 'node:fs/promises';
 import {hideInOutput} from '../common/secret-names.ts';
 import {system} from '../os/system.ts';
-import {replaceDurably} from './durable-file.ts';
 import {isOnlyZombies, signalGroup} from './process-group.ts';
 import {programUrl, startHelper} from './start-helper.ts';
+import {replaceFile} from './replace-file.ts';
 
 /** What the process gets on its standard input. */
 export interface LastingOrder {
@@ -68,7 +68,7 @@ export class LastingCommand {
       if (helper.pid === null) throw new Error('no process could be started');
       const begun: Begun = {key, pid: helper.pid, bootId: this.#bootId};
       // The process is on record BEFORE it learns the command.
-      await replaceDurably(`${folder}/begun`, JSON.stringify(begun));
+      await replaceFile(`${folder}/begun`, JSON.stringify(begun));
     } catch (error) {
       helper.kill();
       throw error;

@@ -3,12 +3,13 @@
  * find the program again. Each record is a small file that is valid until the next boot.
  */
 
-import {mkdir, readFile, rename, rm, writeFile} from 'node:fs/promises';
+import {mkdir, readFile, rm, writeFile} from 'node:fs/promises';
 import {parseJson} from '../common/fields.ts';
 import {err, ok, type Result} from '../common/result.ts';
 import {faultOf, type BootFolder} from './boot-folder.ts';
 import {isSame} from './process-facts.ts';
 import type {Leader} from '../common/kill-target.ts';
+import {replaceFile} from './replace-file.ts';
 
 export class LeaderRecords {
   readonly #folder: BootFolder;
@@ -57,8 +58,7 @@ export class LeaderRecords {
       const file = `${await this.#folder.path()}/${fileOf(name)}`;
       const text = `${JSON.stringify(leader)}\n`;
       try {
-        await writeFile(`${file}.new`, text, {mode: 0o600, flush: true});
-        await rename(`${file}.new`, file);
+        await replaceFile(file, text, {sync: 'content'});
       } catch (error) {
         throw new Error(faultOf(file, error), {cause: error});
       }

@@ -5,13 +5,14 @@
  * restarted daemon and for the helper processes of the guard.
  */
 
-import {mkdir, readFile, rename, writeFile} from 'node:fs/promises';
+import {mkdir, readFile} from 'node:fs/promises';
 import type {ClientRequest} from 'node:http';
 import {isIP, type LookupFunction} from 'node:net';
 import {dirname} from 'node:path';
 import {messageOf} from '../common/result.ts';
 import {Deadline} from '../os/deadline.ts';
 import {findAddresses, silentServers} from './find-addresses.ts';
+import {replaceFile} from './replace-file.ts';
 
 /** The age at which an answer is fetched again for a new connection, or for any request, ms. */
 const freshMs = {connection: 5_000, request: 30_000};
@@ -148,12 +149,10 @@ export class RemoteHost {
 
   async #save(): Promise<void> {
     if (this.#file === null) return;
-    // Several processes share the temporary file. Lines that they garble are ignored by `#load`.
-    const temporary = `${this.#file}.tmp`;
     try {
       await mkdir(dirname(this.#file), {recursive: true, mode: 0o700});
-      await writeFile(temporary, `${this.#addresses.join('\n')}\n`, {mode: 0o600});
-      await rename(temporary, this.#file);
+      const text = `${this.#addresses.join('\n')}\n`;
+      await replaceFile(this.#file, text, {sync: 'nothing', isShared: true});
     } catch {
       // The disk may be full. The addresses are then only kept in memory.
     }

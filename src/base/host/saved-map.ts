@@ -1,8 +1,8 @@
 /** A small map that is kept in a JSON file. A file that is missing or damaged counts as empty. */
 
-import {readFile, rename, writeFile} from 'node:fs/promises';
+import {readFile} from 'node:fs/promises';
 import {moveRecords, type NewNames} from '../common/new-names.ts';
-import {replaceDurably} from './durable-file.ts';
+import {replaceFile} from './replace-file.ts';
 
 export interface MapFormat<Value> {
   /** The limit of entries. Those that have changed least recently go first. */
@@ -83,9 +83,7 @@ export class SavedMap<Value> extends Map<string, Value> {
   async #write(): Promise<void> {
     const {print = (all) => `${JSON.stringify(all, null, 1)}\n`, isDurable = false} = this.#format;
     const [path, text] = [this.#path, print(Object.fromEntries(this))];
-    if (isDurable) return replaceDurably(path, text);
-    await writeFile(`${path}.tmp`, text, {mode: 0o600})
-      .then(() => rename(`${path}.tmp`, path))
-      .catch(() => undefined);
+    if (isDurable) return replaceFile(path, text);
+    await replaceFile(path, text, {sync: 'nothing'}).catch(() => undefined);
   }
 }

@@ -13,7 +13,7 @@ import {printable, printableLines} from '../../operator/status/text.ts';
 import {ask} from '../ask-daemon/ask.ts';
 import type {Invocation} from '../command-line/invocation.ts';
 import {printLines} from '../terminal/print.ts';
-import {replaceFile} from '../../base/host/replace-file.ts';
+import {replaceManagedFile} from '../../base/host/replace-file.ts';
 import {findingLines} from './config-lines.ts';
 import type {ServiceFile} from './service-file.ts';
 
@@ -100,7 +100,7 @@ export async function replaced(
     if (opened.isNew === true) {
       const isThere = await stat(opened.path).then(() => true, isNotMissing);
       if (isThere) return 'another program created the file while this command was running';
-      await replaceFile(opened.path, text, newFileMode);
+      await replaceManagedFile(opened.path, text, newFileMode);
       return null;
     }
     const now = await readFile(opened.path);
@@ -114,7 +114,7 @@ export async function replaced(
     if (found !== opened.text)
       return 'another program changed the file while this command was running; try again';
     const {mode} = await stat(opened.path);
-    await replaceFile(opened.path, text, mode & 0o777);
+    await replaceManagedFile(opened.path, text, mode & 0o777);
     return null;
   } catch (error) {
     return messageOf(error);

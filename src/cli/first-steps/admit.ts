@@ -26,7 +26,7 @@ import {applyChange} from '../apply/apply-change.ts';
 import {reachesAll, writesOf} from '../apply/edits.ts';
 import type {Invocation} from '../command-line/invocation.ts';
 import {loadConfiguration} from '../config/load-config.ts';
-import {replaceFile} from '../../base/host/replace-file.ts';
+import {replaceManagedFile} from '../../base/host/replace-file.ts';
 import {clusterFile} from '../../config/service/service-names.ts';
 
 export interface Admitted extends Admission {
@@ -128,7 +128,7 @@ async function addHere(conf: string, changed: ReadonlyMap<string, string>): Prom
   for (const [name, text] of changed) {
     const path = `${conf}/${name}`;
     const facts = await stat(path).catch(() => null);
-    await replaceFile(path, text, facts === null ? 0o644 : facts.mode & 0o777);
+    await replaceManagedFile(path, text, facts === null ? 0o644 : facts.mode & 0o777);
   }
 }
 

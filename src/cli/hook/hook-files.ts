@@ -7,7 +7,7 @@ import {lstatSync, readFileSync} from 'node:fs';
 import {mkdir, rm} from 'node:fs/promises';
 import {dirname, join} from 'node:path';
 import {fileURLToPath} from 'node:url';
-import {replaceFile} from '../../base/host/replace-file.ts';
+import {replaceManagedFile} from '../../base/host/replace-file.ts';
 
 export interface HookFile {
   /** The path of the shipped file, below `conf/`. */
@@ -91,7 +91,7 @@ export class InstalledHook {
 
   async put(): Promise<void> {
     await mkdir(dirname(this.path), {recursive: true});
-    await replaceFile(this.path, this.#text, this.file.mode);
+    await replaceManagedFile(this.path, this.#text, this.file.mode);
   }
 
   take(): Promise<void> {

@@ -16,7 +16,7 @@ import {ask} from '../ask-daemon/ask.ts';
 import {findingLines} from '../config/config-lines.ts';
 import {loadConfiguration} from '../config/load-config.ts';
 import {printLines} from '../terminal/print.ts';
-import {replaceFile} from '../../base/host/replace-file.ts';
+import {replaceManagedFile} from '../../base/host/replace-file.ts';
 import type {OpenhaLine} from './openha-line.ts';
 
 export interface Edit {
@@ -48,7 +48,7 @@ export async function editFile(line: OpenhaLine, change: Edit): Promise<number> 
       printLines({...world, stdout: world.stderr}, findingLines(path, errors));
       return complain('not changed');
     }
-    await replaceFile(path, Buffer.from(edited.value, encoding), mode);
+    await replaceManagedFile(path, Buffer.from(edited.value, encoding), mode);
   } catch (error) {
     return complain(messageOf(error));
   }

@@ -5,7 +5,7 @@ import {resolve} from 'node:path';
 import {parseDuration} from '../../base/common/duration.ts';
 import {exitCodes} from '../../base/common/exit-codes.ts';
 import {isName} from '../../base/common/ids.ts';
-import {replaceFile} from '../../base/host/replace-file.ts';
+import {replaceManagedFile} from '../../base/host/replace-file.ts';
 import {printable} from '../../operator/status/text.ts';
 import {tokenFilesIn, unrevoked, type TokenFiles} from '../../operator/web/io/token-files.ts';
 import {sumOf} from '../../operator/web/io/token-list.ts';
@@ -97,7 +97,7 @@ async function add(
     world.stderr.write(`ha: ${isFull.error}\n`);
     return exitCodes.failed;
   }
-  await replaceFile(`${conf}/${tokenFile}`, text, 0o600);
+  await replaceManagedFile(`${conf}/${tokenFile}`, text, 0o600);
   const until = expiry === null ? '' : ` until ${timeText(expiry.expiresMs)}`;
   world.stderr.write(
     `This token gives ${name} the role "${role}"${until}. Save it now: it is not shown again.\n` +

@@ -16,7 +16,7 @@ import {etcdProgram, installedEtcd} from '../../witness/io/survey.ts';
 import {readRecord, recordText, type WitnessRecord} from '../../witness/record.ts';
 import {etcdVersionFault} from '../../witness/troubles.ts';
 import type {Paths} from '../terminal/paths.ts';
-import {replaceFile} from '../../base/host/replace-file.ts';
+import {replaceManagedFile} from '../../base/host/replace-file.ts';
 
 const project = fileURLToPath(new URL('../../../', import.meta.url));
 const shipped = (name: string): string => readFileSync(join(project, 'conf/witness', name), 'utf8');
@@ -97,7 +97,7 @@ async function writeFiles(
   const {address, authority, ended, password} = record;
   await mkdir(folder, {recursive: true, mode: 0o700});
   const put = (name: string, text: string): Promise<void> =>
-    replaceFile(`${folder}/${name}`, text, secretMode);
+    replaceManagedFile(`${folder}/${name}`, text, secretMode);
   await put(recordFile, recordText(record));
   await put('password', `${password}\n`);
   await put('authority.pem', authority.cert);
@@ -125,7 +125,7 @@ async function startUnits(folder: string, restartsPort: boolean): Promise<string
     const text = shipped(name)
       .replaceAll('/etc/ha', dirname(folder))
       .replaceAll('/usr/local/bin/ha', join(project, 'bin/ha'));
-    await replaceFile(`${unitFolder}/${name}`, text, 0o644);
+    await replaceManagedFile(`${unitFolder}/${name}`, text, 0o644);
   }
   // In release 0.2 HAProxy was the port. Its file goes last, so that a failed change is repeated.
   const oldPortFile = `${folder}/haproxy.cfg`;

@@ -30,7 +30,7 @@ import type {Invocation} from '../command-line/invocation.ts';
 import {misuse} from '../command-line/usage.ts';
 import {install, reload} from '../config/install-file.ts';
 import {usableConfig, type UsableConfig} from '../config/usable-config.ts';
-import {replaceFile} from '../../base/host/replace-file.ts';
+import {replaceManagedFile} from '../../base/host/replace-file.ts';
 import {clusterFile} from '../../config/service/service-names.ts';
 
 const section = 'arbitrator#1';
@@ -101,7 +101,7 @@ async function useHere(
     world.stdout.write(`${printable(path)} and ${clusterFile}: would be written on this node\n`);
     return exitCodes.done;
   }
-  await replaceFile(path, edited.access, 0o600);
+  await replaceManagedFile(path, edited.access, 0o600);
   world.stdout.write(`${printable(path)}: written\n`);
   const own = paths.nodeName ?? hostname();
   const others = loaded.config.nodes.filter((name) => name !== own);
@@ -151,7 +151,7 @@ function withSection(text: string, {name, address}: Grant, path: string): Result
  */
 async function tried(grant: Grant, path: string): Promise<string | null> {
   const trial = `${path}.${randomBytes(6).toString('hex')}`;
-  await replaceFile(trial, accessText(grant), 0o600);
+  await replaceManagedFile(trial, accessText(grant), 0o600);
   try {
     const files = {ca: trial, cert: trial, key: trial, user: grant.name, password: trial};
     const asked = await ask(urlOf(grant.address), files, {

@@ -14,7 +14,7 @@ import type {ConfigFiles} from '../../config/config-files.ts';
 import {parseKeyFile, renderKeyFile, type ClusterKey} from '../../heartbeat/io/key-file.ts';
 import {sha256Text} from '../../journal/io/journal-directory.ts';
 import {err, ok, type Result} from '../../base/common/result.ts';
-import {replaceDurably} from '../../base/host/durable-file.ts';
+import {replaceFile} from '../../base/host/replace-file.ts';
 
 export const acceptedFileName = 'accepted-files.json';
 
@@ -134,7 +134,7 @@ export async function keepAccepted(directory: string, accepted: AcceptedFiles): 
       `${path}: the configuration is too large to save (more than ${bytesMax} bytes)`,
     );
   }
-  await replaceDurably(path, text);
+  await replaceFile(path, text);
   return accepted.acceptedAt;
 }
 

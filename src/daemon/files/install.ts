@@ -6,7 +6,6 @@
 import {link, readdir, readFile, readlink, symlink} from 'node:fs/promises';
 import {isLeftOut, modeMax, rootNames, type Bundle} from '../../config/edit/bundle.ts';
 import {isMissing} from '../../base/host/bounded.ts';
-import {replaceDurably} from '../../base/host/durable-file.ts';
 import {isFolder, markOf, noSum, partsOf, type Change, type Kind, type Marks} from './marks.ts';
 import {idsOfEntries, type Ids} from './owners.ts';
 import {
@@ -22,6 +21,7 @@ import {
   type Staged,
   type Step,
 } from './stage.ts';
+import {replaceFile} from '../../base/host/replace-file.ts';
 
 export interface Installation {
   /** Puts the new files in place. If that fails, it restores the old ones and rejects. */
@@ -133,7 +133,7 @@ export async function finishInstalls(conf: string): Promise<void> {
 
 async function finishInstall(stage: Stage): Promise<void> {
   const steps = await stepsOfIntent(stage);
-  if (steps !== null) await replaceDurably(`${stage.folder}/remove`, JSON.stringify(steps));
+  if (steps !== null) await replaceFile(`${stage.folder}/remove`, JSON.stringify(steps));
   await finishStage(stage);
 }
 

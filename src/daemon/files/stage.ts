@@ -21,7 +21,7 @@ import {
 import {dirname} from 'node:path';
 import {isBackup} from '../../config/edit/bundle.ts';
 import {codeOf, isMissing, mapBounded} from '../../base/host/bounded.ts';
-import {replaceDurably, replaceWhole, syncDirectory} from '../../base/host/durable-file.ts';
+import {syncDirectory} from '../../base/host/durable-file.ts';
 import type {DaemonOptions} from '../process/options.ts';
 import {dropNext, useNext} from './history-file.ts';
 import {
@@ -35,6 +35,7 @@ import {
 } from './marks.ts';
 import type {Ids} from './owners.ts';
 import {parallelMax} from './tree.ts';
+import {replaceFile} from '../../base/host/replace-file.ts';
 
 export type Place = Pick<DaemonOptions, 'conf' | 'state' | 'nodeName'>;
 
@@ -118,7 +119,7 @@ export async function stageFiles(
   const failure = failures.find((one) => one !== null);
   if (failure !== undefined) throw failure;
   const steps = list === 'back' ? changes.map(fromOld) : changes;
-  await replaceWhole(`${stage.folder}/${list}`, JSON.stringify(steps));
+  await replaceFile(`${stage.folder}/${list}`, JSON.stringify(steps), {sync: 'content'});
   const written = [...[...folders].map((one) => `${root}/${one}`), root, stage.folder, stage.conf];
   await mapBounded(written, parallelMax, syncDirectory);
 }
@@ -153,7 +154,7 @@ export async function writeStaged(to: string, staged: Staged): Promise<void> {
 
 /** Adds to the staged files what the installation is to move. */
 export async function stageMoves({folder}: Stage, moves: readonly Move[]): Promise<void> {
-  if (moves.length > 0) await replaceDurably(`${folder}/moves`, JSON.stringify(moves));
+  if (moves.length > 0) await replaceFile(`${folder}/moves`, JSON.stringify(moves));
 }
 
 /** Installs the staged files and the next history. */

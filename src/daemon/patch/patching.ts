@@ -3,7 +3,6 @@
 import {randomBytes} from 'node:crypto';
 import {readFileSync} from 'node:fs';
 import {parseEcho, parsePatch, type PatchRequest} from '../../operator/control/parse-patch.ts';
-import {replaceDurably} from '../../base/host/durable-file.ts';
 import {settled} from '../../base/host/faults.ts';
 import {LastingCommand} from '../../base/host/lasting-command.ts';
 import {run} from '../../base/host/run.ts';
@@ -21,6 +20,7 @@ import {nobody, type Origin, type RequestPorts} from '../requests/request-ports.
 import {Patcher, type PatchEnd, type PatcherPorts} from './patcher.ts';
 import {askPeer} from '../peers/ask-peer.ts';
 import {Deadline} from '../../base/os/deadline.ts';
+import {replaceFile} from '../../base/host/replace-file.ts';
 
 interface PatchingSetup {
   readonly state: string;
@@ -71,7 +71,7 @@ export class Patching {
           life: isAlive(peer) && !isTooOld(peer) ? peer.incarnation : null,
         })),
       checkedMs: (name) => ports.engine().byName.get(name)?.ready.beganMs ?? -Infinity,
-      save: (patch) => replaceDurably(path, `${JSON.stringify(patch)}\n`),
+      save: (patch) => replaceFile(path, `${JSON.stringify(patch)}\n`),
       offer: async (to, patch, waiting) => {
         const end = await this.#ask(to, {op: 'patch-record', patch, waiting}, actor);
         if (end.exit !== exitCodes.done) return end.text;

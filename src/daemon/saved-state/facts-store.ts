@@ -16,11 +16,12 @@ import {err, messageOf, ok, type HaError, type Result} from '../../base/common/r
 import {storageError} from '../../journal/io/storage-error.ts';
 import type {NodeFacts, ServiceFacts} from '../../state/saved-state.ts';
 import type {ServiceName} from '../../base/common/ids.ts';
-import {openNew, replaceWhole, syncDirectory} from '../../base/host/durable-file.ts';
+import {openNew, syncDirectory} from '../../base/host/durable-file.ts';
 import {formatFacts, parseFacts} from './facts-format.ts';
 import type {BothClocks, FactsSnapshot, StoredFacts} from './facts-format.ts';
 import {applyLog, formatChange, type FactsChange} from './facts-log.ts';
 import {changeOfOrders} from './saved-orders.ts';
+import {replaceFile} from '../../base/host/replace-file.ts';
 
 export const factsFileName = 'facts.json';
 /**
@@ -260,7 +261,7 @@ export class FactsStore {
     const handle = await openNew(join(this.#directory, logFileName(generation)));
     try {
       await syncDirectory(this.#directory);
-      await replaceWhole(path, text);
+      await replaceFile(path, text, {sync: 'content'});
       this.#generation = generation;
       await syncDirectory(this.#directory);
     } catch (cause) {

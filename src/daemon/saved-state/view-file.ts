@@ -7,9 +7,10 @@
  */
 
 import type {DaemonView} from '../../operator/control/daemon-view.ts';
-import {rename, stat, writeFile} from 'node:fs/promises';
+import {stat} from 'node:fs/promises';
 import {join} from 'node:path';
 import {inGroups, jsonPieces} from '../../operator/control/json-pieces.ts';
+import {replaceFile} from '../../base/host/replace-file.ts';
 
 export const viewFileName = 'last-view.json';
 
@@ -68,10 +69,8 @@ export class ViewFile {
   }
 
   async #write(): Promise<void> {
-    const temporary = `${this.#path}.tmp`;
     try {
-      await writeFile(temporary, this.#texts(), {mode: 0o600});
-      await rename(temporary, this.#path);
+      await replaceFile(this.#path, this.#texts(), {sync: 'nothing'});
     } catch {
       // A failed write is not reported here. The journal is on the same disk and reports the error.
     }

@@ -1,11 +1,12 @@
 /** Ensures that only one daemon uses a state directory. */
 
-import {readFile, rename, unlink, writeFile} from 'node:fs/promises';
+import {readFile, unlink} from 'node:fs/promises';
 import {join} from 'node:path';
 import {err, ok, type HaError, type Result} from '../../base/common/result.ts';
 import {storageError} from '../../journal/io/storage-error.ts';
 import type {Lock as InstanceLock} from '../../base/os/parts/machine.ts';
 import {system} from '../../base/os/system.ts';
+import {replaceFile} from '../../base/host/replace-file.ts';
 
 export type {InstanceLock};
 
@@ -40,9 +41,7 @@ export function pidFilePath(runDirectory: string): string {
  * no longer valid.
  */
 export async function writePid(path: string, bootId: string): Promise<void> {
-  const temporary = `${path}.${process.pid}`;
-  await writeFile(temporary, `${process.pid}\n${bootId}\n`, {mode: 0o600});
-  await rename(temporary, path);
+  await replaceFile(path, `${process.pid}\n${bootId}\n`, {sync: 'nothing', isShared: true});
 }
 
 /** Returns null if there is no valid process id. */

@@ -7,11 +7,12 @@
  * saved in the state directory, so that this still works after a restart of the daemon.
  */
 
-import {readFile, rename, writeFile} from 'node:fs/promises';
+import {readFile} from 'node:fs/promises';
 import {addressInHosts, parseAddress, type IpAddress} from '../../base/common/ip-address.ts';
 import {hostsFile} from '../../base/host/resolver-files.ts';
 import {askServers, type Patience} from './name-servers.ts';
 import {Deadline} from '../../base/os/deadline.ts';
+import {replaceFile} from '../../base/host/replace-file.ts';
 
 /** Maximum number of cached names. At this limit, a name whose address is not in use is evicted. */
 const namesMax = 4_096;
@@ -133,8 +134,7 @@ export class Names {
       ([name, {address, isTaken}]) => `${name} ${address.text} ${isTaken ? 'taken' : 'known'}\n`,
     );
     try {
-      await writeFile(`${file}.tmp`, lines.join(''), {mode: 0o600});
-      await rename(`${file}.tmp`, file);
+      await replaceFile(file, lines.join(''), {sync: 'nothing'});
     } catch {
       // Ignore a failed write, for example on a full disk. The names are still cached in memory,
       // and only have to be resolved again after a restart of the daemon.

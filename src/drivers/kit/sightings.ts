@@ -4,11 +4,12 @@
  */
 
 import type {ProcessId} from '../../base/common/kill-target.ts';
-import {readFile, rename, rm, writeFile} from 'node:fs/promises';
+import {readFile, rm, writeFile} from 'node:fs/promises';
 import type {Client} from '../../base/common/clients.ts';
 import {parseJson} from '../../base/common/fields.ts';
 import type {BootFolder} from '../../base/host/boot-folder.ts';
 import {Deadline} from '../../base/os/deadline.ts';
+import {replaceFile} from '../../base/host/replace-file.ts';
 
 export interface Sighting {
   /** The first processes of the program, if they were found by their marks. */
@@ -76,8 +77,7 @@ export class Sightings {
     if (sighting === null) return rm(file, {force: true});
     // A full disk usually still takes the empty file, which says the most important part.
     await writeFile(file, '', {mode: 0o600, flag: 'a'});
-    await writeFile(`${file}.new`, `${JSON.stringify(sighting)}\n`, {mode: 0o600});
-    await rename(`${file}.new`, file);
+    await replaceFile(file, `${JSON.stringify(sighting)}\n`, {sync: 'nothing'});
   }
 
   async #fileOf(key: string): Promise<string> {

@@ -13,9 +13,9 @@ import {actOf, begun, Deadline, refused, restOf, runQuery, stepOf, timed} from '
 import type {Act, Driver, DriverContext, DriverHost, ProbeOutcome, ResourceConfig} from '../kit.ts';
 import type {ServiceConfig} from '../kit.ts';
 import {rowsOf} from '../disk/volume-group.ts';
-import {replaceDurably} from '../../base/host/durable-file.ts';
 import {apart} from '../../base/host/faults.ts';
 import {traitsOf, storedOn} from '../traits.ts';
+import {replaceFile} from '../../base/host/replace-file.ts';
 
 type Verdict = {readonly kind: 'own'} | {readonly kind: 'same' | 'unknown'; readonly why: string};
 
@@ -117,7 +117,7 @@ async function compare(act: Act): Promise<Verdict> {
   const text = [own.id, ...apartFrom].join(' ');
   if (path !== null && text !== record) {
     await mkdir(dirname(path), {recursive: true, mode: 0o700})
-      .then(() => replaceDurably(path, text))
+      .then(() => replaceFile(path, text))
       .catch((error: unknown) => context.log(`${path} cannot be written: ${String(error)}`));
   }
   const first = (kind: Verdict['kind']): Verdict | undefined =>

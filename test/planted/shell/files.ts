@@ -16,9 +16,9 @@ export const files: readonly Defect[] = [
   },
   {
     name: 'a snapshot of the facts takes the place of the old one before it is on the disk',
-    file: 'base/host/durable-file.ts',
-    find: 'await file.writeFile(text);\n    await file.sync();',
-    replace: 'await file.writeFile(text);',
+    file: 'base/host/replace-file.ts',
+    find: "if (sync !== 'nothing') await file.sync();",
+    replace: "if (sync === 'all') await file.sync();",
     by: facts,
   },
   {
@@ -73,15 +73,15 @@ export const files: readonly Defect[] = [
   {
     name: 'an edited file is empty after a power cut',
     file: 'base/host/replace-file.ts',
-    find: 'await file.sync();',
+    find: "if (sync !== 'nothing') await file.sync();",
     replace: '',
     by: {test: 'test/power-cut/replace-file.test.ts'},
   },
   {
     name: 'files that were accepted are told to be kept before they are on the disk',
-    file: 'base/host/durable-file.ts',
-    find: 'await replaceWhole(path, text);\n  await syncDirectory(dirname(path));',
-    replace: 'await replaceWhole(path, text);',
+    file: 'base/host/replace-file.ts',
+    find: "if (sync === 'all') await syncDirectory(dirname(path));",
+    replace: '',
     by: {test: 'test/power-cut/accepted-files.test.ts'},
   },
   {

@@ -10,7 +10,7 @@
  */
 
 import {lookup} from 'node:dns/promises';
-import {readFile, rename, writeFile} from 'node:fs/promises';
+import {readFile} from 'node:fs/promises';
 import {isDeepStrictEqual} from 'node:util';
 import {nodeName} from '../../../base/common/ids.ts';
 import {carriedKinds, copyNames, withOwnRules} from './config/carried.ts';
@@ -19,6 +19,7 @@ import {adjustSettings, onDisk, put, textOf} from './files.ts';
 import {findPostmaster, reload} from './postmaster.ts';
 import {asPgFailure, PgFailure, type Server} from './server.ts';
 import {faultsOf, needingRestart} from './trial.ts';
+import {replaceFile} from '../../../base/host/replace-file.ts';
 
 const workMs = 45_000;
 /** The retry delay after a failure that the files' contents did not cause. */
@@ -157,10 +158,10 @@ async function lastValidContents(server: Server): Promise<Carried | null> {
 async function saveValidContents(server: Server, texts: Carried): Promise<void> {
   const path = savedContentsPath(server);
   if (path === null) return;
-  await onDisk(`write ${path}`, async () => {
-    await writeFile(`${path}.new`, JSON.stringify(texts), {mode: 0o600, flush: true});
-    await rename(`${path}.new`, path);
-  }).catch((error: unknown) => server.context.log(asPgFailure(error).message));
+  const write = () => replaceFile(path, JSON.stringify(texts), {sync: 'content'});
+  await onDisk(`write ${path}`, write).catch((error: unknown) =>
+    server.context.log(asPgFailure(error).message),
+  );
 }
 
 /**

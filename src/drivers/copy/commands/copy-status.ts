@@ -72,9 +72,9 @@ async function draw(invocation: Invocation, name: string | null): Promise<string
     );
     return null;
   }
-  const {replaceFile} = await import('../../../base/host/replace-file.ts');
+  const {replaceManagedFile} = await import('../../../base/host/replace-file.ts');
   try {
-    await replaceFile(svg, lagSvg(traces, nowMs), 0o644);
+    await replaceManagedFile(svg, lagSvg(traces, nowMs), 0o644);
     return null;
   } catch (error) {
     return `${svg}: ${messageOf(error)}`;

@@ -10,8 +10,8 @@
 
 import {readFile, rm} from 'node:fs/promises';
 import {join} from 'node:path';
-import {replaceDurably} from '../../../base/host/durable-file.ts';
 import type {HastSight} from './judge.ts';
+import {replaceFile} from '../../../base/host/replace-file.ts';
 
 /** Asks whether the metadata of a resource is as `hastctl create` has left it. */
 type IsBlank = (name: string) => Promise<boolean>;
@@ -45,7 +45,7 @@ export class FailedWrites {
     } else if (failedWrites > stored) {
       this.#unsaved.set(name, failedWrites);
       const text = `${failedWrites}\n`;
-      const isSaved = record !== null && (await this.#inTurn(() => replaceDurably(record, text)));
+      const isSaved = record !== null && (await this.#inTurn(() => replaceFile(record, text)));
       if (isSaved) this.#unsaved.delete(name);
     }
     return {...sight, reading: {...reading, failedWrites}, ...(record !== null && {record})};

@@ -18,8 +18,9 @@ import {identify} from '../../kit/device-identity.ts';
 import {isSameClient} from './nfs-client.ts';
 import {statMs} from './nfs-table.ts';
 import {serverReady, upWith} from './driver.ts';
-import {readFile, rename, writeFile} from 'node:fs/promises';
+import {readFile} from 'node:fs/promises';
 import {exportsFile} from '../../../base/os/freebsd/mountd.ts';
+import {replaceFile} from '../../../base/host/replace-file.ts';
 
 const pauseMs = 100;
 /** How long mountd may take to read its files. It looks up host names meanwhile. */
@@ -312,8 +313,7 @@ function setLines(root: string, path: string, lines: readonly string[]): Promise
     const others = (await allLines(file)).filter((line) => !isAbout(path, line));
     // mountd may read at any moment, because each mount(8) signals it.
     const text = [...others, ...lines].map((line) => `${line}\n`).join('');
-    await writeFile(`${file}.new`, text, {mode: 0o644});
-    await rename(`${file}.new`, file);
+    await replaceFile(file, text, {sync: 'nothing', mode: 0o644});
     return null;
   });
 }

@@ -3,9 +3,9 @@
  */
 
 import {readFile} from 'node:fs/promises';
-import {replaceDurably} from '../../../base/host/durable-file.ts';
 import {err, ok, type Result} from '../../../base/common/result.ts';
 import type {Entry} from '../book.ts';
+import {replaceFile} from '../../../base/host/replace-file.ts';
 
 export const bookPath = (state: string): string => `${state}/alerts.json`;
 
@@ -41,5 +41,5 @@ function isEntry(value: unknown): value is Entry {
 }
 
 export function writeBook(state: string, entries: readonly Entry[]): Promise<void> {
-  return replaceDurably(bookPath(state), JSON.stringify({version, entries}));
+  return replaceFile(bookPath(state), JSON.stringify({version, entries}));
 }

@@ -2,7 +2,7 @@
 
 import {access} from 'node:fs/promises';
 import {err, messageOf, ok, type Result} from '../../../base/common/result.ts';
-import {replaceFile} from '../../../base/host/replace-file.ts';
+import {replaceManagedFile} from '../../../base/host/replace-file.ts';
 import {readValue} from '../../../base/host/secret-file.ts';
 import type {Revocation} from '../../control/parse-revocations.ts';
 import {merged, readRevocations, revocationFile, revocationOf} from '../revocations.ts';
@@ -44,10 +44,10 @@ export async function revokeIn(
   const holders = unrevoked({holders: before.value.holders, revoked});
   try {
     if (revocationsText(revoked) !== revocationsText(before.value.revoked)) {
-      await replaceFile(`${conf}/${revocationFile}`, revocationsText(revoked), 0o600);
+      await replaceManagedFile(`${conf}/${revocationFile}`, revocationsText(revoked), 0o600);
     }
     if (holders.length < before.value.holders.length) {
-      await replaceFile(`${conf}/${tokenFile}`, tokensText(holders), 0o600);
+      await replaceManagedFile(`${conf}/${tokenFile}`, tokensText(holders), 0o600);
     }
   } catch (error) {
     return err(messageOf(error));

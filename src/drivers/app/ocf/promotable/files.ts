@@ -3,13 +3,13 @@
  * latter are in the run directory, so that an agent can be demoted when the disk is full.
  */
 
-import {appendFile, mkdir, open, readFile, readlink, rename} from 'node:fs/promises';
+import {appendFile, mkdir, open, readFile, readlink} from 'node:fs/promises';
 import {rm, symlink, writeFile} from 'node:fs/promises';
 import {dirname} from 'node:path';
 import {fileURLToPath} from 'node:url';
-import {replaceDurably} from '../../../../base/host/durable-file.ts';
 import {fixedPath} from '../../../../base/host/fixed-path.ts';
 import type {DriverHost} from '../../../kit.ts';
+import {replaceFile} from '../../../../base/host/replace-file.ts';
 
 const program = fileURLToPath(new URL('../../../../../bin/ha-crm', import.meta.url));
 
@@ -77,7 +77,7 @@ export class AgentFiles {
     const write = async (): Promise<void> => {
       for (let text = textOf(lines()); text !== this.#savedText; text = textOf(lines())) {
         await mkdir(dirname(this.#saved), {recursive: true, mode: 0o700});
-        await replaceDurably(this.#saved, text);
+        await replaceFile(this.#saved, text);
         this.#savedText = text;
       }
     };
@@ -87,8 +87,7 @@ export class AgentFiles {
   show(lines: readonly string[]): Promise<void> {
     const shown = this.#showing.then(async () => {
       await mkdir(this.#folder, {recursive: true, mode: 0o700});
-      await writeFile(`${this.#folder}/view.new`, textOf(lines));
-      return rename(`${this.#folder}/view.new`, `${this.#folder}/view`);
+      await replaceFile(`${this.#folder}/view`, textOf(lines), {sync: 'nothing'});
     });
     this.#showing = shown.catch(() => undefined); // The caller gets the error.
     return shown;
