@@ -13,7 +13,8 @@ import {derivedAuthority, ownIdentity} from '../../src/operator/web/io/own-certi
 import {readAuthority} from '../../src/operator/web/io/tls-source.ts';
 import {authorityFile} from '../../src/operator/web/io/tls-watch.ts';
 import {sumOf} from '../../src/operator/web/io/token-list.ts';
-import {readTokens} from '../../src/operator/web/tokens.ts';
+import {readRevocations, revocationOf} from '../../src/operator/web/revocations.ts';
+import {hasExpired, readTokens} from '../../src/operator/web/tokens.ts';
 import {accessText, readCode} from '../../src/witness/code.ts';
 import {portIdentity} from '../../src/witness/io/certificates.ts';
 import {readRecord} from '../../src/witness/record.ts';
@@ -36,7 +37,10 @@ describe.each(releasesWith('handed'))('of what %s handed out', (release) => {
   const text = (path: string): string => readFileSync(join(stored, release, path), 'utf8');
 
   test('a token has its holder and its role', () => {
-    expect(must(readTokens(text('conf/web-tokens')))).toEqual([
+    const lasting = must(readTokens(text('conf/web-tokens'))).filter(
+      (one) => !('expiresMs' in one),
+    );
+    expect(lasting).toMatchObject([
       {name: 'deploy', role: 'operate', sum: sumOf(text('handed/token.txt').trim())},
     ]);
   });
@@ -61,6 +65,29 @@ describe.each(releasesWith('handed'))('of what %s handed out', (release) => {
     expect(ended).toHaveLength(1);
     expect(isIssued(grant.identity.cert, authority.cert)).toBe(true);
     expect(isIssued(portIdentity(authority, address, Date.now()).cert, grant.authority)).toBe(true);
+  });
+});
+
+describe.each(releasesWith('handed/expiring-token.txt'))('of the tokens of %s', (release) => {
+  const text = (path: string): string => readFileSync(join(stored, release, path), 'utf8');
+  const recordedMs = Date.parse(text('at.txt').trim());
+  const dayMs = 86_400_000;
+
+  test('one that was created for 90 days expires after them', () => {
+    const sum = sumOf(text('handed/expiring-token.txt').trim());
+    const holder = must(readTokens(text('conf/web-tokens'))).find((one) => one.sum === sum)!;
+    expect(holder).toMatchObject({name: 'ci', role: 'look'});
+    expect([89, 91].map((days) => hasExpired(holder, recordedMs + days * dayMs))).toEqual([
+      false,
+      true,
+    ]);
+  });
+
+  test('one that was removed stays revoked, but its name may be used again', () => {
+    const revoked = must(readRevocations(text('conf/web-tokens.revoked')));
+    const created = (createdMs: number) => revocationOf({name: 'former', createdMs}, revoked);
+    expect(created(recordedMs - dayMs)).toMatchObject({name: 'former', by: 'node1'});
+    expect(created(recordedMs)).toBeUndefined();
   });
 });
 

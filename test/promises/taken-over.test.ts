@@ -59,6 +59,16 @@ const expected: Readonly<Record<string, Readonly<Record<string, string>>>> = {
     news: 'FROZEN_STOP found-stopped epoch 1',
     web: 'STARTED adopted epoch 14',
   },
+  '0.6': {
+    cache: 'STOPPED found-stopped epoch 3',
+    db: 'START_FAILED found-stopped epoch 2',
+    files: 'STOPPED found-stopped epoch 1',
+    job: 'STOPPED found-stopped epoch 1',
+    ledger: 'STOPPED found-stopped epoch 1',
+    mail: 'FROZEN_START adopted epoch 1',
+    news: 'FROZEN_STOP found-stopped epoch 1',
+    web: 'STARTED adopted epoch 14',
+  },
 };
 
 afterEach(() => site.remove());

@@ -127,7 +127,10 @@ async function setUp(pair: Pair, witness: Witness, ha: string): Promise<Handed> 
   };
 }
 
-/** `ha apply` edits a service and adds one, which is stopped. The HTTP port gets an authority. */
+/**
+ * `ha apply` edits a service and adds one, which is stopped. The HTTP port gets an authority, a
+ * token that expires, and a token that is revoked.
+ */
 async function change(pair: Pair, ha: string): Promise<Handed> {
   const order = orderBy(pair, ha).bind(null, 'node1');
   pair.node('node1').configure({
@@ -138,7 +141,10 @@ async function change(pair: Pair, ha: string): Promise<Handed> {
   await pair.untilSeen('node2', 'node1', 'STARTED', 'news');
   await order('stop', 'news');
   await order('web', 'certificate', 'new', '--yes');
-  return {'own-authority.pem': await order('web', 'certificate')};
+  const expiring = await order('web', 'token', 'add', 'ci', '--role', 'look', '--for', '90d');
+  await order('web', 'token', 'add', 'former', '--role', 'admin');
+  await order('web', 'token', 'remove', 'former');
+  return {'own-authority.pem': await order('web', 'certificate'), 'expiring-token.txt': expiring};
 }
 
 async function live(pair: Pair, witness: Witness, ha: string): Promise<void> {

@@ -21,6 +21,7 @@ const released = {
   '0.3': '45e3a259',
   '0.4': '4664a6e79',
   '0.5': '510ec8f07',
+  '0.6': '2ea8931b4',
 };
 /** The newest of those releases, such as `0.5`. */
 export const lastRelease = Object.keys(released).at(-1)!;
@@ -28,7 +29,7 @@ const buildMsMax = 500_000;
 
 const {HA_OLD_COMMIT: named} = process.env;
 /** The commit that `npm run test:upgrade` names, else the last release. */
-export const neighbourCommit = named ?? released['0.5'];
+export const neighbourCommit = named ?? released['0.6'];
 /** The newest release that this version refuses. */
 export const tooOldCommit = released['0.4'];
 /** The release after it, which runs beside both. */
