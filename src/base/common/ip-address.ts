@@ -93,53 +93,16 @@ export function ipv4Bytes(text: string): readonly number[] | null {
   return bytes.every((byte) => byte <= 255) ? bytes : null;
 }
 
-function parseIpv6(text: string): IpAddress | null {
-  const halves = text.split('::');
-  if (halves.length > 2) return null;
-  // Dotted IPv4 notation is allowed only at the end of an IPv6 address, so never before the `::`.
-  if (halves.length === 2 && halves[0]!.includes('.')) return null;
-  const groups = halves.map((half) => (half === '' ? [] : groupsOf(half.split(':'))));
-  const [left, right = []] = groups;
-  if (left === undefined || left === null || right === null) return null;
-  const missing = 8 - left.length - right.length;
-  if (halves.length === 2 ? missing < 1 : missing !== 0) return null;
-  const all = [...left, ...Array.from({length: missing}, () => 0), ...right];
-  return {family: 6, text: shortest(all), bytes: all.flatMap((one) => [one >> 8, one & 0xff])};
-}
-
-/**
- * Reads the groups of an IPv6 address, 16 bits each. The last two groups may be written as an IPv4
- * address.
- */
-function groupsOf(parts: readonly string[]): readonly number[] | null {
-  const groups: number[] = [];
-  for (const [index, part] of parts.entries()) {
-    if (/^[0-9a-f]{1,4}$/i.test(part)) groups.push(Number.parseInt(part, 16));
-    else {
-      const bytes = index === parts.length - 1 ? ipv4Bytes(part) : null;
-      if (bytes === null) return null;
-      groups.push(bytes[0]! * 256 + bytes[1]!, bytes[2]! * 256 + bytes[3]!);
-    }
-  }
-  return groups;
-}
-
-/**
- * The shortest form of an IPv6 address by RFC 5952. It has no leading zeros, and `::` replaces the
- * longest sequence of groups that are zero. If two sequences have the same length, `::` replaces
- * the first one.
- */
-function shortest(groups: readonly number[]): string {
-  let best = {from: 0, length: 1};
-  for (let from = 0; from < groups.length; from += 1) {
-    let length = 0;
-    while (groups[from + length] === 0) length += 1;
-    if (length > best.length) best = {from, length};
-  }
-  const hex = groups.map((group) => group.toString(16));
-  if (best.length < 2) return hex.join(':');
-  const head = hex.slice(0, best.from).join(':');
-  return `${head}::${hex.slice(best.from + best.length).join(':')}`;
+/** `URL` validates an IPv6 address, and prints it in the shortest form of RFC 5952. */
+function parseIpv6(written: string): IpAddress | null {
+  // Any other character could end the host of the URL, or would be dropped from it.
+  const url = /^[\da-f:.]+$/i.test(written) ? URL.parse(`http://[${written}]`) : null;
+  if (url === null) return null;
+  const text = url.hostname.slice(1, -1);
+  const [left = [], right = []] = text.split('::').map((half) => half.match(/\w+/g) ?? []);
+  const groups = [...left, ...Array<string>(8 - left.length - right.length).fill('0'), ...right];
+  const numbers = groups.map((group) => Number.parseInt(group, 16));
+  return {family: 6, text, bytes: numbers.flatMap((one) => [one >> 8, one & 0xff])};
 }
 
 /** Returns the first address in /etc/hosts that has this name (hosts(5)). */
