@@ -10,7 +10,7 @@
 import {readFile} from 'node:fs/promises';
 import {addressInHosts, parseAddress, type IpAddress} from '../../base/common/ip-address.ts';
 import {hostsFile} from '../../base/host/resolver-files.ts';
-import {askServers, type Patience} from './name-servers.ts';
+import {findAddresses, noSuchName} from '../../base/host/find-addresses.ts';
 import {Deadline} from '../../base/os/deadline.ts';
 import {replaceFile} from '../../base/host/replace-file.ts';
 
@@ -20,6 +20,11 @@ const namesMax = 4_096;
 const freshMs = 60_000;
 /** A DNS lookup gets half of the timeout of the action that needs it, but at most this many ms. */
 const askMsMax = 5_000;
+
+interface Patience {
+  readonly deadline: Deadline;
+  readonly signal: AbortSignal;
+}
 
 interface Known {
   readonly address: IpAddress;
@@ -54,16 +59,20 @@ export class Names {
     await (this.#loaded ??= this.#load());
     const known = this.#known.get(name);
     if (known?.isTaken === true) return known.address;
+    // A change of /etc/hosts counts at once, even while the last answer is fresh.
     const written = addressInHosts(await hostsFile(), name);
     if (written !== null) return this.#remember(name, written);
     const ageMs = performance.now() - (known?.atMs ?? Number.NEGATIVE_INFINITY);
     if (known !== undefined && ageMs < freshMs) return known.address;
-    const patience = {signal, deadline: Deadline.in(Math.min(deadline.leftMs / 2, askMsMax))};
-    const asked = await askServers(name, patience, this.#options.servers);
-    if (asked.kind === 'found') return this.#remember(name, asked.address);
-    const fault = `could not resolve ${name} to an ip address`;
-    if (asked.kind === 'none') return `${fault}: no such name`;
-    return known?.address ?? `${fault}: ${asked.why}`;
+    const found = await findAddresses(name, {
+      isUnanimous: true,
+      servers: this.#options.servers,
+      deadline: Deadline.in(Math.min(deadline.leftMs / 2, askMsMax)),
+      signal,
+    });
+    if (found.ok) return this.#remember(name, parseAddress(found.value[0]!)!);
+    if (known !== undefined && found.error !== noSuchName) return known.address;
+    return `could not resolve ${name} to an ip address: ${found.error}`;
   }
 
   /** Like `resolve`, but asks a name server only for a name that was never resolved. */

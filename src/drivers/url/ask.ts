@@ -1,11 +1,11 @@
 /** Asks the server at a `check_url` once, without a program and without blocking the daemon. */
 
-import {lookup} from 'node:dns/promises';
 import {connect, isIP, type Socket} from 'node:net';
 import {connect as connectTls} from 'node:tls';
 import {bytesOf, headersOf, parseCheckUrl} from '../../base/common/check-url.ts';
 import type {Target, UrlCheck} from '../../base/common/check-url.ts';
 import {formatDuration} from '../../base/common/duration.ts';
+import {findAddresses} from '../../base/host/find-addresses.ts';
 import {printable} from '../../base/host/output.ts';
 import type {Deadline} from '../../base/os/deadline.ts';
 import {bodyBytesMax, HttpAnswer} from './http-answer.ts';
@@ -68,16 +68,15 @@ function broken({code = 'an unknown error'}: NodeJS.ErrnoException): Reply {
 const names = new Map<string, {addresses: readonly string[]; search: Promise<void> | null}>();
 
 /**
- * A name server that is away must not cost a healthy service, so the last addresses hold. A search
- * takes a thread and can not be cancelled, so each name has only one.
+ * The last addresses stay valid if a search fails, so that an unavailable name server does not fail
+ * a healthy service. A search may outlast the check that began it, so each name has only one.
  */
 async function addressesOf(host: string, deadline: Deadline, signal: AbortSignal) {
   if (isIP(host) !== 0) return [host];
   const known = names.get(host) ?? {addresses: [], search: null};
   names.set(host, known);
-  known.search ??= lookup(host, {all: true})
-    .then((found) => void (known.addresses = found.map(({address}) => address)))
-    .catch(() => undefined)
+  known.search ??= findAddresses(host)
+    .then((found) => void (known.addresses = found.ok ? found.value : known.addresses))
     .finally(() => (known.search = null));
   await deadline.race(known.search, undefined, signal);
   return known.addresses;

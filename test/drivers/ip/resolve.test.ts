@@ -1,7 +1,7 @@
 import {mkdtempSync, readFileSync, rmSync} from 'node:fs';
 import {tmpdir} from 'node:os';
 import {join} from 'node:path';
-import {afterEach, beforeEach, describe, expect, test} from 'vitest';
+import {afterEach, beforeEach, describe, expect, onTestFinished, test} from 'vitest';
 import {searched} from '../../../src/base/host/resolver-files.ts';
 import {Names} from '../../../src/drivers/ip/resolve.ts';
 import {parseAddress, type IpAddress} from '../../../src/base/common/ip-address.ts';
@@ -39,15 +39,30 @@ describe('the address of a name', () => {
     ['IPv6 alone', {aaaa: ['2001:db8::7']}, '2001:db8::7'],
     ['both: IPv4 goes first', {a: ['192.0.2.7'], aaaa: ['2001:db8::7']}, '192.0.2.7'],
     ['several: the lowest', {a: ['192.0.2.70', '192.0.2.9', '192.0.2.10']}, '192.0.2.9'],
+    ['several of IPv6: the lowest', {aaaa: ['2001:db8::10', '2001:db8::9']}, '2001:db8::9'],
+    ['IPv4 before a lower IPv6 address', {a: ['192.0.2.7'], aaaa: ['64:ff9b::7']}, '192.0.2.7'],
+    [
+      'no IPv4, where nobody can tell whether it has IPv6',
+      {aaaa: 'SERVFAIL'},
+      `${none}: the name servers fail with ESERVFAIL`,
+    ],
     ['IPv4, and no answer for IPv6', {a: ['192.0.2.7'], aaaa: 'SERVFAIL'}, '192.0.2.7'],
-    ['no such name', null, `${none}: no such name`],
-    ['a name without an address', {}, `${none}: no such name`],
-    ['a server that fails', {a: 'SERVFAIL', aaaa: 'SERVFAIL'}, `${none}: ESERVFAIL`],
-    ['a server that refuses', {a: 'REFUSED', aaaa: 'REFUSED'}, `${none}: EREFUSED`],
+    ['no such name', null, `${none}: the name servers do not know it`],
+    ['a name without an address', {}, `${none}: the name servers do not know it`],
+    [
+      'a server that fails',
+      {a: 'SERVFAIL', aaaa: 'SERVFAIL'},
+      `${none}: the name servers fail with ESERVFAIL`,
+    ],
+    [
+      'a server that refuses',
+      {a: 'REFUSED', aaaa: 'REFUSED'},
+      `${none}: the name servers fail with EREFUSED`,
+    ],
     [
       'IPv6, where nobody can tell whether it has IPv4',
       {a: 'SERVFAIL', aaaa: ['2001:db8::7']},
-      `${none}: ESERVFAIL`,
+      `${none}: the name servers fail with ESERVFAIL`,
     ],
   ];
   test.each(rows)('%s', async (_, row, expected) => {
@@ -62,12 +77,21 @@ describe('the address of a name', () => {
     server.table.set('www.example.org', {a: 'silence', aaaa: 'silence'});
     // What is left of a deadline is no whole number.
     const short = {...patience, deadline: Deadline.in(300.5)};
-    const late = `${none}: the name servers did not answer in time`;
+    const late = `${none}: no name server answers`;
     expect(await forgetful().resolve('www.example.org', short)).toBe(late);
     const ending = new AbortController();
     const asked = forgetful().resolve('www.example.org', {...patience, signal: ending.signal});
     ending.abort();
     expect(await asked).toBe(late);
+  });
+
+  test('a node whose first server is silent chooses the same address as the others', async () => {
+    const second = await NameServer.open();
+    onTestFinished(() => second.close());
+    server.table.set('www.example.org', {a: 'silence', aaaa: ['2001:db8::7']});
+    second.table.set('www.example.org', {a: ['192.0.2.8', '192.0.2.7'], aaaa: ['2001:db8::7']});
+    const both = new Names({servers: [server.address, second.address]});
+    expect(text(await both.resolve('www.example.org', patience))).toBe('192.0.2.7');
   });
 
   test('what was found last counts while the servers are away', async () => {
@@ -79,7 +103,9 @@ describe('the address of a name', () => {
     server.table.set('www.example.org', {a: 'SERVFAIL'});
     expect(text(await names().resolve('www.example.org', patience))).toBe('192.0.2.7');
     server.table.delete('www.example.org');
-    expect(await names().resolve('www.example.org', patience)).toBe(`${none}: no such name`);
+    expect(await names().resolve('www.example.org', patience)).toBe(
+      `${none}: the name servers do not know it`,
+    );
   });
 
   test('what was taken stands for the name until it is given back', async () => {

@@ -70,9 +70,9 @@ export const resources: readonly Defect[] = [
   },
   {
     name: 'an IPv6 address is taken where nobody knows of an IPv4 one',
-    file: 'drivers/ip/name-servers.ts',
-    find: "return first.kind === 'none' ? ipv6 : first;",
-    replace: "return first.kind === 'found' ? first : ipv6;",
+    file: 'base/host/find-addresses.ts',
+    find: 'if (isUnanimous && hasFailed(ipv4)) return ipv4;',
+    replace: '',
     by: {test: 'test/drivers/ip/resolve.test.ts'},
   },
 ];
