@@ -1,5 +1,5 @@
 import {describe, expect, test} from 'vitest';
-import {readXml, XmlReader, type XmlElement} from '../../src/base/common/xml.ts';
+import {readXml, type XmlElement} from '../../src/base/common/xml.ts';
 import {naming} from '../naming.ts';
 
 function root(source: string): XmlElement {
@@ -33,9 +33,9 @@ describe('the reader of XML', () => {
   test('knows the five entities and numbers, and no others', () => {
     expect(root('<a>&amp;&lt;&gt;&quot;&apos;&#65;&#x42;</a>').text).toBe(`&<>"'AB`);
     for (const text of ['&nbsp;', '&', '&#0;', '&#1114112;', '&constructor;', '&valueOf;']) {
-      expect(fault(`<a>${text}</a>`)).toEqual(naming('line 1', 'entity'));
+      expect(fault(`<a>${text}</a>`)).toEqual(naming('line 1'));
     }
-    expect(fault('<a x="&y;"/>')).toMatchSnapshot();
+    expect(fault('<a x="&y;"/>')).toEqual(naming('line 1', '&y;'));
   });
 
   test('passes over what stands beside the element', () => {
@@ -47,41 +47,39 @@ describe('the reader of XML', () => {
     expect([line, ...children.map((one) => one.line)]).toEqual([2, 4, 4, 5]);
   });
 
-  test('when lenient, keeps unknown entities, the last value and the first root', () => {
-    const reader = new XmlReader({elementsMax: 2, depthMax: 1, isLenient: true});
-    expect(reader.read('<a x="1" x="2>&1 &y; &lt;">&</a z=""><b/>')).toMatchObject({
-      value: {name: 'a', attributes: new Map([['x', '2>&1 &y; <']]), text: '&'},
-    });
-  });
-
   test.each([
-    ['', 'expected an element, found none'],
-    ['<a>', 'expected </a>, found the end of the document'],
-    ['<a>\n<b>\n</a>', 'line 3: expected </b>, found </a>'],
-    ['</a>', 'line 1: </a> has no start tag'],
-    ['<a/><b/>', 'line 1: the document has a second root element, <b>'],
-    ['<a x="1" x="2"/>', 'line 1: <a> has the attribute x twice'],
-    ['<a x=1/>', 'line 1: malformed or unsupported XML markup'],
-    ['<a', 'line 1: malformed or unsupported XML markup'],
-    ['<!DOCTYPE a [<!ENTITY b "c">]><a>&b;</a>', 'line 1: malformed or unsupported XML markup'],
-    ['<!-- a', 'line 1: malformed or unsupported XML markup'],
-    ['<a></a x="1">', 'line 1: </a is not a valid end tag'],
-  ])('refuses %j', (source, sentence) => {
-    expect(fault(source)).toBe(sentence);
+    ['<a>', 1],
+    ['<a>\n<b>\n</a>', 3],
+    ['a warning\n\n<a>\r\n<b>\r\n</a>', 5],
+    ['</a>', 1],
+    ['<a/>\n<b/>', 2],
+    ['<a x="1" x="2"/>', 1],
+    ['<a\nx="2>&1"/>', 2],
+    ['<a x=1/>', 1],
+    ['<a', 1],
+    ['<!DOCTYPE a [<!ENTITY b "c">]>\n<a>&b;</a>', 2],
+    ['<!-- a', 1],
+  ])('refuses %j, and names line %i', (source, line) => {
+    expect(fault(source)).toMatch(new RegExp(`^line ${line}: `));
   });
 
-  test('has limits on size, depth, elements and attributes', () => {
-    expect(fault(' '.repeat(262_145))).toMatchSnapshot();
-    expect(fault('<a>'.repeat(17))).toMatchSnapshot();
-    expect(fault(`<a>${'<b/>'.repeat(4_096)}</a>`)).toMatchSnapshot();
-    const attributes = Array.from({length: 33}, (_, index) => ` x${index}="1"`).join('');
-    expect(fault(`<a${attributes}/>`)).toBe('line 1: <a> has more than 32 attributes');
+  test('refuses a text without an element, and quotes no value in an error', () => {
+    expect(readXml('command not found').ok).toBe(false);
+    const source = '<a password="hunter2" password="hunter2"/>';
+    expect(fault(source)).toEqual(naming('password'));
+    expect(fault(source)).not.toContain('hunter2');
   });
 
-  test('is done in a moment with what is made to keep it busy', () => {
-    const blanks = `<a${' '.repeat(200_000)}x`;
-    expect(fault(blanks)).toMatchSnapshot();
-    expect(fault(`<a ${'x="1" '.repeat(30_000)}`)).toMatchSnapshot();
-    expect(fault('<!--'.repeat(50_000))).toMatchSnapshot();
+  test('has limits on size and depth', () => {
+    expect(fault(' '.repeat(262_145))).toEqual(naming('262144'));
+    const nested = (depth: number): string => '<a>'.repeat(depth) + '</a>'.repeat(depth);
+    expect(fault(nested(64))).toBe('read');
+    for (const depth of [65, 30_000]) expect(fault(nested(depth))).toEqual(naming('64 levels'));
+  });
+
+  test('comes to an end with long, repetitive input', () => {
+    expect(fault(`<a${' '.repeat(200_000)}x>`)).toEqual(naming('line 1'));
+    expect(fault(`${'<!--'.repeat(50_000)}>`)).toEqual(naming('line 1'));
+    expect(fault(`<a>${'\r'.repeat(200_000)}</a>`)).toBe('read');
   });
 });

@@ -403,11 +403,14 @@ it.each(['false', 'False', 'off', 'no', '0'])('reads is-managed=%s', async (valu
 
 describe('a file that is not complete XML', () => {
   it.each([
-    ['<cib><a></cib>', 'line 1: the end tag in "</cib>" does not match the open element'],
-    ['<cib>\n<a x="1>\n</cib>', 'line 2: expected an element'],
-    ['<!DOCTYPE x [<!ENTITY a "b">]><cib/>', 'expected an element, found "<!DOCTYPE'],
-    ['<a>'.repeat(100), 'more than 64 levels of nesting'],
-    ['<cib>', '<cib> has no end tag'],
+    ['<cib><a></cib>', 'line 1: the XML is not well-formed (Missing end tag for element a)'],
+    ['<cib>\n<a x="1>\n</cib>', 'line 3: the XML is not well-formed'],
+    [
+      '<!DOCTYPE x [<!ENTITY a "b">]><cib>&a;</cib>',
+      'line 1: the XML is not well-formed (Named entity',
+    ],
+    ['<a>'.repeat(100) + '</a>'.repeat(100), 'more than 64 levels'],
+    ['<cib>', 'Missing end tag for element cib'],
     ['hello', 'the file is neither a cib.xml nor the output of "pcs config"'],
   ])('%j is refused with its line', async (text, why) => {
     expect(await refusedOr(readPacemaker, {'cib.xml': text})).toContain(why);

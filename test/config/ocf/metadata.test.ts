@@ -108,7 +108,10 @@ describe('the metadata of an agent', () => {
     ['', 'expected <resource-agent>, found none'],
     ['usage: agent {start|stop}', 'expected <resource-agent>, found none'],
     ['<?xml version="1.0"?><fence-agent/>', 'expected <resource-agent>, found <fence-agent>'],
-    ['<resource-agent>', 'expected </resource-agent>, found the end of the document'],
+    [
+      '<resource-agent>',
+      'line 1: the XML is not well-formed (Missing end tag for element resource-agent)',
+    ],
     [agent(''), 'required actions are missing: start, stop, monitor'],
     [
       agent(`<parameters><parameter name="a b"/></parameters><actions>${actions}</actions>`),

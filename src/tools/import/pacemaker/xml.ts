@@ -1,29 +1,12 @@
 /** Reads cib.xml, and finds the way in it. */
 
-import {err, type Result} from '../../../base/common/result.ts';
-import {XmlReader, type XmlElement} from '../../../base/common/xml.ts';
+import type {Result} from '../../../base/common/result.ts';
+import {readXml, type XmlElement} from '../../../base/common/xml.ts';
 
 export type Element = XmlElement;
 
-const depthMax = 64;
-const elementsMax = 200_000;
-
-/** The file may have been edited by hand, so an error quotes the place. */
-export function readCibXml(text: string): Result<Element, string> {
-  const read = new XmlReader({depthMax, elementsMax, isLenient: true}).read(text);
-  if (read.ok) return read;
-  const {kind, line, found} = read.error;
-  if (kind === 'empty') return err('expected XML, found no element');
-  const texts = {
-    'markup': `expected an element, found "${found}"`,
-    'end-tag': `the end tag in "${found}" does not match the open element`,
-    'size':
-      `the XML has more than ${elementsMax} elements or more than ${depthMax} ` +
-      'levels of nesting',
-    'unclosed': `<${found}> has no end tag`,
-  };
-  return err(`line ${line}: ${texts[kind]}`);
-}
+/** Reads a CIB or a part of one. Its size has already been limited when the file was read. */
+export const readCibXml = (text: string): Result<Element, string> => readXml(text, Infinity);
 
 /** Returns all elements with these names below an element, in the order of the file. */
 export function below(element: Element, ...wanted: readonly string[]): readonly Element[] {
