@@ -82,10 +82,6 @@ describe('ha array check', {timeout: 120_000}, () => {
     expect(asked.exit).toBe(exitCodes.unsafe);
     expect(asked.stderr).toContain(`ssh-ed25519 ${fingerprintOf(door.hostKey)}`);
     expect(readFileSync(file, 'utf8')).toBe(before);
-    writeFileSync(file, `# g\u00e9r\u00e9\n${before}`, 'latin1');
-    const old = await place.ha(['array', 'check', 'array1', '--yes']);
-    expect([old.exit, old.stderr]).toEqual([1, naming('cluster.conf', 'UTF-8')]);
-    writeFileSync(file, before);
     const {exit, stdout, stderr} = await place.ha(['array', 'check', 'array1', '--yes']);
     expect(exit).toBe(exitCodes.done);
     expect(stderr).toMatchSnapshot();

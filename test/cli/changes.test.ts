@@ -70,10 +70,10 @@ test.each<readonly [string, number, string]>([
   expect(await refused(line)).toEqual({exit, stdout: '', stderr: naming(named)});
 });
 
-test('a file that is not UTF-8 is not rewritten', async () => {
-  const web = Buffer.from(`# caf\xe9\n${files['web.conf']}`, 'latin1');
-  const outcome = await refused('node remove node2', {'web.conf': web});
-  expect(outcome).toMatchObject({exit: 78, stderr: naming('web.conf:1', 'iconv')});
+test('a change that would damage a comment in Latin-1 is refused', async () => {
+  const web = `${files['web.conf']}[env]\nport@node2 = 1 # \xe9\n# \xe8\n`;
+  const outcome = await refused('node remove node2', {'web.conf': Buffer.from(web, 'latin1')});
+  expect(outcome).toMatchObject({exit: 78, stderr: naming('web.conf', 'iconv')});
 });
 
 test.each(['silent', 'left', 'dead'] as const)(

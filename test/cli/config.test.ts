@@ -229,14 +229,28 @@ describe('ha config set and unset', () => {
     expect(read()).toBe(web);
   });
 
-  test('do not touch a file whose other bytes would change', async () => {
+  test('keep the bytes of comments that are not UTF-8, also in the changed line', async () => {
     const {ha, path} = await scene();
-    const bytes = Buffer.from(web.replace('the web', 'l\u00e9 web'), 'latin1');
-    writeFileSync(path, bytes);
-    const {exit, stderr} = await ha('set', 'web', '--kw', 'env.port=1');
-    expect(exit).toBe(exitCodes.failed);
-    expect(stderr).toEqual(naming('/tmp/ha/conf/web.conf', 'UTF-8'));
-    expect(readFileSync(path).equals(bytes)).toBe(true);
+    const file = (value: string) => `# \xe8\n${web}[app#9]\nstart = ${value} # \xe9 \xc3\xa9\n`;
+    writeFileSync(path, file('/bin/false'), 'latin1');
+    expect((await ha('set', 'web', '--kw', 'app#9.start=/bin/echo \u00e0')).exit).toBe(0);
+    expect(readFileSync(path, 'latin1')).toBe(file('/bin/echo \xc3\xa0'));
+  });
+
+  test('refuse to remove one such comment, because the others could be mixed up', async () => {
+    const {ha, path} = await scene();
+    const text = `${web}[app#9]\nstart = /bin/true\nstop = /bin/true # \xe9\n# \xe8\n`;
+    writeFileSync(path, text, 'latin1');
+    const {exit, stderr} = await ha('unset', 'web', '--kw', 'app#9.stop');
+    expect([exit, stderr]).toEqual([exitCodes.failed, naming('/tmp/ha/conf/web.conf', 'iconv')]);
+    expect(readFileSync(path, 'latin1')).toBe(text);
+  });
+
+  test('write a file in UTF-16 back as UTF-8, with its comments', async () => {
+    const {ha, path, read} = await scene();
+    writeFileSync(path, `\uFEFF# \u00e9\n${web}`, 'utf16le');
+    expect((await ha('set', 'web', '--kw', 'env.port=1')).exit).toBe(0);
+    expect(read()).toMatch(/^# \u00e9\n[^]*port = 1\b/);
   });
 });
 

@@ -46,7 +46,7 @@ const places: Readonly<Record<string, RegExp>> = {
   'aws4': /^src\/heartbeat\/io\/bucket\/dialects\.ts$/,
   'pg': /^src\/drivers\/app\/postgresql\/session\.ts$/,
   'yaml': /^src\/tools\/import\/patroni\/yaml\.ts$/,
-  '@exodus/bytes': /^src\/base\/common\/decode-text\.ts$/,
+  '@exodus/bytes': /^src\/config\/io\/decode-text\.ts$/,
   '@rgrove/parse-xml': /^src\/base\/common\/xml\.ts$/,
   'node:dgram': /^src\/heartbeat\/io\//,
   'node:child_process': /^src\/base\/(?:host|os)\//,

@@ -14,6 +14,7 @@ import {confirm} from '../ask-daemon/confirm.ts';
 import type {Invocation} from '../command-line/invocation.ts';
 import {printJson} from '../terminal/print.ts';
 import {outcomeText, previewText} from './report-text.ts';
+import {encodeEditOf} from '../../config/io/encode-edit.ts';
 
 /**
  * Edits on top of the files of this node. They reach no configuration directory unless every node
@@ -79,7 +80,12 @@ async function send(
 ): Promise<Answer | number> {
   const {flags} = invocation;
   const change = randomBytes(8).toString('hex');
-  const edits: Edits = {move: [...move], write: [...write]};
+  const edits = await editsOf(invocation.paths.conf, {write, move});
+  if (typeof edits === 'string') {
+    invocation.world.stderr.write(`ha: ${printable(edits)}\n`);
+    if (flags['json'] === true) printJson(invocation.world, {result: 'refused', error: edits});
+    return exitCodes.configuration;
+  }
   const text =
     write.size + move.size === 0 ? '' : Buffer.from(JSON.stringify(edits)).toString('base64');
   const pieces = Math.ceil(text.length / pieceCharsMax);
@@ -102,6 +108,23 @@ async function send(
   return typeof answer === 'number'
     ? answer
     : {exit: answer.exit, report: answer.data as ApplyReport};
+}
+
+/** Returns the edits with the stored bytes of each comment, or why those would be damaged. */
+async function editsOf(
+  conf: string,
+  {write, move}: Required<Pick<Change, 'write' | 'move'>>,
+): Promise<Edits | string> {
+  const files = new Map(write);
+  for (const [path, file] of write) {
+    if (file === null || !('text' in file) || !file.text.includes('\uFFFD')) continue;
+    const {text, ...rest} = file;
+    const [stored = path] = [...move].find(([, to]) => to === path) ?? [];
+    const bytes = await encodeEditOf(`${conf}/${stored}`, text);
+    if (!bytes.ok) return bytes.error;
+    files.set(path, {...rest, base64: bytes.value.toString('base64')});
+  }
+  return {move: [...move], write: [...files]};
 }
 
 /** Returns the answer of the daemon. If there is none, prints why and returns the exit code. */

@@ -2,7 +2,6 @@
 
 import type {Refusal} from '../../config/edit/services.ts';
 import type {DaemonView} from '../../operator/control/daemon-view.ts';
-import type {Finding} from '../../config/findings/place.ts';
 import {exitCodes} from '../../base/common/exit-codes.ts';
 import {isPresent} from '../../operator/status/model.ts';
 import {printable} from '../../operator/status/text.ts';
@@ -74,18 +73,4 @@ export async function reachesAll(invocation: Invocation): Promise<boolean> {
 /** The new texts in the form that `applyChange` takes. */
 export function writesOf(texts: ReadonlyMap<string, string>): Map<string, {text: string} | null> {
   return new Map([...texts].map(([file, text]) => [file, {text}]));
-}
-
-/** Refuses to rewrite a file that was read as Latin-1, because its other lines would change. */
-export function foreignFile(
-  findings: readonly Finding[],
-  changed: Iterable<string>,
-): Refusal | null {
-  const files = new Set(changed);
-  const found = findings.find(({code, file}) => code === 'HA_CONF_NOT_UTF8' && files.has(file));
-  if (found === undefined) return null;
-  return {
-    message: `${found.file}:${found.line}: the file is not UTF-8, so it is not rewritten`,
-    hint: 'Convert it with iconv, then repeat this command.',
-  };
 }

@@ -14,6 +14,7 @@ import type {Invocation} from '../command-line/invocation.ts';
 import {misuse} from '../command-line/usage.ts';
 import {accepts, installAccepted} from './install-file.ts';
 import type {ServiceFile} from './service-file.ts';
+import {decodeText} from '../../config/io/decode-text.ts';
 
 /** After this many rejected edits, the command gives up. The last edit is kept in a file. */
 const triesMax = 20;
@@ -49,7 +50,7 @@ export async function editService(
   for (let count = 1; ; count += 1) {
     const failure = await world.runAtTerminal([...editor.value, copy]);
     if (failure !== null) return keep(invocation, copy, failure);
-    const text = await readFile(copy, 'utf8');
+    const text = decodeText(await readFile(copy));
     if (await accepts(invocation, opened, text)) {
       const exit = await installAccepted(invocation, opened, text);
       if (exit === null) return keep(invocation, copy, 'the file could not be written');

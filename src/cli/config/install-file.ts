@@ -16,6 +16,8 @@ import {printLines} from '../terminal/print.ts';
 import {replaceManagedFile} from '../../base/host/replace-file.ts';
 import {findingLines} from './config-lines.ts';
 import type {ServiceFile} from './service-file.ts';
+import {decodeText} from '../../config/io/decode-text.ts';
+import {encodeEdit} from '../../config/io/encode-edit.ts';
 
 /**
  * The mode of a new service file. All configuration files except the cluster key are
@@ -104,17 +106,12 @@ export async function replaced(
       return null;
     }
     const now = await readFile(opened.path);
-    const found = now.toString('utf8');
-    if (!now.equals(Buffer.from(found))) {
-      return (
-        'the file is not UTF-8, so rewriting it would ' +
-        'damage lines that you did not change. Open the file directly in an editor instead'
-      );
-    }
-    if (found !== opened.text)
+    if (decodeText(now) !== opened.text)
       return 'another program changed the file while this command was running; try again';
+    const bytes = encodeEdit(text, now);
+    if (!bytes.ok) return bytes.error;
     const {mode} = await stat(opened.path);
-    await replaceManagedFile(opened.path, text, mode & 0o777);
+    await replaceManagedFile(opened.path, bytes.value, mode & 0o777);
     return null;
   } catch (error) {
     return messageOf(error);

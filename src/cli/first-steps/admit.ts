@@ -28,6 +28,7 @@ import type {Invocation} from '../command-line/invocation.ts';
 import {loadConfiguration} from '../config/load-config.ts';
 import {replaceManagedFile} from '../../base/host/replace-file.ts';
 import {clusterFile} from '../../config/service/service-names.ts';
+import {encodeEditOf} from '../../config/io/encode-edit.ts';
 
 export interface Admitted extends Admission {
   /** True if the daemons change the files of all nodes, and not only those of this one. */
@@ -124,11 +125,13 @@ async function addOnAll(
 }
 
 async function addHere(conf: string, changed: ReadonlyMap<string, string>): Promise<void> {
-  // Each file keeps its mode, because cluster.conf may contain passwords.
   for (const [name, text] of changed) {
     const path = `${conf}/${name}`;
+    const bytes = await encodeEditOf(path, text);
+    if (!bytes.ok) throw new Error(bytes.error);
+    // Each file keeps its mode, because cluster.conf may contain passwords.
     const facts = await stat(path).catch(() => null);
-    await replaceManagedFile(path, text, facts === null ? 0o644 : facts.mode & 0o777);
+    await replaceManagedFile(path, bytes.value, facts === null ? 0o644 : facts.mode & 0o777);
   }
 }
 

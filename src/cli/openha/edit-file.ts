@@ -4,7 +4,6 @@
  * not running, it reads the new file when it starts.
  */
 
-import {isUtf8} from 'node:buffer';
 import {readFile, stat} from 'node:fs/promises';
 import {messageOf, type Result} from '../../base/common/result.ts';
 import {reparse} from '../../config/io/read-directory.ts';
@@ -18,6 +17,8 @@ import {loadConfiguration} from '../config/load-config.ts';
 import {printLines} from '../terminal/print.ts';
 import {replaceManagedFile} from '../../base/host/replace-file.ts';
 import type {OpenhaLine} from './openha-line.ts';
+import {decodeText} from '../../config/io/decode-text.ts';
+import {encodeEdit} from '../../config/io/encode-edit.ts';
 
 export interface Edit {
   /** The name of the file: `services` or `monitor`. */
@@ -37,8 +38,8 @@ export async function editFile(line: OpenhaLine, change: Edit): Promise<number> 
     return exitCodes.failed;
   };
   try {
-    const {text, encoding, mode} = await contentOf(path);
-    const edited = change.edit(text);
+    const {stored, mode} = await contentOf(path);
+    const edited = change.edit(decodeText(stored));
     if (!edited.ok) {
       const {message, hint} = edited.error;
       return complain(hint === undefined ? message : `${message}. ${hint}`);
@@ -48,7 +49,9 @@ export async function editFile(line: OpenhaLine, change: Edit): Promise<number> 
       printLines({...world, stdout: world.stderr}, findingLines(path, errors));
       return complain('not changed');
     }
-    await replaceManagedFile(path, Buffer.from(edited.value, encoding), mode);
+    const bytes = encodeEdit(edited.value, stored);
+    if (!bytes.ok) return complain(bytes.error);
+    await replaceManagedFile(path, bytes.value, mode);
   } catch (error) {
     return complain(messageOf(error));
   }
@@ -73,26 +76,14 @@ async function errorsBy(
   return newErrors(loaded, after);
 }
 
-interface Content {
-  readonly text: string;
-  /**
-   * The encoding in which the file was read, and must be written back. Old files may have Latin-1
-   * characters in their comments, and these bytes must stay unchanged.
-   */
-  readonly encoding: 'utf8' | 'latin1';
-  readonly mode: number;
-}
-
 /** Reads the file. A missing file counts as empty. */
-async function contentOf(path: string): Promise<Content> {
+async function contentOf(path: string): Promise<{readonly stored: Buffer; readonly mode: number}> {
   try {
-    const bytes = await readFile(path);
-    const encoding = isUtf8(bytes) ? 'utf8' : 'latin1';
-    return {text: bytes.toString(encoding), encoding, mode: (await stat(path)).mode & 0o777};
+    return {stored: await readFile(path), mode: (await stat(path)).mode & 0o777};
   } catch (error) {
     const missing = error instanceof Error && 'code' in error && error.code === 'ENOENT';
     if (!missing) throw error;
-    return {text: '', encoding: 'utf8', mode: 0o644};
+    return {stored: Buffer.alloc(0), mode: 0o644};
   }
 }
 

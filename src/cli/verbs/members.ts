@@ -23,7 +23,7 @@ import {runSteps} from '../ask-daemon/run-orders.ts';
 import type {Invocation} from '../command-line/invocation.ts';
 import {misuse} from '../command-line/usage.ts';
 import {printJson} from '../terminal/print.ts';
-import {foreignFile, liveView, quietly, refuse, say, tellTrial, writesOf} from '../apply/edits.ts';
+import {liveView, quietly, refuse, say, tellTrial, writesOf} from '../apply/edits.ts';
 import {drain, undrain} from './node.ts';
 import {clusterFile} from '../../config/service/service-names.ts';
 
@@ -84,7 +84,7 @@ export async function node(invocation: Invocation): Promise<number> {
   if (!edit.ok) return refuse(invocation, edit.error);
   const changed = changedTexts(texts, (file) => edit.value.get(file)!);
   const after = await reparse(reading.files, changed);
-  const fault = faultOf([reading, after], changed, added);
+  const fault = faultOf([reading, after], added);
   if (fault !== null) return refuse(invocation, fault);
   const what = `${action} the node ${names.join(' by ')}`;
   const {config} = await reparse(reading.files, new Map());
@@ -195,13 +195,12 @@ function inheritedFence(
 /** Checks the new files before a daemon is stopped for them. */
 function faultOf(
   [{findings}, after]: readonly [ConfigReading, Pick<ConfigReading, 'findings'>],
-  changed: Texts,
   added: string | null,
 ): Refusal | null {
   const errors = [...findings, ...after.findings].filter(isFatal);
   // A section that lacks a key is left out, which causes further errors.
   const error = errors.find(({code}) => code === 'HA_CONF_MISSING_KEY') ?? errors[0];
-  if (error === undefined) return foreignFile(findings, changed.keys());
+  if (error === undefined) return null;
   const {file, message, hint} = error;
   const [, section, key] = /^\[(\S+)\] lacks the key "(\w+)@/.exec(message) ?? [];
   const isOption = file === clusterFile && added !== null && key !== undefined;

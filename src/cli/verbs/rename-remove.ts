@@ -12,7 +12,7 @@ import type {Invocation} from '../command-line/invocation.ts';
 import {usableConfig, type UsableConfig} from '../config/usable-config.ts';
 import {stop} from './change.ts';
 import {handBack, planHandBack} from './hand-back.ts';
-import {foreignFile, liveView, quietly, refuse, say} from '../apply/edits.ts';
+import {liveView, quietly, refuse, say} from '../apply/edits.ts';
 import {tellTrial, withFlags, writesOf} from '../apply/edits.ts';
 
 async function configWith(invocation: Invocation, service: string): Promise<UsableConfig | number> {
@@ -43,9 +43,7 @@ export async function rename(invocation: Invocation): Promise<number> {
   if (!edit.ok) return refuse(invocation, edit.error);
   const own = await filesOf(directory, from);
   const move = new Map(own.map((name) => [name, to + name.slice(from.length)]));
-  const refusal =
-    foreignFile(loaded.findings, [...own, ...edit.value.keys()]) ??
-    (await hindrance(directory, from, to));
+  const refusal = await hindrance(directory, from, to);
   if (refusal !== null) return refuse(invocation, refusal);
   const what = `rename the service ${from} to ${to}`;
   const change = {what, move, write: writesOf(edit.value)};
@@ -89,8 +87,6 @@ export async function remove(invocation: Invocation): Promise<number> {
   if (typeof loaded === 'number') return loaded;
   const edit = removeService(loaded.files, service);
   if (!edit.ok) return refuse(invocation, edit.error);
-  const refusal = foreignFile(loaded.findings, edit.value.keys());
-  if (refusal !== null) return refuse(invocation, refusal);
   const write = writesOf(edit.value);
   for (const name of await filesOf(loaded.files.directory, service)) write.set(name, null);
   const change = {what: `remove the service ${service}`, write};

@@ -30,9 +30,9 @@ const fileCodes = {
     'A configuration file is too large.',
     'Check that this is really a configuration file, and not a log or other data.',
   ),
-  HA_CONF_NOT_UTF8: warning(
-    'A file is not UTF-8, so it was read as Latin-1.',
-    'Convert the file: "iconv -f latin1 -t utf8 FILE".',
+  HA_CONF_NOT_UTF8: error(
+    'A line has a byte that is not UTF-8 outside a comment.',
+    'Convert the file to UTF-8, for example with "iconv -f latin1 -t utf8 FILE".',
   ),
   HA_CONF_LINE_TOO_LONG: error(
     'A line is too long.',

@@ -89,7 +89,7 @@ async function carriedTexts(
   const texts: Record<string, string> = {};
   for (const [kind, path] of Object.entries(carried)) {
     const read = await readBounded(locate(path), fileBytesMax);
-    if ('bytes' in read) texts[kind] = decodeText(read.bytes).text.replace(/^\uFEFF/, '');
+    if ('bytes' in read) texts[kind] = decodeText(read.bytes);
   }
   return texts;
 }

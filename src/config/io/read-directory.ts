@@ -100,7 +100,6 @@ const deadlineMsDefault = 5_000;
 const parallelMax = 8;
 /** How many agents may be queried in parallel. Each query starts a process. */
 const askedMax = 2;
-const notUtf8 = 'this line is not valid UTF-8, so the whole file was read as Latin-1';
 const opensvcFolder = '/etc/opensvc';
 
 /** Reads and parses the configuration directory. Never rejects, whatever the directory contains. */
@@ -175,7 +174,7 @@ export async function reparseBundle(
       for (const name of launchers) texts.set(`${folder}/${name}`, '');
       if (typeof names === 'string') lost.push(`${directory}/${folder}`);
     } else if (!path.includes('/')) {
-      texts.set(path, Buffer.from(content, 'base64').toString('utf8'));
+      texts.set(path, decodeText(Buffer.from(content, 'base64')));
     } else if (isLauncherPath(path)) texts.set(path, '');
     // Scripts are normally checked on disk, but the received files are not installed yet. So check
     // the mode and content in the bundle instead.
@@ -261,11 +260,8 @@ async function readTexts(reader: Reader): Promise<Map<string, string>> {
   for (const [index, name] of wanted.entries()) {
     const read = reads[index] ?? {failure: `no answer within ${deadlineMs} ms`};
     const place = {file: name, line: 0};
-    if ('bytes' in read) {
-      const {text, foreignLine} = decodeText(read.bytes);
-      texts.set(name, text);
-      if (foreignLine > 0) report('HA_CONF_NOT_UTF8', {file: name, line: foreignLine}, notUtf8);
-    } else if (read.failure === 'too-large') {
+    if ('bytes' in read) texts.set(name, decodeText(read.bytes));
+    else if (read.failure === 'too-large') {
       const message = `the file is larger than the limit of ${fileBytesMax} bytes`;
       report('HA_CONF_FILE_TOO_LARGE', place, message);
     } else report('HA_CONF_FILE_UNREADABLE', place, unreadable(read.failure));

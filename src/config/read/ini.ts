@@ -7,7 +7,7 @@
 
 import {quote, type Report} from '../findings/findings.ts';
 import {sectionsMax, valueCharsMax} from '../findings/limits.ts';
-import {readLines, type Line} from './lines.ts';
+import {checkEncoding, readLines, type Line} from './lines.ts';
 import type {Place} from '../findings/place.ts';
 
 /**
@@ -65,7 +65,12 @@ interface ReaderState {
 
 export function readIni(file: string, text: string, report: Report): IniDocument {
   const state: ReaderState = {sections: [], section: null, indent: null, quoted: null};
-  for (const line of readLines(file, text, report)) readLine(state, line, report);
+  for (const line of readLines(file, text, report)) {
+    const content = state.quoted === null ? stripComment(line.text) : line.text;
+    readLine(state, line, report);
+    // The value of OpenSVC's key `comment` is a comment too.
+    if (state.section?.entries.at(-1)?.key !== 'comment') checkEncoding(line, content, report);
+  }
   if (state.quoted !== null) reportOpen(state.quoted, report);
   return {file, sections: withoutDuplicates(state.sections, report)};
 }

@@ -34,6 +34,12 @@ export function readLines(file: string, text: string, report: Report): readonly 
   return lines;
 }
 
+/** Reports a line if `content`, its part outside comments, had a byte that is not UTF-8. */
+export function checkEncoding(line: Line, content: string, report: Report): void {
+  if (!content.includes('\uFFFD')) return;
+  report('HA_CONF_NOT_UTF8', line, 'the line has a byte that is not UTF-8 outside a comment');
+}
+
 function usable(line: Line, report: Report): boolean {
   if (line.text.length > lineCharsMax) {
     const message = `the line is too long: ${line.text.length} characters (limit: ${lineCharsMax})`;

@@ -6,7 +6,7 @@
 
 import {isName} from '../../base/common/ids.ts';
 import {quote, type Report} from '../findings/findings.ts';
-import {readLines, type Line} from './lines.ts';
+import {checkEncoding, readLines, type Line} from './lines.ts';
 import {slotBlockMax} from '../findings/limits.ts';
 import type {Place} from '../findings/place.ts';
 import {isAddress, isGroup, isPath} from './value.ts';
@@ -60,9 +60,9 @@ export function fieldLines(
   text: string,
   report: Report,
 ): readonly (Line & {readonly fields: readonly string[]})[] {
-  return readLines(file, text, report)
-    .filter(({text: line}) => /^\s*[^#\s]/.test(line))
-    .map((line) => ({...line, fields: line.text.trim().split(/[ \t]+/)}));
+  const lines = readLines(file, text, report).filter((line) => /^\s*[^#\s]/.test(line.text));
+  for (const line of lines) checkEncoding(line, line.text, report);
+  return lines.map((line) => ({...line, fields: line.text.trim().split(/[ \t]+/)}));
 }
 
 export function readNodes(text: string, report: Report): readonly NodeLine[] {

@@ -204,7 +204,7 @@ export function withEdits(before: Tree, {move, write}: Edits): Tree {
     tree.delete(path);
     if (file === null) continue;
     makeRoom(tree, path);
-    const bytes = Buffer.from(file.text);
+    const bytes = 'base64' in file ? Buffer.from(file.base64, 'base64') : Buffer.from(file.text);
     if (bytes.length > fileBytesMax) throw new Error(`${path} exceeds ${fileBytesMax} bytes`);
     const mode = file.mode ?? (old?.kind === 'file' ? old.mode : path === keyFile ? 0o600 : 0o644);
     const content = {bytes, sum: sumOf(bytes)};

@@ -70,11 +70,11 @@ export interface Edits {
   readonly write: readonly (readonly [path: string, file: WrittenFile | null])[];
 }
 
-export interface WrittenFile {
-  readonly text: string;
+/** The content is sent as `base64` only if it is not valid UTF-8. */
+export type WrittenFile = ({readonly text: string} | {readonly base64: string}) & {
   /** Default: the mode that the file has, or 0644. */
   readonly mode?: number;
-}
+};
 
 export interface FileChange {
   readonly path: string;

@@ -99,16 +99,36 @@ describe('the configuration directory', () => {
     expect(await findings()).toMatchSnapshot();
   });
 
-  it('reads what old editors saved: a comment in Latin-1 with a warning, and UTF-16', async () => {
+  it.each<readonly [string, (text: string) => Buffer]>([
+    ['a byte order mark and CRLF', (text) => Buffer.from(`\uFEFF${text.replaceAll('\n', '\r\n')}`)],
+    ['UTF-16', (text) => Buffer.from(`\uFEFF${text}`, 'utf16le')],
+    ['big-endian UTF-16', (text) => Buffer.from(`\uFEFF${text}`, 'utf16le').swap16()],
+    ['comments in Latin-1', (text) => Buffer.from(text.replaceAll('\n', ' # \u00e9\n'), 'latin1')],
+  ])('reads files with %s like plain ones', async (_, encode) => {
+    const load = async (bytesOf: (text: string) => Buffer) => {
+      await put({'cluster.conf': twoLinks});
+      await writeFile(join(conf, 'cluster.conf'), bytesOf(twoLinks));
+      await writeFile(join(conf, 'web.conf'), bytesOf(webService));
+      const {config, findings: found} = await loadConfig({directory: conf, nodeName: 'node1'});
+      return {config, found};
+    };
+    const plain = await load((text) => Buffer.from(text));
+    expect(plain.config?.services).toHaveLength(1);
+    expect(await load(encode)).toEqual(plain);
+  });
+
+  it.each([
+    ['web.conf', '[DEFAULT]\ncomment = caf\u00e9\n  cr\u00e8me\n[env]\nroot = /caf\u00e9\n', 5],
+    ['web.conf', '[env]\nroot = a\n  "b # caf\u00e9"\n', 3],
+    ['web.conf', '[env]\nroot = `a\n# caf\u00e9`\n', 3],
+    ['services', '# caf\u00e9\nweb /caf\u00e9 node1 node2 /bin/true\n', 2],
+  ])('refuses Latin-1 in a value of %s, with line and remedy: %j', async (file, text, line) => {
     await put({'cluster.conf': twoLinks});
-    const old = webService.replace('[', '# d\u00e9marr\u00e9 par\n[');
-    await writeFile(join(conf, 'web.conf'), old, 'latin1');
-    await writeFile(join(conf, 'wide.conf'), `\uFEFF${webService}`, 'utf16le');
-    const {files, config, findings: found} = await loadConfig({directory: conf, nodeName: 'node1'});
-    expect(files.texts.get('web.conf')).toBe(old);
-    expect(config?.services.map(({name}) => name)).toEqual(['web', 'wide']);
+    await writeFile(join(conf, file), text, 'latin1');
+    const {config, findings: found} = await loadConfig({directory: conf, nodeName: 'node1'});
+    expect(config).toBeNull();
     expect(found.filter(({code}) => code === 'HA_CONF_NOT_UTF8')).toMatchObject([
-      {file: 'web.conf', line: 1, severity: 'warning'},
+      {file, line, severity: 'error', hint: expect.stringContaining('iconv')},
     ]);
   });
 

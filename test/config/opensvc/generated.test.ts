@@ -287,7 +287,7 @@ describe('a generated service file', () => {
     const writer = new Writer(chance);
     for (let at = 0; at < filesOfRun; at += 1) {
       const [plain, bytes] = pairOf(writer, chance);
-      const {text} = decodeText(bytes);
+      const text = decodeText(bytes);
       const [left, right] = [accepted(plain), accepted(text)].map((one) => meaningOf(one));
       if (left !== right) expect(`${text}\n${right}`).toBe(`${text}\n${left}`);
     }

@@ -11,7 +11,7 @@ import {readService, type Reading} from './read.ts';
 
 const folder = new URL('../opensvc-services/', import.meta.url);
 const names = readdirSync(folder).filter((name) => !name.endsWith('.txt'));
-const textOf = (name: string): string => decodeText(readFileSync(new URL(name, folder))).text;
+const textOf = (name: string): string => decodeText(readFileSync(new URL(name, folder)));
 const wanted = (name: string): readonly string[] =>
   readFileSync(new URL(name.replace(/\.\w+$/, '.txt'), folder), 'utf8')
     .trim()

@@ -1,5 +1,6 @@
-/** Misspelt keys and section names, on two running daemons. Each test continues from the last. */
+/** Misspelt names and old encodings, on two running daemons. Each test continues from the last. */
 
+import {readFileSync, writeFileSync} from 'node:fs';
 import {afterAll, beforeAll, describe, expect, test} from 'vitest';
 import {exitCodes} from '../../../src/base/common/exit-codes.ts';
 import {naming} from '../../naming.ts';
@@ -59,4 +60,15 @@ describe('a misspelt name', {timeout: 120_000}, () => {
     one.write('store.conf', `${one.read('store.conf')}[app#2]\nstart = /bin/true\nchek = yes\n`);
     await expectRefusal('apply', 'store.conf:12');
   });
+});
+
+test('an edit of all nodes keeps the bytes of a comment in Latin-1', {timeout: 120_000}, async () => {
+  const {one, two} = pair;
+  const child = (parent: string): string =>
+    `# caf\xe9\n${shop('').replace('[app', `parents = ${parent} # cr\xe8me\n[app`)}`;
+  one.write('store.conf', shop(''));
+  writeFileSync(one.path('child.conf'), child('store'), 'latin1');
+  expect(await one.report('apply --yes')).toMatchObject({exit: 0, result: 'applied'});
+  expect(await one.ha('config rename store depot')).toMatchObject({exit: 0});
+  expect(readFileSync(two.path('child.conf'), 'latin1')).toBe(child('depot'));
 });

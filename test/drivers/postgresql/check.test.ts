@@ -20,7 +20,8 @@ async function check(changes: Readonly<Record<string, string>>, asksAgents = fal
   const files = {
     'conf/cluster.conf': twoLinks,
     'conf/db.conf': `[DEFAULT]\nnodes = node1 node2\n[app#1]\ntype = postgresql
-data = ${base}/data\nprograms = ${programs}\npassword_file = ${base}/password\n`,
+data = ${base}/data\nprograms = ${programs}\npassword_file = ${base}/password
+${'conf/own.settings' in changes ? `settings_file = ${base}/conf/own.settings` : ''}\n`,
     'password': 'secret\n',
     'data/PG_VERSION': '15\n',
     'data/postgresql.conf': "port = 5432 # usual\ninclude_dir 'conf.d'\n",
@@ -32,6 +33,7 @@ data = ${base}/data\nprograms = ${programs}\npassword_file = ${base}/password\n`
     const path = `${base}/${name}`;
     await mkdir(dirname(path), {recursive: true});
     if (text.startsWith('->')) await symlink(`${base}/${text.slice(2)}`, path);
+    else if (name === 'conf/own.settings') await writeFile(path, text, 'latin1');
     else await writeFile(path, text, {mode: name === 'password' ? 0o600 : 0o644});
   }
   const loaded = await loadConfig({directory: `${base}/conf`, nodeName: 'node1', asksAgents});
@@ -53,6 +55,7 @@ test.each([
   [{'data/PG_VERSION': '14\n'}, error, '14'],
   [{'data/pg_tblspc/7': '->data/fast', 'data/fast/x': ''}, error, 'data/fast'],
   [{'data/pg_tblspc/7': '->fast'}, warning, '/fast'],
+  [{'conf/own.settings': "# é\ncluster_name = '#é'"}, error, 'own.settings:2'],
   [{password: '\n'}, error, '/password'],
   [{password: '\ufeff\r\n'}, error, '/password'],
   [{password: 's\0e\0'}, error, '/password'],
@@ -63,6 +66,7 @@ test.each([
 });
 
 test.each([
+  {'conf/own.settings': "work_mem = '9MB' # l'été"},
   {password: '\ufeffGröße\r\n'},
   {[site]: 'wal_level = minimal', 'data/postgresql.auto.conf': "wal_level = 'replica'"},
   {[site]: "include '../postgresql.conf'\n# fsync = off"},

@@ -38,7 +38,7 @@ async function textIn(path: string): Promise<Result<string, string>> {
   const read = await Deadline.in(readMs).race(readBounded(path, fileBytesMax));
   if (read === undefined) return err(`${printable(path)}: reading the file timed out`);
   if ('failure' in read) return err(`${printable(path)}: ${read.failure}`);
-  return ok(decodeText(read.bytes).text);
+  return ok(decodeText(read.bytes));
 }
 
 async function load({paths}: Invocation): Promise<Result<ProxyOutcome, string>> {

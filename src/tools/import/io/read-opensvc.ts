@@ -102,7 +102,7 @@ function withNodeSections(cluster: IniView, node: IniView, notes: ImportNote[]):
 
 async function iniOf(path: string): Promise<IniView> {
   const read = await readBounded(path, fileBytesMax);
-  return new IniView('failure' in read ? null : decodeText(read.bytes).text);
+  return new IniView('failure' in read ? null : decodeText(read.bytes));
 }
 
 /** Finds the services at the top level of the configuration directory and in its namespaces. */
@@ -183,7 +183,7 @@ function renamed(bundle: Bundle, name: string): Bundle {
 
 function textOf(bundle: Bundle): string {
   const own = definingFile(bundle);
-  return own === null ? '' : decodeText(Buffer.from(own.content, 'base64')).text;
+  return own === null ? '' : decodeText(Buffer.from(own.content, 'base64'));
 }
 
 function wordsIn(text: string, ...keys: readonly string[]): readonly string[] {

@@ -33,7 +33,7 @@ export async function readText(
 ): Promise<Result<string, string>> {
   const read = await readBounded(path, bytesMax);
   if ('failure' in read) return err(read.failure);
-  return ok(decodeText(read.bytes).text.replace(/^\uFEFF/, ''));
+  return ok(decodeText(read.bytes));
 }
 
 /** Returns the IPv4 address of each node. Nodes without one are left out. */

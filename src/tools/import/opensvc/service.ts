@@ -15,6 +15,7 @@ import {
   containersWithoutNetwork,
 } from '../../../config/check/opensvc-meanings.ts';
 import {pauseImage} from '../../../drivers/container/image/config/pause-image.ts';
+import {encodeEdit} from '../../../config/io/encode-edit.ts';
 
 export interface ServiceSource {
   readonly bundle: Bundle;
@@ -116,7 +117,9 @@ export function headOf(file: IniView): string {
 function withText(bundle: Bundle, text: string, before: string): Bundle {
   const own = definingFile(bundle);
   if (text === before || own === null) return bundle;
-  const content = Buffer.from(text).toString('base64');
+  const bytes = encodeEdit(text, Buffer.from(own.content, 'base64'));
+  // If that fails, only this copy has U+FFFD in its comments. OpenSVC's own file stays as it is.
+  const content = (bytes.ok ? bytes.value : Buffer.from(text)).toString('base64');
   const replace = (entry: BundleEntry): BundleEntry =>
     entry === own ? {...entry, content} : entry;
   return {...bundle, entries: bundle.entries.map(replace)};

@@ -55,6 +55,7 @@ export function checkDatabases(all: readonly Database[], facts: HostFacts, repor
       ...hbaFaults(resource, fact),
       ...dataFaults(resource, fact),
       ...carriedFaults(resource, fact),
+      ...encodingFaults(resource, fact),
       ...adoptionFaults(fact),
     ];
     // A fatal fault is an error (`HA_CONF_DATABASE_UNFIT`) only if the data exists (it has a
@@ -174,6 +175,20 @@ function carriedFaults({carried = {}}: Database, fact: DatabaseFact): readonly F
       message: `${carried[kind]} cannot be read`,
       hint: `Write that file, or remove the key ${kind}_file.`,
     }));
+}
+
+/** Reports each line of a managed file that had a byte that is not UTF-8 outside its comment. */
+function encodingFaults({carried = {}}: Database, fact: DatabaseFact): readonly Fault[] {
+  const withoutComment = (line: string): string => line.replaceAll(/('[^']*'|"[^"]*")|#.*/g, '$1');
+  return carriedKinds.flatMap((kind) =>
+    (fact.carried?.[kind] ?? '').split('\n').flatMap((line, index) => {
+      if (!withoutComment(line).includes('\uFFFD')) return [];
+      return fatal(
+        `${carried[kind]}:${index + 1} has a byte that is not UTF-8 outside a comment`,
+        'Convert the file, for example with "iconv -f latin1 -t utf8".',
+      );
+    }),
+  );
 }
 
 /**
