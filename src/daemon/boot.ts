@@ -27,6 +27,8 @@ import {shutdownFault} from './start/shutdown-limits.ts';
 import {shutdownMs} from './start/shutdown-time.ts';
 import type {StartFailure} from './process/start-failure.ts';
 import {platform} from '../base/os/platform.ts';
+import {system} from '../base/os/system.ts';
+import {messageOf} from '../base/common/result.ts';
 
 /**
  * Durations are measured with the monotonic clock. The wall clock is for times that people read or
@@ -44,6 +46,12 @@ export async function boot(reader: Reader): Promise<void> {
   const parsed = parseOptions(process.argv.slice(2), {env: process.env, platform});
   if (!parsed.ok) {
     fail({exit: exitCodes.usage, lines: [parsed.error, 'More: ha help daemon']});
+    return;
+  }
+  try {
+    await system.machine.loadRequired?.();
+  } catch (error) {
+    fail({exit: exitCodes.failed, lines: [messageOf(error)]});
     return;
   }
   const options = parsed.value;

@@ -10,7 +10,7 @@ const prototype = /(?:\.func\(|\bbind\w*[(,])\s*['`](?:[\w *]+[ *])?(\w+)[(']/g;
 test('ha check looks for every function of the C library that the source calls', () => {
   const called = globSync(`${source}**/*.ts`)
     .map((path) => readFileSync(path, 'utf8'))
-    .filter((text) => text.includes('koffi'))
+    .filter((text) => /koffi|loadLibc/.test(text))
     .flatMap((text) => [...text.matchAll(prototype)].map(([, name]) => name));
   const listed = [...timerCalls, ...nativeUses.flatMap(({names}) => names.split(' '))];
   expect(new Set(called)).toEqual(new Set(listed));

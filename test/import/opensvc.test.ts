@@ -309,7 +309,11 @@ it('writes for each child that it keeps running without its parent', async () =>
 
 it('keeps the bytes of a comment in Latin-1 when it adds a key to a service file', async () => {
   const folder = folderOf();
-  writeFileSync(join(folder, 'web.conf'), '# g\u00e9r\u00e9\n[app#1]\nscript = /srv/web\n', 'latin1');
+  writeFileSync(
+    join(folder, 'web.conf'),
+    '# g\u00e9r\u00e9\n[app#1]\nscript = /srv/web\n',
+    'latin1',
+  );
   const [service] = (await read(folder)).services;
   const text = Buffer.from(service!.entries[0]!.content, 'base64').toString('latin1');
   expect(text).toEqual(naming('# g\u00e9r\u00e9\n', 'nodes = node1'));

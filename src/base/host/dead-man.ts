@@ -8,7 +8,7 @@ import {system} from '../os/system.ts';
 /** Runs `work`, and resets the machine if that takes longer than `ms`. */
 export type DeadMan = <Value>(ms: number, work: () => Value) => Value;
 
-/** Without koffi or such timers, the result only runs the work. `ha check` warns of that. */
+/** Without such timers, the result only runs the work. `ha check` warns of that. */
 export async function openDeadMan(): Promise<DeadMan> {
   const set = await system.machine.reset.openTimer().catch(() => null);
   return (ms, work) => {

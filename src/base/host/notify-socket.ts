@@ -1,10 +1,9 @@
 /**
  * Sends messages to systemd (sd_notify(3)): ready, stopping, still alive. Node.js does not support
- * the needed type of socket. So this uses koffi if it is installed, else the program
- * systemd-notify, which takes longer.
+ * the needed type of socket. So this calls the C library.
  */
 
-import {run} from './run.ts';
+import {loadSocketCalls} from '../os/libc-socket.ts';
 
 /** Sends lines such as `READY=1`. Never throws, never waits. */
 export type Notify = (text: string) => void;
@@ -13,32 +12,17 @@ export type Notify = (text: string) => void;
 const afUnix = 1;
 const sockDatagramCloseOnExec = 2 | 0o2000000;
 const dontWaitNoSignal = 0x40 | 0x4000;
-const spawnDeadlineMs = 5_000;
 
 /** `path` is the value of NOTIFY_SOCKET: an absolute path, or `@name` for an abstract socket. */
 export async function openNotify(path: string): Promise<Notify> {
-  return (await throughKoffi(path)) ?? throughProgram(path);
-}
-
-async function throughKoffi(path: string): Promise<Notify | null> {
-  try {
-    const {load} = await import('koffi');
-    const libc = load(null);
-    const socket = libc.func('int socket(int, int, int)') as (...args: number[]) => number;
-    const sendto = libc.func(
-      'long sendto(int, const void *, size_t, int, const void *, unsigned int)',
-    );
-    const fd = socket(afUnix, sockDatagramCloseOnExec, 0);
-    if (fd < 0) return null;
-    const address = socketAddress(path);
-    return (text) => {
-      const message = Buffer.from(text);
-      sendto(fd, message, message.length, dontWaitNoSignal, address, address.length);
-    };
-  } catch {
-    // koffi is not installed, or does not support this system. Then systemd-notify is used.
-    return null;
-  }
+  const calls = await loadSocketCalls();
+  const fd = calls.socket(afUnix, sockDatagramCloseOnExec, 0);
+  const address = socketAddress(path);
+  // A message that cannot be sent is lost, and systemd's timeout handles that.
+  return (text) => {
+    const message = Buffer.from(text);
+    calls.sendto(fd, message, message.length, dontWaitNoSignal, address, address.length);
+  };
 }
 
 /**
@@ -52,12 +36,4 @@ export function socketAddress(path: string): Buffer {
   // machines.
   family.writeUInt16LE(afUnix);
   return Buffer.concat([family, Buffer.from(name)]);
-}
-
-function throughProgram(path: string): Notify {
-  return (text) => {
-    const argv = ['systemd-notify', ...text.split('\n').filter((line) => line !== '')];
-    // Do not wait for the result. If the message is lost, systemd's timeout handles that.
-    void run({argv, deadlineMs: spawnDeadlineMs, environment: {NOTIFY_SOCKET: path}});
-  };
 }

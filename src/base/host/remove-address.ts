@@ -13,7 +13,7 @@ import {switchOf} from '../os/linux/network-files.ts';
 const options = {env: {PATH: fixedPath}, timeout: 400, killSignal: 'SIGKILL'} as const;
 const usesIfconfig = system.network.listCommand[0] === 'ifconfig';
 
-/** Begins the removal with ip(8) or ifconfig(8), and does not wait. It needs no koffi. */
+/** Begins the removal with ip(8) or ifconfig(8), and does not wait. */
 function removeByProgram(address: IpAddress): void {
   const {family, text} = address;
   if (usesIfconfig) {

@@ -23,13 +23,12 @@ const protocolIcmp = 1;
 const packetBytesMax = 256;
 
 /**
- * Opens a raw ICMP socket. Returns null if koffi, the package for calling C functions, is missing.
- * Returns an error message if the system refuses the socket, for example because this process does
- * not run as root.
+ * Opens a raw ICMP socket. Returns null if koffi is missing, as it may be on FreeBSD. Returns an
+ * error message if the system refuses the socket, for example because this process is not root.
  */
 export async function openIcmp(dialect: IcmpDialect): Promise<IcmpSocket | string | null> {
   const {closeOnExec, dontWait} = dialect;
-  const calls = await loadSocketCalls();
+  const calls = await loadSocketCalls().catch(() => null);
   if (calls === null) return null;
   const fd = calls.socket(afInet, sockRaw | closeOnExec, protocolIcmp);
   if (fd < 0) return `a raw socket could not be opened (errno ${calls.errno()})`;

@@ -5,6 +5,7 @@
  */
 
 import type {node} from 'koffi';
+import {loadLibc} from './libc.ts';
 
 export interface SocketCalls {
   socket(family: number, type: number, protocol: number): number;
@@ -36,46 +37,37 @@ const fprogBytes = 16;
 /** IFNAMSIZ. */
 const nameBytes = 16;
 
-let loaded: SocketCalls | null = null;
+let loaded: Promise<SocketCalls> | null = null;
 
-/** Loads the socket functions. Null if koffi is missing. */
-export async function loadSocketCalls(): Promise<SocketCalls | null> {
-  return (loaded ??= await load());
+export function loadSocketCalls(): Promise<SocketCalls> {
+  return (loaded ??= load());
 }
 
-async function load(): Promise<SocketCalls | null> {
-  try {
-    const koffi = await import('koffi');
-    const libc = koffi.load(null);
-    const bytes = 'const void *, size_t';
-    const address = 'const void *, unsigned int';
-    // struct sock_fprog of linux/filter.h.
-    const program = koffi.pointer(koffi.struct({len: 'uint16_t', filter: 'const void *'}));
-    const words = ['int', 'int', 'int', program, 'unsigned int'];
-    const attach = libc.func('setsockopt', 'int', words) as (...values: unknown[]) => number;
-    const close = libc.func('int close(int)');
-    const nameOf = libc.func('const char *if_indextoname(unsigned int, _Out_ void *)');
-    return {
-      socket: libc.func('int socket(int, int, int)') as SocketCalls['socket'],
-      bind: libc.func(`int bind(int, ${address})`) as SocketCalls['bind'],
-      setsockopt: libc.func(
-        `int setsockopt(int, int, int, ${address})`,
-      ) as SocketCalls['setsockopt'],
-      attachFilter: (fd, filter) =>
-        attach(fd, solSocket, soAttachFilter, {len: filter.length / 8, filter}, fprogBytes),
-      indexOf: libc.func('unsigned int if_nametoindex(const char *)') as SocketCalls['indexOf'],
-      nameOf: (index) => nameOf(index, Buffer.alloc(nameBytes)) as string | null,
-      sendto: libc.func(`long sendto(int, ${bytes}, int, ${address})`) as SocketCalls['sendto'],
-      recv: libc.func('long recv(int, _Out_ void *, size_t, int)') as SocketCalls['recv'],
-      close: close as SocketCalls['close'],
-      closeAside: (fd) => close.async(fd, () => undefined),
-      watch: (fd, ready) => watchWith(koffi.node, fd, ready),
-      errno: () => koffi.errno(),
-    };
-  } catch {
-    // koffi is not installed, or does not support this system.
-    return null;
-  }
+async function load(): Promise<SocketCalls> {
+  const {koffi, libc} = await loadLibc();
+  const bytes = 'const void *, size_t';
+  const address = 'const void *, unsigned int';
+  // struct sock_fprog of linux/filter.h.
+  const program = koffi.pointer(koffi.struct({len: 'uint16_t', filter: 'const void *'}));
+  const words = ['int', 'int', 'int', program, 'unsigned int'];
+  const attach = libc.func('setsockopt', 'int', words) as (...values: unknown[]) => number;
+  const close = libc.func('int close(int)');
+  const nameOf = libc.func('const char *if_indextoname(unsigned int, _Out_ void *)');
+  return {
+    socket: libc.func('int socket(int, int, int)') as SocketCalls['socket'],
+    bind: libc.func(`int bind(int, ${address})`) as SocketCalls['bind'],
+    setsockopt: libc.func(`int setsockopt(int, int, int, ${address})`) as SocketCalls['setsockopt'],
+    attachFilter: (fd, filter) =>
+      attach(fd, solSocket, soAttachFilter, {len: filter.length / 8, filter}, fprogBytes),
+    indexOf: libc.func('unsigned int if_nametoindex(const char *)') as SocketCalls['indexOf'],
+    nameOf: (index) => nameOf(index, Buffer.alloc(nameBytes)) as string | null,
+    sendto: libc.func(`long sendto(int, ${bytes}, int, ${address})`) as SocketCalls['sendto'],
+    recv: libc.func('long recv(int, _Out_ void *, size_t, int)') as SocketCalls['recv'],
+    close: close as SocketCalls['close'],
+    closeAside: (fd) => close.async(fd, () => undefined),
+    watch: (fd, ready) => watchWith(koffi.node, fd, ready),
+    errno: () => koffi.errno(),
+  };
 }
 
 function watchWith(

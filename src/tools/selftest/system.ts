@@ -90,7 +90,6 @@ export const systemTrials: readonly (Trial & {readonly part?: string})[] = [
     async attempt() {
       const sender = await system.network.packets?.openSender();
       if (sender === undefined) return ['not-tried', 'only the kernel announces addresses here'];
-      if (sender === null) return ['not-tried', 'koffi is not installed'];
       if (typeof sender !== 'string') return verdict(true, 'the socket is open');
       return process.getuid?.() === 0 ? verdict(false, sender) : ['not-tried', 'it needs root'];
     },
@@ -115,7 +114,6 @@ export const systemTrials: readonly (Trial & {readonly part?: string})[] = [
     async attempt() {
       const {connections} = system.network;
       if (connections === null) return ['not-tried', 'ha wakes no clients here'];
-      if ((await loadSocketCalls()) === null) return ['not-installed', 'koffi does not load'];
       const server = createServer().listen(0, '127.0.0.1');
       await once(server, 'listening');
       const {port} = server.address() as AddressInfo;
@@ -212,7 +210,7 @@ export const systemTrials: readonly (Trial & {readonly part?: string})[] = [
     name: 'koffi',
     expected: 'it loads, and finds the socket calls of the C library',
     attempt: async () =>
-      (await loadSocketCalls()) === null
+      (await loadSocketCalls().catch(() => null)) === null
         ? ['not-installed', 'koffi does not load']
         : verdict(true, 'it loads'),
   },

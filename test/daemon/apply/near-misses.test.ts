@@ -62,13 +62,17 @@ describe('a misspelt name', {timeout: 120_000}, () => {
   });
 });
 
-test('an edit of all nodes keeps the bytes of a comment in Latin-1', {timeout: 120_000}, async () => {
-  const {one, two} = pair;
-  const child = (parent: string): string =>
-    `# caf\xe9\n${shop('').replace('[app', `parents = ${parent} # cr\xe8me\n[app`)}`;
-  one.write('store.conf', shop(''));
-  writeFileSync(one.path('child.conf'), child('store'), 'latin1');
-  expect(await one.report('apply --yes')).toMatchObject({exit: 0, result: 'applied'});
-  expect(await one.ha('config rename store depot')).toMatchObject({exit: 0});
-  expect(readFileSync(two.path('child.conf'), 'latin1')).toBe(child('depot'));
-});
+test(
+  'an edit of all nodes keeps the bytes of a comment in Latin-1',
+  {timeout: 120_000},
+  async () => {
+    const {one, two} = pair;
+    const child = (parent: string): string =>
+      `# caf\xe9\n${shop('').replace('[app', `parents = ${parent} # cr\xe8me\n[app`)}`;
+    one.write('store.conf', shop(''));
+    writeFileSync(one.path('child.conf'), child('store'), 'latin1');
+    expect(await one.report('apply --yes')).toMatchObject({exit: 0, result: 'applied'});
+    expect(await one.ha('config rename store depot')).toMatchObject({exit: 0});
+    expect(readFileSync(two.path('child.conf'), 'latin1')).toBe(child('depot'));
+  },
+);

@@ -44,7 +44,7 @@ export class CarpListener {
         protocol: carpProtocol,
         group: carpGroup,
       })) ?? null;
-    if (socket === null) return 'the Node.js package koffi is not installed, or this is not Linux';
+    if (socket === null) return 'ha can watch CARP packets only on Linux';
     return typeof socket === 'string' ? socket : new CarpListener(socket);
   }
 

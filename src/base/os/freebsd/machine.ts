@@ -4,6 +4,7 @@ import {readFile, rename, writeFile} from 'node:fs/promises';
 import {err, ok, type Result} from '../../common/result.ts';
 import type {Ask, BootPlace, Machine, ShutdownLimit} from '../parts/machine.ts';
 import {plainMachine, plainReset} from '../plain.ts';
+import {loadLibc} from '../libc.ts';
 
 /** init must wait longer than rc.shutdown, s. */
 const initMargin = 60;
@@ -81,7 +82,7 @@ export function parseBootTime(text: string): Result<string> {
 }
 
 async function byKernel(): Promise<void> {
-  const koffi = await import('koffi');
-  koffi.load(null).func('int reboot(int)')(noSync);
+  const {koffi, libc} = await loadLibc();
+  libc.func('int reboot(int)')(noSync);
   throw new Error(`reboot(2) has failed with error ${koffi.errno()}`);
 }

@@ -5,6 +5,7 @@
 
 import {endianness} from 'node:os';
 import type {ListedWriters} from '../parts/access-list.ts';
+import {loadLibc} from '../libc.ts';
 
 const none: ListedWriters = {users: [], groups: []};
 const attribute = 'system.posix_acl_access';
@@ -61,9 +62,9 @@ export function writersIn(list: Buffer): ListedWriters {
 async function loadGetAttribute(): Promise<GetAttribute | null> {
   if (endianness() !== 'LE') return null;
   try {
-    const koffi = await import('koffi');
+    const {libc} = await loadLibc();
     const words = 'const char *, const char *, _Out_ void *, size_t';
-    const getxattr = koffi.load(null).func(`long getxattr(${words})`);
+    const getxattr = libc.func(`long getxattr(${words})`);
     // getxattr(2) runs in another thread, because the file system may hang.
     return (path, name, into) =>
       new Promise((resolve) => {
@@ -72,6 +73,6 @@ async function loadGetAttribute(): Promise<GetAttribute | null> {
         });
       });
   } catch {
-    return null; // koffi is not installed, so only modes and owners are checked.
+    return null; // Without koffi, `ha check` checks only modes and owners.
   }
 }

@@ -24,11 +24,11 @@ const listTries = 5;
 /** The index of `lo` in every network namespace. */
 const loopbackIndex = 1;
 
-/** Null without koffi, or if the system refuses the socket. */
+/** Null if the system refuses the socket. */
 export async function openAddressNetlink(): Promise<KernelAddresses | null> {
   const calls = await loadSocketCalls();
-  const fd = calls === null ? -1 : openRouteSocket(calls);
-  return calls === null || fd < 0 ? null : new AddressNetlink(calls, fd);
+  const fd = openRouteSocket(calls);
+  return fd < 0 ? null : new AddressNetlink(calls, fd);
 }
 
 /** Negative if the system refuses it. */

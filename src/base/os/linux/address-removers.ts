@@ -15,7 +15,7 @@ const textOf = (path: string): Promise<string> => readFile(path, 'utf8').catch((
 export async function addressRemover(device: string, root = ''): Promise<AddressRemover | null> {
   const index = (await textOf(`${root}/sys/class/net/${device}/ifindex`)).trim();
   // /sys and /run may be those of another network namespace.
-  const calls = root === '' ? await loadSocketCalls() : null;
+  const calls = root === '' ? await loadSocketCalls().catch(() => null) : null;
   if (index === '' || (calls !== null && calls.indexOf(device) !== Number(index))) return null;
   const link = await textOf(`${root}/run/systemd/netif/links/${index}`);
   const file = /^NETWORK_FILE=(.+)$/m.exec(link)?.[1];

@@ -27,9 +27,9 @@ const linksMs = 20;
 
 let opened: Promise<AddressTable | null> | null = null;
 
-/** The one table of this process. Null without koffi, or if the system refuses the sockets. */
+/** The one table of this process. Null if the system refuses the sockets. */
 export function addressTable(): Promise<AddressTable | null> {
-  return (opened ??= loadSocketCalls().then((calls) => calls && open(calls)));
+  return (opened ??= loadSocketCalls().then(open));
 }
 
 function open(calls: SocketCalls): AddressTable | null {

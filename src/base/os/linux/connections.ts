@@ -25,10 +25,6 @@ const kernel = [afNetlink, 0, 0, 0, 0, 0, 0, 0, 0, 0, 0, 0];
 const dropped = 1;
 const filterFault =
   'the firewall of this node drops them; let new TCP connections out from the address';
-const noKoffi = 'the Node.js package koffi is not installed';
-
-let loaded: Promise<SocketCalls | null> | null = null;
-const load = (): Promise<SocketCalls | null> => (loaded ??= loadSocketCalls());
 
 export const connections: Connections = {
   list: (addresses, take) => listOn(addresses, (connection) => take(connection)),
@@ -120,8 +116,7 @@ interface Netlink {
 async function withNetlink(
   use: (netlink: Netlink) => Promise<string | null>,
 ): Promise<string | null> {
-  const calls = await load();
-  if (calls === null) return noKoffi;
+  const calls = await loadSocketCalls();
   const fd = calls.socket(afNetlink, sockRaw | closeOnExec, netlinkSockDiag);
   if (fd < 0) return `a netlink socket could not be opened (errno ${calls.errno()})`;
   const [part, to] = [Buffer.allocUnsafeSlow(partBytes), Buffer.from(kernel)];
@@ -159,8 +154,7 @@ function inThread<Name extends 'sendto' | 'recv'>(
 async function send(
   ...[{address, device}, segments]: Parameters<Connections['send']>
 ): ReturnType<Connections['send']> {
-  const calls = await load();
-  if (calls === null) return {count: 0, fault: noKoffi};
+  const calls = await loadSocketCalls();
   const fd = calls.socket(families[address.family], sockRaw | closeOnExec, protocolTcp);
   if (fd < 0) return {count: 0, fault: `a raw socket could not be opened (errno ${calls.errno()})`};
   try {

@@ -12,10 +12,9 @@ const icmp6Filter = 1;
 const echoReply = 129;
 const packetBytesMax = 256;
 
-/** Null without koffi, or a message if the system refuses the socket. */
-export async function openIcmp6(): Promise<IcmpSocket | string | null> {
+/** Returns a message if the system refuses the socket. */
+export async function openIcmp6(): Promise<IcmpSocket | string> {
   const calls = await loadSocketCalls();
-  if (calls === null) return null;
   const fd = calls.socket(afInet6, sockRaw | closeOnExec, protocolIcmp6);
   if (fd < 0) return `a raw socket could not be opened (errno ${calls.errno()})`;
   // One bit for each type of message. Linux drops those whose bit is set.

@@ -8,6 +8,7 @@
 
 import {constants} from 'node:os';
 import type {LibcSpawn, SpawnTurn} from '../parts/spawn.ts';
+import {loadLibc} from '../libc.ts';
 
 interface Call {
   (...args: readonly unknown[]): number;
@@ -51,9 +52,8 @@ const firstUnused = 3;
  */
 export async function loadLibcSpawn(spawnTurn: SpawnTurn): Promise<LibcSpawn | null> {
   try {
-    const koffi = await import('koffi');
-    const library = koffi.load(null);
-    const bind = (prototype: string): Call => library.func(prototype) as Call;
+    const {libc} = await loadLibc();
+    const bind = (prototype: string): Call => libc.func(prototype) as Call;
     return bindAll(bind, spawnTurn);
   } catch {
     return null; // koffi is not installed, or the C library is too old to have all these functions.

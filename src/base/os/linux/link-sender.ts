@@ -14,12 +14,11 @@ const sockDgram = 2;
 
 let opened: LinkSender | null = null;
 
-/** Null without koffi, or a message if the system refuses the socket. */
-export async function openSender(): Promise<LinkSender | string | null> {
-  if (opened !== null) return opened;
+/** Returns a message if the system refuses the socket. */
+export async function openSender(): Promise<LinkSender | string> {
   const calls = await loadSocketCalls();
   // Another caller may have opened it meanwhile.
-  if (calls === null || opened !== null) return opened;
+  if (opened !== null) return opened;
   const fd = calls.socket(afPacket, sockDgram | closeOnExec, 0);
   if (fd < 0) return `a packet socket could not be opened (errno ${calls.errno()})`;
   opened = {

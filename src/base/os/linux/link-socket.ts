@@ -26,15 +26,13 @@ const packetBytesMax = 256;
 const ethernetBroadcast = [0xff, 0xff, 0xff, 0xff, 0xff, 0xff];
 
 /**
- * Opens a socket for ARP packets on one interface. Returns an error message if that fails, or null
- * if koffi (the package that calls libc) is missing.
+ * Opens a socket for ARP packets on one interface. Returns an error message if that fails.
  */
 export async function openArp(
   interfaceIndex: number,
   everybody: readonly number[] = ethernetBroadcast,
-): Promise<LinkSocket | string | null> {
+): Promise<LinkSocket | string> {
   const calls = await loadSocketCalls();
-  if (calls === null) return null;
   // With protocol 0 the socket receives nothing yet, so `bind` need not wait for the kernel.
   const fd = calls.socket(afPacket, sockDgram | closeOnExec, 0);
   if (fd < 0) return `a packet socket could not be opened (errno ${calls.errno()})`;
@@ -49,14 +47,13 @@ export async function openArp(
 
 /**
  * Receives the IPv4 packets of one protocol that arrive at an interface or leave it. Each packet
- * begins with its IP header. Null if koffi is missing.
+ * begins with its IP header.
  */
 export async function openIpv4Tap(
   device: string,
   {protocol, group}: {readonly protocol: number; readonly group: readonly number[]},
-): Promise<LinkSocket | string | null> {
+): Promise<LinkSocket | string> {
   const calls = await loadSocketCalls();
-  if (calls === null) return null;
   const index = calls.indexOf(device);
   if (index === 0) return `there is no interface ${device}`;
   // Protocol 0 keeps the socket from receiving anything until it is bound. Otherwise unfiltered
@@ -82,9 +79,8 @@ export async function openIpv4Tap(
 export async function openIcmpv6(
   interfaceIndex: number,
   source: readonly number[],
-): Promise<LinkSocket | string | null> {
+): Promise<LinkSocket | string> {
   const calls = await loadSocketCalls();
-  if (calls === null) return null;
   const fd = calls.socket(afInet6, sockRaw | closeOnExec, protocolIcmpv6);
   if (fd < 0) return `a raw socket could not be opened (errno ${calls.errno()})`;
   // Set the hop limit to 255, as neighbour discovery requires. Each router lowers the hop limit, so

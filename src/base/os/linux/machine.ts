@@ -8,6 +8,7 @@ import type {Lock, Machine} from '../parts/machine.ts';
 import {rebootDenial} from './reboot-trial.ts';
 import {autoboot, openTimer} from './reset-timer.ts';
 import {readOr} from './file-text.ts';
+import {loadLibc} from '../libc.ts';
 
 const bootIdPath = '/proc/sys/kernel/random/boot_id';
 /** The process namespace of the machine itself has this number (linux/proc_ns.h). */
@@ -19,6 +20,7 @@ export const machine: Machine = {
   bootId,
   lock,
   reset: {fault, denial: rebootDenial, byKernel, command: ['reboot', '-f', '-f'], openTimer},
+  loadRequired: loadLibc,
   missingCalls: async () => (await import('./native-calls.ts')).missingCalls(),
   swapFree: () => swapFreeIn(readOr(() => readFileSync('/proc/meminfo', 'utf8'))),
   terminalName: () => readOr(() => readlinkSync('/proc/self/fd/0')).replace(/^\/dev\//, '') || null,
@@ -67,8 +69,8 @@ async function byKernel(): Promise<void> {
   } catch {
     // The kernel has no trigger, or it is read-only.
   }
-  const koffi = await import('koffi');
-  koffi.load(null).func('int reboot(int)')(autoboot);
+  const {koffi, libc} = await loadLibc();
+  libc.func('int reboot(int)')(autoboot);
   throw new Error(`reboot(2) has failed with error ${koffi.errno()}`);
 }
 

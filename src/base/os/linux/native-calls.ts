@@ -5,6 +5,7 @@
 
 import type {MissingCalls} from '../parts/machine.ts';
 import {openTimer} from './reset-timer.ts';
+import {loadLibc} from '../libc.ts';
 
 type Use = Omit<MissingCalls, 'names'> & {readonly names: string};
 
@@ -47,11 +48,8 @@ export const nativeUses: readonly Use[] = [
 ];
 
 export async function missingCalls(): Promise<readonly MissingCalls[]> {
-  const libc = await import('koffi').then((koffi) => koffi.load(null)).catch(() => null);
-  if (libc === null) {
-    const effect = `service addresses are not announced, and ${noTimer}`;
-    return [{names: [], effect, isHarmless: false}];
-  }
+  const {libc} = await loadLibc().catch(() => ({libc: null}));
+  if (libc === null) return [{names: [], effect: 'the daemon cannot start', isHarmless: false}];
   const isMissing = (name: string): boolean => {
     try {
       libc.func(`void ${name}()`);

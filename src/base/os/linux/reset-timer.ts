@@ -3,6 +3,8 @@
  * of a thread that hangs. In a container it ends just the container.
  */
 
+import {loadLibc} from '../libc.ts';
+
 /** RB_AUTOBOOT of reboot(2). */
 export const autoboot = 0x01234567;
 const monotonicClock = 1;
@@ -13,8 +15,7 @@ const event = {bytes: 64, value: 0, notify: 12, routine: 16};
 /** Returns the function that sets the timer. The time 0 stops it. */
 export async function openTimer(): Promise<((ms: number) => void) | null> {
   if (!['x64', 'arm64'].includes(process.arch)) return null;
-  const koffi = await import('koffi');
-  const libc = koffi.load(null);
+  const {koffi, libc} = await loadLibc();
   // Before glibc 2.34, as on RHEL 8, the timers are in librt, which Node.js does not load.
   const bindTimer = (prototype: string) => {
     try {

@@ -31,8 +31,8 @@ export function destinationOf({bytes}: Pick<IpAddress, 'bytes'>, prefix: number)
  */
 export async function listenToRoutes(tell: (destination: string | null) => void): Promise<boolean> {
   const calls = await loadSocketCalls();
-  const fd = calls === null ? -1 : openRouteSocket(calls);
-  if (calls === null || fd < 0) return false;
+  const fd = openRouteSocket(calls);
+  if (fd < 0) return false;
   const [address, part] = [words(...groups), Buffer.alloc(partBytes)];
   let unwatch: (() => void) | null = null;
   const take = (isBroken: boolean): void => {

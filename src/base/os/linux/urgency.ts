@@ -6,6 +6,7 @@
 import {readdirSync, readFileSync, writeFileSync} from 'node:fs';
 import {getPriority, setPriority} from 'node:os';
 import {grant, hurryProcess, quietly, takeTopPriority, urgentNice} from '../niceness.ts';
+import {loadLibc} from '../libc.ts';
 
 interface Calls {
   schedule(thread: number, policy: number, priority: Int32Array): number;
@@ -97,10 +98,10 @@ function threads(): readonly number[] {
   }
 }
 
-/** Null without koffi. */
+/** Null if a function is missing. Without koffi, the daemon ends later and says why. */
 async function loadCalls(): Promise<Calls | null> {
   try {
-    const libc = (await import('koffi')).load(null);
+    const {libc} = await loadLibc();
     let trim: ((keptBytes: number) => unknown) | undefined;
     return {
       schedule: libc.func('int sched_setscheduler(int, int, const int *)') as Calls['schedule'],

@@ -3,7 +3,7 @@
  * watchdog, and a write feeds it. Writing `V` and then closing the device disarms it ("magic
  * close"). With a driver that lacks magic close, every close disarms the watchdog.
  *
- * The timeout is set and read back with ioctl(2), which needs the package koffi. Without koffi, the
+ * The timeout is set and read back with ioctl(2). Where its request numbers are unknown, the
  * driver's current timeout stays in effect and is read from /sys.
  *
  * The device may also be a FIFO, read by another program that controls the real watchdog.

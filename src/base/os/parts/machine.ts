@@ -53,6 +53,8 @@ export interface Machine {
   /** Null if another process has the lock. It ends with the process. */
   lock(directory: string): Promise<Lock | null>;
   readonly reset: Reset;
+  /** Rejects if a library is missing that the daemon requires on this system. */
+  loadRequired?(): Promise<unknown>;
   /** Absent if this is not checked on this system. */
   missingCalls?(): Promise<readonly MissingCalls[]>;
   /** The free fraction of the swap space. 1 if the system does not tell. Never waits for a disk. */

@@ -37,9 +37,9 @@ export interface Network {
   readonly packets: Packets | null;
   /** Null if ha can not list TCP connections here, so that no client is woken. */
   readonly connections: Connections | null;
-  /** Null without koffi, or a message if the system refuses the socket. */
+  /** Null where only ping(8) is used, or a message if the system refuses the socket. */
   openIcmp(): Promise<IcmpSocket | string | null>;
-  /** The same for IPv6. Also null where only ping(8) is used for it. */
+  /** The same for IPv6. */
   openIcmp6(): Promise<IcmpSocket | string | null>;
   /** Null if only programs can list and remove addresses. */
   openAddresses(): Promise<KernelAddresses | null>;

@@ -77,20 +77,14 @@ export interface AddressTable {
   ): (() => void) | null;
 }
 
-/** Each returns null without koffi, or a message if the system refuses the socket. */
+/** Each returns a message if the system refuses the socket. */
 export interface Packets {
-  openSender(): Promise<LinkSender | string | null>;
-  openArp(
-    interfaceIndex: number,
-    everybody?: readonly number[],
-  ): Promise<LinkSocket | string | null>;
+  openSender(): Promise<LinkSender | string>;
+  openArp(interfaceIndex: number, everybody?: readonly number[]): Promise<LinkSocket | string>;
   /** Asks all hosts of a link from the address `source`, and receives what they send to it. */
-  openIcmpv6(
-    interfaceIndex: number,
-    source: readonly number[],
-  ): Promise<LinkSocket | string | null>;
+  openIcmpv6(interfaceIndex: number, source: readonly number[]): Promise<LinkSocket | string>;
   openIpv4Tap(
     device: string,
     wanted: {readonly protocol: number; readonly group: readonly number[]},
-  ): Promise<LinkSocket | string | null>;
+  ): Promise<LinkSocket | string>;
 }

@@ -1,6 +1,7 @@
 /** The device that resets a machine which no longer feeds it. */
 
 import type {Ask} from './machine.ts';
+import {loadLibc} from '../libc.ts';
 
 export interface WatchdogFacts {
   /** The name that the driver reports. */
@@ -72,8 +73,8 @@ export type Ioctl = (fd: number, request: number, data: Buffer) => Promise<boole
 export async function loadIoctl(): Promise<Ioctl | null> {
   if (!genericArchitectures.includes(process.arch)) return null;
   try {
-    const koffi = await import('koffi');
-    const ioctl = koffi.load(null).func('int ioctl(int, unsigned long, void *)');
+    const {libc} = await loadLibc();
+    const ioctl = libc.func('int ioctl(int, unsigned long, void *)');
     return (fd, request, data) =>
       new Promise((resolve) => {
         ioctl.async(fd, request, data, (error: unknown, result: number) => {
@@ -81,6 +82,6 @@ export async function loadIoctl(): Promise<Ioctl | null> {
         });
       });
   } catch {
-    return null; // koffi is not installed.
+    return null; // koffi may be missing on FreeBSD.
   }
 }

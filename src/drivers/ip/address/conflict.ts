@@ -102,10 +102,7 @@ async function askByArp(question: ConflictQuestion): Promise<Conflict | undefine
   if (packet === null) return undefined;
   const socket = (await system.network.packets?.openArp(index, everybody)) ?? null;
   if (socket === null || typeof socket === 'string') {
-    log(
-      'the ARP check for an address conflict was skipped: ' +
-        (socket ?? 'the Node.js package koffi is not installed'),
-    );
+    log('the ARP check for an address conflict was skipped: ' + (socket ?? 'it needs Linux'));
     return undefined;
   }
   try {

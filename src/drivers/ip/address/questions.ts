@@ -125,7 +125,7 @@ export async function openQuestions(
   const socket = await (isIpv4
     ? packets?.openArp(index, everybody)
     : packets?.openIcmpv6(index, sender.bytes));
-  if (socket === undefined || socket === null || typeof socket === 'string') return null;
+  if (socket === undefined || typeof socket === 'string') return null;
   const question = (bytes: Bytes): Uint8Array =>
     isIpv4 ? arpQuestion(own, sender.bytes, bytes) : neighbourSolicitation(own, bytes);
   return {

@@ -24,7 +24,7 @@ interface AnnouncerPorts {
   readonly warn: (text: string) => void;
   readonly lookUp: typeof lookUp;
   /** Null where the kernel announces, and ha can not. */
-  readonly openSender: (() => Promise<LinkSender | string | null>) | null;
+  readonly openSender: (() => Promise<LinkSender | string>) | null;
 }
 
 type Follower = (concerns: (service: ServiceName) => boolean) => void;
@@ -143,13 +143,11 @@ export class Announcer {
       // A timer may fire a little early.
       const nowMs = Math.max(dueMs, performance.now());
       const due = this.#schedule.take(nowMs, ({service}) => this.#ports.mayHold(service));
-      if (due.length === 0) return;
-      const sender = (await this.#ports.openSender?.()) ?? null;
+      if (due.length === 0 || this.#ports.openSender === null) return;
+      const sender = await this.#ports.openSender();
       const seats = await Promise.all(
         due.map(async ({address}) =>
-          sender === null || typeof sender === 'string'
-            ? (sender ?? noKoffi)
-            : this.#ports.lookUp(address),
+          typeof sender === 'string' ? sender : this.#ports.lookUp(address),
         ),
       );
       if (!this.#isClosed) due.forEach((held, at) => this.#repeat(held, sender, seats[at] ?? null));
@@ -159,7 +157,7 @@ export class Announcer {
     }
   }
 
-  #repeat(held: Held, sender: LinkSender | string | null, seat: Seat | string | null): void {
+  #repeat(held: Held, sender: LinkSender | string, seat: Seat | string | null): void {
     const nowMs = performance.now();
     const key = held.address.text;
     // A stop or a start has come while the interfaces were read.
@@ -187,16 +185,10 @@ export class Announcer {
   }
 }
 
-const noKoffi = 'the Node.js package koffi is not installed';
-
-function send(
-  sender: LinkSender | string | null,
-  address: IpAddress,
-  on: Interface,
-): string | null {
+function send(sender: LinkSender | string, address: IpAddress, on: Interface): string | null {
   const there = neighboursOn(on);
   if (typeof there === 'string') return there;
-  if (sender === null || typeof sender === 'string') return sender ?? noKoffi;
+  if (typeof sender === 'string') return sender;
   const isRouter = address.family === 6 && sender.routesIpv6(on.name);
   const frames = announcementFrames(there, address.bytes, isRouter);
   return frames.reduce<string | null>((fault, one) => sender.send(there.index, one) ?? fault, null);
