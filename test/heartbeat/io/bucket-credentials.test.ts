@@ -16,6 +16,8 @@ const files = {
   'two profiles': `${profile('work', 'OTHER')}aws_session_token = t\n${profile('default')}`,
   'aws with quotes and comments': `[a]\naccess_key = "${id}" # new\nsecret_key = ${secret} ; key\n`,
   's3cmd': `# access_key = old\naccess_key = ${id}\naccess_token = \nsecret_key = ${secret}\n`,
+  'aws with colons': profile('default').replaceAll(' =', ':'),
+  'a comment in Latin-1': `# cl\uFFFD\n${profile('default').replace(secret, `${secret} # \uFFFD`)}`,
   'rclone':
     '[drive]\ntype = drive\ntoken = {"access_token":"x"}\n[qs]\ntype = qingstor\n' +
     `access_key_id = x\n[s3]\ntype = s3\naccess_key_id = ${id}\nsecret_access_key = ${secret}`,
@@ -24,19 +26,13 @@ const files = {
   'one command': `export AWS_ACCESS_KEY_ID=${id} AWS_SECRET_ACCESS_KEY=${secret} # for ha`,
   'an environment file': `AWS_ACCESS_KEY_ID=${id}\nAWS_SECRET_ACCESS_KEY=${secret}\nAWS_REGION=a`,
   'two assignments': `AWS_ACCESS_KEY_ID=${id};AWS_SECRET_ACCESS_KEY=${secret}`,
-  'PowerShell': `$Env:AWS_ACCESS_KEY_ID="${id}"\n$Env:AWS_SECRET_ACCESS_KEY="${secret}"`,
-  'systemd': `[Service]\nEnvironment="AWS_ACCESS_KEY_ID=${id}" "AWS_SECRET_ACCESS_KEY=${secret}"`,
-  'a list': `access_key_id=${id},secret_access_key=${secret},region=a`,
   'a token in a URL': `${profile('a')}endpoint = https://store.example/?token=x`,
-  'YAML': `s3:\n  access_key: ${id}\n  secret_key: '${secret}'\n  token: null\n`,
   'credential_process': JSON.stringify(json({SessionToken: null})).replace('/', '\\/'),
   'JSON with an escape': JSON.stringify(json()).replace('+', '\\u002B'),
-  'JSON with a last comma': JSON.stringify(json(), null, 2).replace('\n}', ',\n}'),
   'aws iam create-access-key': JSON.stringify({AccessKey: json({UserName: 'ha'})}, null, 4),
   'MinIO': JSON.stringify({url: 'http://a', accessKey: id, secretKey: secret}, null, 2),
   'radosgw-admin': JSON.stringify({keys: [{access_key: id, secret_key: secret}], token: 'x'}),
   'the CSV of AWS': `Access key ID,Secret access key\n${id},${secret}\n`,
-  'a spreadsheet': `User name;Access key ID;Secret access key\n"a;b";"${id}";${secret}\n;;\n`,
   'KEY:SECRET': `${id}:${secret}\n`,
   'KEY:SECRET in quotes': `"${id}:${secret}"\n`,
   'two lines': `${id}\n${secret}\n`,
@@ -47,6 +43,7 @@ const encodings: readonly ((text: string) => string)[] = [
   (text) => `\uFEFF${text.replaceAll('\n', '\r\n')}`,
   (text) => text.replaceAll('\n', '\r'),
   (text) => text.replaceAll(' ', '\u00A0'),
+  (text) => Buffer.from(text.replaceAll('\uFFFD', ''), 'utf16le').toString(),
   (text) => Buffer.from(`\uFEFF${text}`, 'utf16le').toString(),
   (text) => Buffer.from(`\uFEFF${text}`, 'utf16le').swap16().toString(),
 ];
@@ -76,6 +73,21 @@ test.each([
 ])('a token and its expiration are read from %j', (text) => {
   const value = {...account, sessionToken: token, expiresMs: Date.UTC(2030, 0)};
   expect(readCredentials(text)).toEqual({ok: true, value});
+});
+
+test.each(
+  Object.entries({
+    'PowerShell': `$Env:AWS_ACCESS_KEY_ID="${id}"\n$Env:AWS_SECRET_ACCESS_KEY="${secret}"`,
+    'systemd': `[Service]\nEnvironment="AWS_ACCESS_KEY_ID=${id}" "AWS_SECRET_ACCESS_KEY=${secret}"`,
+    'a list': `access_key_id=${id},secret_access_key=${secret},region=a`,
+    'YAML': `s3:\n  access_key: ${id}\n  secret_key: '${secret}'\n  token: null\n`,
+    'JSON with a last comma': JSON.stringify(json(), null, 2).replace('\n}', ',\n}'),
+    'a spreadsheet': `User name;Access key ID;Secret access key\n"a;b";"${id}";${secret}\n;;\n`,
+    'typographic quotes': profile('default').replace(secret, `\u201C${secret}\u201D`),
+    'a zero-width space': `${id}:${secret}\u200B`,
+  }),
+)('%s is not in the manual, and is refused instead of being misread', (_, text) => {
+  expect(readCredentials(text).ok).toBe(false);
 });
 
 const refused = {

@@ -50,16 +50,15 @@ export function readCredentials(written: string): Parsed {
 }
 
 /**
- * Undoes what editors and web pages add. The text was decoded as UTF-8, so UTF-16 appears as NUL
- * characters, and its byte order mark and the no-break space of other encodings as U+FFFD.
+ * The text was decoded as UTF-8. Credentials are ASCII, so UTF-16 appears as the same characters
+ * with NULs between them, and its byte order mark as U+FFFD. Text that was copied from a web page
+ * may have no-break spaces.
  */
 function plainText(written: string): string {
   return written
-    .replaceAll(/[\0\uFEFF\u200B]/g, '')
+    .replaceAll(/^[\uFEFF\uFFFD]+|\0/g, '')
     .replaceAll(/\r\n?/g, '\n')
-    .replaceAll(/[\u00A0\u202F]|(?<=^|[\s=:])\uFFFD+|\uFFFD(?=[\s=:]|$)/g, ' ')
-    .replaceAll(/[\u201C-\u201E]/g, '"')
-    .replaceAll(/[\u2018\u2019]/g, "'");
+    .replaceAll('\u00A0', ' ');
 }
 
 /** Returns every object as a profile, because clients nest the credentials under various names. */
@@ -74,13 +73,11 @@ function jsonProfiles(json: unknown, depth = 0): readonly Profile[] {
   return [{values}, ...members.flatMap(([, value]) => jsonProfiles(value, depth + 1))];
 }
 
-/** A spreadsheet may have saved the file with semicolons or tabs. */
 function csvProfiles(lines: readonly string[]): Profiles {
   for (const [at, header] of lines.entries()) {
-    const separator = /[,;\t]/.exec(header)?.[0] ?? ',';
-    const columns = cellsOf(header, separator).map(fieldNamed);
+    const columns = cellsOf(header).map(fieldNamed);
     if (!columns.includes('id') || !columns.includes('secret')) continue;
-    const rows = lines.map((row, index) => ({cells: cellsOf(row, separator), line: index + 1}));
+    const rows = lines.map((row, index) => ({cells: cellsOf(row), line: index + 1}));
     const long = rows.slice(at).find(({cells}) => cells.slice(columns.length).some(Boolean));
     if (long !== undefined)
       return err(`line ${long.line} has more columns than the header. Put its values in quotes`);
@@ -92,9 +89,8 @@ function csvProfiles(lines: readonly string[]): Profiles {
   return ok([]);
 }
 
-function cellsOf(row: string, separator: string): readonly string[] {
-  const cell = new RegExp(`(?: *"((?:[^"]|"")*)" *|([^${separator}]*))${separator}`, 'gy');
-  return [...(row + separator).matchAll(cell)].map(([, quoted, plain]) =>
+function cellsOf(row: string): readonly string[] {
+  return [...`${row},`.matchAll(/(?: *"((?:[^"]|"")*)" *|([^,]*)),/gy)].map(([, quoted, plain]) =>
     (quoted?.replaceAll('""', '"') ?? plain!).trim(),
   );
 }
@@ -172,7 +168,8 @@ function faultOf(entry: Assignment, profile: Profile): string | null {
   if (first.value !== value)
     return `the ${labels[field]} is set twice${placeOf(first, entry)}. Remove one of the values`;
   // The access key and the token are sent in HTTP headers, whereas the secret is only hashed.
-  const invalid = field === 'secret' ? /[\p{Cc}\uFFFD]/u : /[^!-~]/;
+  // Invisible characters and typographic quotes come from copying it out of a web page.
+  const invalid = field === 'secret' ? /[\p{Cc}\p{Cf}\p{Pi}\p{Pf}\uFFFD]/u : /[^!-~]/;
   if (!invalid.test(value)) return null;
   const what = `the ${labels[field]}${placeOf(entry)} contains a character that it cannot have`;
   return `${what}. Copy the value again, and save the file as UTF-8`;

@@ -4,7 +4,6 @@
  * rclone take the rest of the line.
  */
 
-import {parseJson} from '../../../base/common/fields.ts';
 import {err, ok, type Result} from '../../../base/common/result.ts';
 
 const namePatterns = {
@@ -36,9 +35,7 @@ const fieldPatterns = Object.entries(namePatterns).map(
   ([field, pattern]) => [field as Field, new RegExp(`^(?:aws_?)?${pattern}$`, 'i')] as const,
 );
 const anyName = `(?:aws_?)?(?:${Object.values(namePatterns).join('|')})`;
-const assignment = new RegExp(`(["']?)(?<!\\w)(${anyName})(["']?)\\s*([=:])(\\s*)`, 'i');
-/** In a list of settings, an unquoted value ends at a comment, a brace or the next setting. */
-const endInList = new RegExp(`\\s[#;}]|[\\s,;](?:${anyName}\\s*[=:]|[a-z_]+=[^\\s=])|$`, 'i');
+const assignment = new RegExp(`(?<=^|[\\s;&])(${anyName})\\s*([=:])(\\s*)`, 'i');
 const shellCommand = /(?:^|[;&]\s*)(?:export|declare|typeset|readonly)\s/;
 const shellPiece = /'([^']*)'|"((?:\\.|[^"\\])*)"|\\(.)|([^\s;&|'"\\]+)/gy;
 const expansionInShell = /(?<!\\)(?:`|\$[\w({])/;
@@ -59,11 +56,13 @@ export function fieldNamed(name: string): Field | null {
 export function assignmentsIn(text: string, place: Place): Result<readonly Assignment[], string> {
   const found: Assignment[] = [];
   // The value of another INI key, such as a URL with a token, holds none of our credentials.
-  const key = place.isInSection ? /^([a-z_]+)\s*=/.exec(text)?.[1] : undefined;
+  const key = place.isInSection ? /^(\w+)\s*=/.exec(text)?.[1] : undefined;
   let left = key === undefined || fieldNamed(key) !== null ? text : '';
   for (let match = assignment.exec(left); match !== null; match = assignment.exec(left)) {
-    if (/(?:^|\s)(?:#|\/\/)/.test(left.slice(0, match.index))) break;
-    const field = fieldNamed(match[2]!)!;
+    if (/\s#/.test(left.slice(0, match.index))) break;
+    // Only an INI section may have a colon in place of the equals sign.
+    if (match[2] === ':' && !place.isInSection) break;
+    const field = fieldNamed(match[1]!)!;
     const read = valueAfter(match, {...place, isShell: shellCommand.test(text)});
     if (!read.ok)
       return field === 'expiration' ? ok(found) : err(`line ${place.line} ${read.error}`);
@@ -74,17 +73,12 @@ export function assignmentsIn(text: string, place: Place): Result<readonly Assig
 }
 
 function valueAfter(match: RegExpExecArray, place: Place & {readonly isShell: boolean}): Value {
-  const [whole, opening = '', name = '', closing, sign, space] = match;
+  const [whole, name = '', , space] = match;
   const text = match.input.slice(match.index + whole.length);
-  // The quotes may enclose the whole assignment, as in `Environment="NAME=value"` of systemd.
-  if (opening !== '' && closing === '') return quotedValue(opening + text);
   if (space !== '' && text.startsWith('#')) return ok({value: '', rest: ''});
-  const isVariable = sign === '=' && !place.isInSection && name === name.toUpperCase();
-  const isQuoted = /^["']/.test(text);
   if (place.isShell) return shellWord(text, expansionInShell);
-  if (isVariable && isQuoted) return shellWord(text.replace(/(?<=["']),$/, ''), expansion);
-  if (isQuoted) return quotedValue(text);
-  return isVariable ? variableValue(text) : restOfLine(text, place.isInSection);
+  if (place.isInSection || name !== name.toUpperCase()) return iniValue(text);
+  return /^["']/.test(text) ? shellWord(text, expansion) : variableValue(text);
 }
 
 function shellWord(text: string, expands: RegExp): Value {
@@ -101,31 +95,22 @@ function shellWord(text: string, expands: RegExp): Value {
 
 /** False for a rest such as `;x` or ` x`, which may be a part of the secret that lacks quotes. */
 function endsCommandOrWord(rest: string): boolean {
-  return /^\s*(?:$|\\$|#|(?:;|&&)(?:\s|$|export\s|[A-Z_]+=)|-\w|\w+=|[A-Z]+_\w+)/.test(rest);
+  return /^\s*(?:$|\\$|#|(?:;|&&)(?:\s|$|export\s|[A-Z_]+=)|\w+=|[A-Z]+_\w+)/.test(rest);
 }
 
 /** An unquoted value of an environment file, in which only white space ends the value. */
 function variableValue(text: string): Value {
-  const end = /\s|;(?=\s|$|export\s|[A-Z_]+=)|,(?=\s|[A-Z_]+=)|$/.exec(text)!.index;
-  const [value, rest] = [text.slice(0, end), text.slice(end).replace(/^,/, ' ')];
+  const end = /\s|;(?=\s|$|export\s|[A-Z_]+=)|$/.exec(text)!.index;
+  const [value, rest] = [text.slice(0, end), text.slice(end)];
   if (expansion.test(value)) return computed;
   return endsCommandOrWord(rest) ? ok({value, rest}) : unclear;
 }
 
-/** Double quotes allow the escapes of JSON, which TOML and YAML also have. */
-function quotedValue(text: string): Value {
-  const [quoted] = /^(?:"(?:\\.|[^"\\])*"|'[^']*')/.exec(text) ?? [];
-  if (quoted === undefined) return unclosed;
-  const rest = text.slice(quoted.length);
-  if (!/^(?:$|[\s,;)\]}])/.test(rest)) return unclear;
-  const decoded = parseJson(quoted);
-  return ok({value: typeof decoded === 'string' ? decoded : quoted.slice(1, -1), rest});
-}
-
-function restOfLine(text: string, isInSection: boolean): Value {
-  const end = (isInSection ? /\s[#;]|$/ : endInList).exec(text)!.index;
-  const [whole, rest] = [text.slice(0, end).trim(), text.slice(end)];
-  // Outside an INI section the line may be a part of a list, as in YAML.
-  const value = isInSection ? whole : whole.replace(/[,;}]$/, '');
-  return ok({value: /^(?:null|None|~)[\s}]*$/.test(value) ? '' : value, rest});
+/** The rest of the line, without enclosing quotes and without a comment that follows a space. */
+function iniValue(text: string): Value {
+  const [, quote, quoted] = /^(["'])(.*?)\1(?:\s+[#;]|$)/.exec(text) ?? [];
+  if (quote !== undefined) return ok({value: quoted!, rest: ''});
+  if (/^["']/.test(text)) return text.includes(text[0]!, 1) ? unclear : unclosed;
+  // s3cmd may write an unset value as `None`.
+  return ok({value: text.replace(/\s+[#;].*/, '').replace(/^None$/, ''), rest: ''});
 }
