@@ -9,6 +9,14 @@ import {basename, dirname, join, relative} from 'node:path';
 /** What the first file holds beside the modules that `cli/main.js` always needs. */
 const joined = ['cli/verbs/status.js', 'operator/status/json.js'];
 
+/** The libraries that are joined too, because they have many small files and we use few of them. */
+const joinedLibraries = ['@exodus/bytes', '@rgrove/parse-xml'];
+
+function otherLibraries() {
+  const {dependencies} = JSON.parse(readFileSync(new URL('../../package.json', import.meta.url)));
+  return Object.keys(dependencies).filter((name) => !joinedLibraries.includes(name));
+}
+
 /** Keeps each other module that a command loads later in its own file. */
 function keepOthers(dist) {
   const folder = join(dist, 'cli');
@@ -75,7 +83,8 @@ async function joinInto(file, options) {
     absWorkingDir: dirname(file),
     allowOverwrite: true,
     bundle: true,
-    packages: 'external',
+    external: otherLibraries(),
+    preserveSymlinks: true,
     platform: 'node',
     target: 'node24',
     format: 'esm',
