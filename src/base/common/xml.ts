@@ -1,4 +1,4 @@
-/** Reads the XML of resource agents (OCF RA API 1.1, "meta data"), storage programs and Pacemaker. */
+/** Reads the XML of resource and fence agents (their metadata), storage programs and Pacemaker. */
 
 import {parseXml, XmlElement as Parsed, XmlError, XmlText} from '@rgrove/parse-xml';
 import {err, ok, type Result} from './result.ts';

@@ -2,6 +2,7 @@ import {mkdtempSync, readFileSync, rmSync} from 'node:fs';
 import {tmpdir} from 'node:os';
 import {join} from 'node:path';
 import {afterEach, beforeEach, describe, expect, onTestFinished, test} from 'vitest';
+import {noSuchName} from '../../../src/base/host/find-addresses.ts';
 import {searched} from '../../../src/base/host/resolver-files.ts';
 import {Names} from '../../../src/drivers/ip/resolve.ts';
 import {parseAddress, type IpAddress} from '../../../src/base/common/ip-address.ts';
@@ -103,9 +104,7 @@ describe('the address of a name', () => {
     server.table.set('www.example.org', {a: 'SERVFAIL'});
     expect(text(await names().resolve('www.example.org', patience))).toBe('192.0.2.7');
     server.table.delete('www.example.org');
-    expect(await names().resolve('www.example.org', patience)).toBe(
-      `${none}: the name servers do not know it`,
-    );
+    expect(await names().resolve('www.example.org', patience)).toBe(`${none}: ${noSuchName}`);
   });
 
   test('what was taken stands for the name until it is given back', async () => {
