@@ -49,15 +49,17 @@ export interface MemberEntry {
   readonly held: readonly ServiceName[];
   /**
    * The digest of the configuration under which the node holds its lease. Empty while it changes
-   * to another one. Release 0.2 does not write it.
+   * to another one.
    */
   readonly config?: string;
   /** Set by the last node: its services may run for this long after its lease has expired. */
   readonly extraMs?: number;
-  /** Set if the daemon has shut down cleanly. Releases up to 0.3 do not write it. */
+  /** Set if the daemon has shut down cleanly. */
   readonly left?: true;
-  /** By the name of each service with copies. Releases up to 0.3 neither write nor read it. */
+  /** By the name of each service with copies. */
   readonly copies?: Readonly<Record<string, StoredCopies>>;
+  /** Set by the reader if a release before 0.6 has written the entry. It is never stored. */
+  readonly isTooOld?: true;
 }
 
 export interface StoredCopies {
@@ -76,7 +78,7 @@ export interface MarkEntry {
   readonly life: number;
 }
 
-/** The entry `term`. It is only about the daemon `life`. Releases up to 0.4 do not read it. */
+/** The entry `term`. It is only about the daemon `life`. */
 export interface TermEntry {
   readonly life: number;
   readonly isShort: boolean;

@@ -367,6 +367,8 @@ function memberEntry(value: Json): MemberEntry {
     ...(extraMs !== null && {extraMs}),
     ...(left === true && {left}),
     ...(copies !== null && {copies}),
+    // Release 0.6 was the first to add a stamp to each entry (see `put`).
+    ...(textIn(value, 'stamp') === null && {isTooOld: true}),
   };
 }
 

@@ -46,7 +46,6 @@ export function addPeer(engine: Engine, name: NodeName): void {
     watchdogMs: 0,
     guard: null,
     forecasts: [],
-    sendsReceipts: false,
     passedMs: -Infinity,
     lease: null,
     askedOn: new Set(),

@@ -35,8 +35,7 @@ export interface FrameFlags {
    */
   readonly unfit: boolean;
   /**
-   * The sender's writes to the shared disks fail, so its slots are expected to stand still. Release
-   * 0.2 never sets this.
+   * The sender's writes to the shared disks fail, so its slots are expected to stand still.
    */
   readonly diskless: boolean;
 }
@@ -86,13 +85,10 @@ export interface ServiceClaim {
   /**
    * After a freeze, a node asks its peers to probe the service again, and gives that request a
    * number. This list holds the number of the sender's own request, and the numbers of the other
-   * nodes' requests that the sender has answered. Empty if the sender runs an older version.
+   * nodes' requests that the sender has answered.
    */
   readonly looks: readonly ProbeNumber[];
-  /**
-   * Whether clients can reach the service on the sending node. `unknown` if that node runs an older
-   * version, which does not send this field.
-   */
+  /** Whether clients can reach the service on the sending node. */
   readonly reach: Reach;
   /** Set if the service may outlive the sender's lease, because its guard could not end it. */
   readonly unguarded?: true;
@@ -100,11 +96,11 @@ export interface ServiceClaim {
   readonly keeps?: true;
   /** Set if the sender has not seen the service run since it has got its state directory. */
   readonly unseen?: true;
-  /** Whether the sender could take the service. Absent if it does not check, as release 0.2. */
+  /** Whether the sender could take the service. Absent if it does not check. */
   readonly ready?: ReadyClaim;
   /** Only for a service with a promotable resource. */
   readonly bid?: Bid;
-  /** Only for a service with copies. Release 0.3 sends none. */
+  /** Only for a service with copies. */
   readonly copy?: CopyReport;
 }
 
@@ -216,17 +212,17 @@ export interface Frame {
   readonly watchdogMs: number;
   /**
    * `whole`: the sender's guard ends every leased service in time. `partial`: not those whose claim
-   * says `unguarded`. Absent if the sender promises nothing, as release 0.2.
+   * says `unguarded`. Absent if the sender promises nothing.
    */
   readonly guard?: 'whole' | 'partial';
-  /** Set if the sender stores a takeover on the disks before it starts. Release 0.4 does not. */
+  /** Set if the sender stores a takeover on the disks before it starts. */
   readonly storesClaims?: true;
   /**
    * `short`: the sender relies on no long lease, until it asks again. Absent if it always has the
    * long one, and waits for that of others.
    */
   readonly lease?: 'short' | 'long';
-  /** The sender's record of orders. Absent if it keeps none, as release 0.2. */
+  /** The sender's record of orders. Absent only if its release is too old. */
   readonly orders?: OrdersReport;
   /** The nodes that a fence device has shown to the sender as off. Absent if there are none. */
   readonly off?: readonly OffReport[];
@@ -237,8 +233,8 @@ export interface Frame {
   /** Absent if the sender holds no thing for the wrong service, and has no doubt. */
   readonly held?: HeldReport;
   /**
-   * What the sender reports about its shared disks, buckets and witness. Absent if it does not
-   * verify them, as release 0.5.
+   * What the sender reports about its shared disks, buckets and witness. Absent only if its release is
+   * too old.
    */
   readonly receipts?: readonly Receipt[];
   /** The TCP port on which the sender accepts connections from its peers. 0 if it has none. */

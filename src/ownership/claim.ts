@@ -52,7 +52,7 @@ export function findsNoClaim(engine: Engine, service: ServiceRuntime, peer: Peer
     const isRead = isRenewed && (readMs ?? -Infinity) >= writeMs;
     return isRead && isLong && hasSlot && isUnbrokenSince(engine, id, endMs);
   });
-  // A release that is too old takes over without a claim, so its slot proves nothing.
+  // A release that is too old may take over without a claim, so its slot proves nothing.
   if (!isShown || isTooOld(peer)) return false;
   // The peer's slot is now known to be current. It shows no claim if the peer has written nothing
   // since our lease expired, or if its daemon has run throughout and reports no start.

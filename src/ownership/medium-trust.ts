@@ -64,9 +64,7 @@ export function distrustOf(engine: Engine, id: string, peer: PeerRuntime): strin
  * possible. The test needs a network link, on which the peer sends receipts for its writes.
  */
 export function needsTest({config}: Engine, trust: MediumTrust, peer: PeerRuntime): boolean {
-  // peer 0.5: that release sends no receipts. The only check is then whether its heartbeat on the
-  // disk keeps changing (slot-trust.ts).
-  return peer.sendsReceipts && config.links.length > 0 && !trust.verified.has(peer.name);
+  return config.links.length > 0 && !trust.verified.has(peer.name);
 }
 
 /**

@@ -23,9 +23,6 @@
  *
  * The record is stored on a medium (the heartbeat disks or the witness, which the code calls
  * `arbiter`), or on a majority of the nodes.
- *
- * A comment that begins with "peer 0.5" marks code that is needed only while a peer may run the
- * released version 0.5. The code under development, which includes this file, will be 0.6.
  */
 
 import {isLeasedByMajority, leavesByStore} from '../config/times/inequalities.ts';
@@ -33,7 +30,6 @@ import {hasReceivedStates} from '../state/claims.ts';
 import type {PeerRuntime} from '../state/peer.ts';
 import type {ServiceRuntime} from '../state/service.ts';
 import type {Engine} from '../state/state.ts';
-import {hasOtherConfig} from './skew.ts';
 import {isDiskless, readsSlotOf} from './slot-trust.ts';
 
 /**
@@ -60,16 +56,12 @@ export function hasPromisedToRead(
 ): boolean {
   // `heard` holds each peer's last report about the replicas, and `readsStore` is its promise.
   const report = service.copies.heard.get(peer.name);
-  if (report?.readsStore === true && report.record?.writer === engine.node) return true;
-  // peer 0.5: that release announces no promise if the settings that both nodes share (those in the
-  // configuration digest) already oblige it to read the record.
-  return usesLeaseAndStoredRecord(engine, service) && !hasOtherConfig(engine, peer);
+  return report?.readsStore === true && report.record?.writer === engine.node;
 }
 
 /**
  * Returns true if a takeover of the service can be based on an expired lease, and its primary may
- * also drop a standby by storing a record. Only settings that are part of the configuration digest
- * are used, so nodes with the same digest get the same result.
+ * also drop a standby by storing a record.
  */
 function usesLeaseAndStoredRecord({config}: Engine, service: ServiceRuntime): boolean {
   // A service of class `exclusive` may always be taken over on an expired lease. Any other depends
@@ -83,19 +75,12 @@ function usesLeaseAndStoredRecord({config}: Engine, service: ServiceRuntime): bo
 /**
  * Returns true if this node currently intends to read the stored record before it takes over from
  * `writer`. Either choice is safe, because `promisesToRead` announces it to the primary. A takeover
- * on an expired lease needs the medium anyway, so it always reads. If a takeover requires fencing,
- * this node intends to read only while the medium works, so that a failed medium does not block the
- * takeover.
+ * that can rest on an expired lease alone needs the medium anyway, so it always reads. If the peer
+ * can be fenced instead, this node intends to read only while the medium works, so that a failed
+ * medium does not block the takeover.
  */
 function willReadRecord(engine: Engine, service: ServiceRuntime, writer: PeerRuntime): boolean {
-  const {config} = engine;
-  if (usesLeaseAndStoredRecord(engine, service)) return true;
-  // peer 0.5: if that release has a watchdog in its configuration, it expects us to read the
-  // record, even if the watchdog has failed.
-  const hasWatchdog = writer.watchdogMs > 0 || config.watchdogs.has(writer.name);
-  return hasWatchdog
-    ? leavesByStore(config, service.config)
-    : canReadRecord(engine, service, writer);
+  return usesLeaseAndStoredRecord(engine, service) || canReadRecord(engine, service, writer);
 }
 
 /**

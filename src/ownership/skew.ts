@@ -15,12 +15,21 @@ import {remember} from './epoch.ts';
 
 /**
  * Returns true if the peer may use a different configuration, according to its heartbeats or to its
- * entry on the witness (`arbiter`). An entry without a configuration digest also counts as
- * different, because it comes from a release that is too old.
+ * entry on the witness (`arbiter`). An entry from a release that is too old also counts as
+ * different.
  */
 export function hasOtherConfig({arbiter, config}: Engine, peer: PeerRuntime): boolean {
   const member = arbiter.rows.get(peer.name)?.member ?? null;
-  return peer.isSkewed || (member !== null && member.config !== config.digest);
+  if (peer.isSkewed) return true;
+  return member !== null && (member.config !== config.digest || member.isTooOld === true);
+}
+
+/**
+ * Returns true if this daemon has had no heartbeat from the peer, and knows from the witness alone
+ * that its release is too old.
+ */
+export function isTooOldOnWitness({arbiter}: Engine, peer: PeerRuntime): boolean {
+  return peer.configReport === null && arbiter.rows.get(peer.name)?.member?.isTooOld === true;
 }
 
 /**

@@ -56,8 +56,6 @@ export function peerAwaitingStore(engine: Engine, service: ServiceRuntime): Peer
   if (copies.sent?.stored !== 'no' || !usesStorePromise(engine, service)) return null;
   const {releasedBy, excluded} = copies.storePromise;
   const mayRely = (peer: PeerRuntime): boolean => {
-    // peer 0.5: that release sends no receipts, and never relies on the promise.
-    if (peer.incarnation > 0 && !peer.sendsReceipts) return false;
     // An operator's confirmation is meant to work without the medium.
     if (peer.confirmedDead !== null) return false;
     return !releasedBy.has(peer.name) && !excluded.nodes.includes(peer.name);

@@ -17,11 +17,11 @@ const tooOldMark = 'too old: ';
  * heartbeats arrive, no service starts alongside it, and neither its missing heartbeats nor its
  * expired lease prove anything.
  *
- * The oldest supported release is 0.5, which was the first to set the flag `storesClaims`. Release
- * 0.6 was the first to send `receipts`.
+ * The oldest supported release is 0.6, which was the first to set the flag for `receipts`. It sets
+ * that flag in every heartbeat, on a network link, a disk or a bucket, even if it has no receipts.
  */
-export function digestOf(frame: Pick<Frame, 'configDigest' | 'storesClaims'>): string {
-  return frame.storesClaims === true ? frame.configDigest : tooOldMark + frame.configDigest;
+export function digestOf(frame: Pick<Frame, 'configDigest' | 'receipts'>): string {
+  return frame.receipts === undefined ? tooOldMark + frame.configDigest : frame.configDigest;
 }
 
 /** Returns true if the peer runs a release that is too old to work with this one. */

@@ -109,11 +109,6 @@ export interface PeerRuntime {
 
   /** How long the peer would need to take services over (engine/readiness/forecast.ts). */
   forecasts: readonly ForecastReport[];
-  /**
-   * True if the peer's heartbeats carry receipts, which identify its last write to each disk and to
-   * etcd, so that we can check that we read the same data (engine/media/receipts.ts).
-   */
-  sendsReceipts: boolean;
   /** When this node last began to start a service on the proof that the peer had stopped it. */
   passedMs: number;
   /**

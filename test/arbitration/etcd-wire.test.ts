@@ -124,6 +124,8 @@ describe('the entry of the last node', () => {
 });
 
 describe('an answer of etcd', () => {
+  const stamp = '1641b05b05e6bfeb';
+
   it('has a row for each node, also for those that are not in it', () => {
     expect(readAnswer(context, {header})).toEqual({
       ok: true,
@@ -180,20 +182,25 @@ describe('an answer of etcd', () => {
     ],
     [
       'a member',
-      [kv('member/node1', {...member, held: ['web']})],
+      [kv('member/node1', {...member, stamp, held: ['web']})],
       {...none, member: {...member, held: ['web'], revision: 41}},
     ],
     [
       'a member that says nothing: services that nothing stops, no watchdog',
-      [kv('member/node1', {})],
+      [kv('member/node1', {stamp})],
       {
         ...none,
         member: {life: 0, ttlMs: 0, watchdogMs: 0, keeping: true, held: [], revision: 41},
       },
     ],
     [
+      'that a member without a stamp is too old',
+      [kv('member/node1', member)],
+      {...none, member: {...member, isTooOld: true, revision: 41}},
+    ],
+    [
       'a member with an odd list',
-      [kv('member/node1', {...member, held: ['web', 5]})],
+      [kv('member/node1', {...member, stamp, held: ['web', 5]})],
       {...none, member: {...member, keeping: true, revision: 41}},
     ],
     [
@@ -203,12 +210,12 @@ describe('an answer of etcd', () => {
     ],
     [
       'a member that has left, with its configuration',
-      [kv('member/node1', {...member, config: 'a1b2', left: true})],
+      [kv('member/node1', {...member, stamp, config: 'a1b2', left: true})],
       {...none, member: {...member, config: 'a1b2', left: true, revision: 41}},
     ],
     [
       'no goodbye where it is odd',
-      [kv('member/node1', {...member, config: 7, left: 'true'})],
+      [kv('member/node1', {...member, stamp, config: 7, left: 'true'})],
       {...none, member: {...member, revision: 41}},
     ],
     [

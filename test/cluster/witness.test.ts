@@ -1,6 +1,6 @@
 /** A third machine that serves many clusters, and a real pair that needs it for a takeover. */
 
-import {readFileSync, rmSync, writeFileSync} from 'node:fs';
+import {readFileSync, writeFileSync} from 'node:fs';
 import {join} from 'node:path';
 import {describe, expect} from 'vitest';
 import {accessText, codeOf, type Grant} from '../../src/witness/code.ts';
@@ -26,13 +26,10 @@ async function joined(pair: Pair, witness: Witness): Promise<void> {
 }
 
 describe('a witness', () => {
-  pairTest('of release 0.2 gets a new port, and lets a pair take over', options, async (pair) => {
+  pairTest('gets a new certificate, and lets a pair take over', options, async (pair) => {
     const witness = await Witness.plug(pair.cluster);
-    await witness.must('witness', 'create', witnessAddress);
-    rmSync(join(witness.folder, 'witness/listen'));
-    witness.startOldPort();
+    await witness.setUp('create', witnessAddress);
     await joined(pair, witness);
-    expect(await troublesOf(witness)).toEqual([0, 'port-version']);
     await witness.setUp('renew');
     expect(await troublesOf(witness)).toEqual([0]);
     await witness.untilLeases('node1', 'node2');

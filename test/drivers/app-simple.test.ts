@@ -88,11 +88,12 @@ describe('a program that hides its environment', () => {
     expect((await look(one)).state).toBe('down');
   });
 
-  test('is found by the record that version 0.1.0 kept of it, and has one for that', async () => {
+  test('is found by the record that release 0.1 stored in the run directory', async () => {
     const one = resource(hiding);
     const {detail} = await driver().start(one, contextFor(one));
-    await rm(places().HA_STATE, {recursive: true});
-    expect(await readdir(`${places().HA_RUN}/apps`)).toEqual([`${serviceOf([one]).name}.app.1`]);
+    const [boot] = await readdir(`${places().HA_STATE}/apps`);
+    await mkdir(places().HA_RUN, {recursive: true});
+    await rename(`${places().HA_STATE}/apps/${boot}`, `${places().HA_RUN}/apps`);
     expect(await look(one)).toMatchObject({state: 'up', detail});
     expect((await driver().stop(one, contextFor(one))).kind).toBe('done');
     expect((await look(one)).state).toBe('down');

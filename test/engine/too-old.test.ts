@@ -23,7 +23,7 @@ function besideTooOld(): readonly [Desk, Desk] {
   return [one, two];
 }
 
-/** Runs both nodes for so long, and gives node1 the heartbeats of node2 as 0.4 would send them. */
+/** Runs both nodes for so long, and gives node1 the heartbeats of node2 as 0.5 would send them. */
 function runBeside([one, two]: readonly [Desk, Desk], forMs: number): void {
   const untilMs = one.nowMs + forMs;
   while (one.nowMs < untilMs) {
@@ -34,13 +34,13 @@ function runBeside([one, two]: readonly [Desk, Desk], forMs: number): void {
   }
 }
 
-describe('a node of release 0.4', () => {
+describe('a node of release 0.5', () => {
   it('is alive, blocks a start, and the status names the way', () => {
     const [one] = besideTooOld();
     const seen = view(one.engine, one.nowMs);
     expect(seen.nodes[1]).toMatchObject({state: 'alive', takesNoOrders: true});
     expect([one.state(), one.waiting()]).toEqual(['STOPPED', 'config-skew']);
-    const way = naming(node2, '0.5');
+    const way = naming(`${node2} to 0.6`);
     expect(seen.alarms).toContainEqual(expect.objectContaining({code: 'CONFIG_SKEW', text: way}));
     expect(abnormal(healthy({nodes: seen.nodes}))).toMatchObject([{sentences: [way]}]);
   });
@@ -86,15 +86,16 @@ describe('a node of release 0.4', () => {
 });
 
 it.each([
-  [{}, true],
-  [{config: config.digest}, false],
-])(
-  'a node that is too old is also known by its entry in etcd, if it was never heard: %j',
-  (digest, isRefused) => {
-    const {engine} = new Desk(config);
-    const entry = {life: 1, ttlMs: 9_000, watchdogMs: 0, keeping: false, held: [], revision: 1};
-    const row = {node: node2, present: null, mark: null, member: {...entry, ...digest}};
-    engine.arbiter.rows = new Map([[node2, row]]);
-    expect(hasOtherConfig(engine, engine.peers.get(node2)!)).toBe(isRefused);
-  },
-);
+  ['is refused', {isTooOld: true}, true],
+  ['is accepted if 0.6 has written the entry', {}, false],
+] as const)('a node that is known only by its entry in etcd %s', (_, mark, isRefused) => {
+  const desk = new Desk(config);
+  const {engine} = desk;
+  const entry = {life: 1, ttlMs: 9_000, watchdogMs: 0, keeping: false, held: [], revision: 1};
+  const member = {...entry, config: config.digest, ...mark};
+  engine.arbiter.rows = new Map([[node2, {node: node2, present: null, mark: null, member}]]);
+  desk.runUntil(desk.nowMs + 2 * config.timing.deadMs);
+  expect(hasOtherConfig(engine, engine.peers.get(node2)!)).toBe(isRefused);
+  const skews = view(engine, desk.nowMs).alarms.filter(({code}) => code === 'CONFIG_SKEW');
+  expect(skews).toMatchObject(isRefused ? [{text: naming(`${node2} to 0.6`)}] : []);
+});

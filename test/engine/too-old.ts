@@ -1,14 +1,12 @@
-import {peekHeader} from '../../src/heartbeat/decode-frame.ts';
-import {at, flagBit, tagBytes} from '../../src/heartbeat/layout.ts';
+import {frameBytesMax} from '../../src/base/common/limits.ts';
+import {decodeFrame} from '../../src/heartbeat/decode-frame.ts';
+import {encodeFrame} from '../../src/heartbeat/encode-frame.ts';
 import type {Authenticator} from '../../src/heartbeat/types.ts';
 
-/** A heartbeat without the flags that release 0.4 did not have. */
+/** Returns a heartbeat without the receipts, which release 0.5 did not have. */
 export function asTooOld(bytes: Uint8Array, auth: Authenticator): Uint8Array {
-  const copy = bytes.slice();
-  const header = peekHeader(copy);
-  if (typeof header === 'string') throw new Error(header);
-  const later = flagBit.claims | flagBit.offersShort | flagBit.short | flagBit.receipts;
-  header.view.setUint16(at.flags, header.view.getUint16(at.flags) & ~later);
-  auth.sign(header, copy, header.frameBytes - tagBytes);
-  return copy;
+  const decoded = decodeFrame(bytes, auth);
+  if (!decoded.ok) throw new Error(decoded.error);
+  const {receipts: _, ...frame} = decoded.value;
+  return encodeFrame(frame, {auth, budgetBytes: frameBytesMax}).bytes;
 }

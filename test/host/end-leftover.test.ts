@@ -226,12 +226,6 @@ describe('the records of actions', () => {
     expect(await left()).toEqual([]);
   });
 
-  test('of an earlier version, a file for each action, are read as well', async () => {
-    const text = `${JSON.stringify({...facts, bootId: 'boot-1'})}\n{"pid":77}\n`;
-    writeFileSync(join(directory, mark), text);
-    expect((await open()).found).toEqual([{id: mark, facts, pid: 77, started: null}]);
-  });
-
   test('that are damaged are not forgotten', async () => {
     writeFileSync(join(directory, mark), '{"service":');
     const damaged = [{id: mark, facts: null, pid: null, started: null}];

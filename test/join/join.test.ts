@@ -67,7 +67,7 @@ async function failToJoin(code: string, port: string): Promise<void> {
   const line = await dial({host: here, port: Number(port), code});
   if (typeof line === 'string') throw new Error(line);
   const joined = await accept(line.channel, {
-    self: () => ({protocol: joinProtocol, node: 'node3', version: '0.1.0', wallMs: 0}),
+    self: () => ({protocol: joinProtocol, node: 'node3', version: '0.6.0', wallMs: 0}),
     patienceMs: 60_000,
     stage: () =>
       Promise.resolve({

@@ -23,7 +23,7 @@ const who =
   (): Introduction => ({
     protocol,
     node,
-    version: `0.${protocol}.0`,
+    version: `${protocol}.0.0`,
     wallMs: 0,
   });
 
@@ -75,7 +75,7 @@ it('both sides have everything at the end', async () => {
 it('another version is refused by its number, in words for both', async () => {
   const conf = directory();
   const {host, guest, commits} = await meet({conf, guestProtocol: 2});
-  const why = expect.stringContaining('node1 has version 0.1.0, node2 has 0.2.0') as string;
+  const why = expect.stringContaining('node1 has version 1.0.0, node2 has 2.0.0') as string;
   expect([host, guest, commits]).toEqual([{why}, {why}, 0]);
 });
 
@@ -142,16 +142,27 @@ it('no link leads a file out of the directory', async () => {
   }
 });
 
-it('a guest of release 0.2 is told the way, and gets no files', async () => {
+it('a guest of release 0.5 is told the way, and gets no files', async () => {
   const [up, down] = [new PassThrough(), new PassThrough()];
   const admission = {files, more: files, commit: () => Promise.resolve()};
   const host = {self: who('node1'), admit: () => Promise.resolve(admission)};
   const guest = new Channel(down, up);
   const joined = welcome(new Channel(up, down), host);
-  guest.send({kind: 'hello', ...who('node2')()});
-  expect(await guest.next(60_000)).toMatchObject({kind: 'refused', why: naming('node2', '0.4')});
+  guest.send({kind: 'hello', ...who('node2')(), version: '0.5.0', takesMore: true});
+  expect(await guest.next(60_000)).toMatchObject({kind: 'refused', why: naming('node2 to 0.6')});
   up.end();
   await joined;
+});
+
+it('a host of release 0.5 is told the way, and its files are not taken', async () => {
+  const [up, down] = [new PassThrough(), new PassThrough()];
+  const stage = () => Promise.reject(new Error('the files were taken'));
+  const joined = accept(new Channel(down, up), {self: who('node2'), stage, patienceMs: 60_000});
+  const host = new Channel(up, down);
+  await host.next(60_000);
+  host.send({kind: 'files', ...who('node1')(), version: '0.5.0', files});
+  const why = naming('node1 to 0.6');
+  expect([await joined, await host.next(60_000)]).toMatchObject([{why}, {kind: 'refused', why}]);
 });
 
 it('another program on the port is recognized', async () => {

@@ -204,7 +204,7 @@ describe.skipIf(!hasEtcd)('the port of a witness', {timeout: 120_000}, () => {
   it('shows its version and its certificate to its own machine', async () => {
     const {port} = await open();
     const answer = await askPort(record, port);
-    expect(answer).toMatchObject({fault: null, isOld: false, version: '7.0.0'});
+    expect(answer).toMatchObject({fault: null, version: '7.0.0'});
     const {etcd, diskFreeBytes} = await survey(store, answer);
     expect(etcd).toEqual({running: expect.stringMatching(/^3\./), installed: etcd.running});
     expect(diskFreeBytes).toBeGreaterThan(0);

@@ -165,8 +165,8 @@ export const applyErrors = {
     remedy: 'Run `ha status`, which names the node that the change is waiting for.',
   },
   HA_APPLY_OLD_NODE: {
-    meaning: 'That node runs release 0.4 or older.',
-    remedy: '[Upgrade it to 0.5](alarms.md#a-node-that-is-too-old) first.',
+    meaning: 'That node runs release 0.5 or older.',
+    remedy: '[Upgrade it to 0.6](alarms.md#a-node-that-is-too-old) first.',
   },
   HA_APPLY_SILENT: {
     meaning: 'That node is unreachable, and is not known to be powered off.',

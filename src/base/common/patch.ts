@@ -66,7 +66,7 @@ export interface Patch {
 
 /** What the status may tell every reader. */
 export interface PatchView {
-  /** The node whose turn it is. Absent if the daemon is of release 0.5. */
+  /** The node whose turn it is. A status that a release before 0.6 has saved lacks it. */
   readonly node?: NodeName;
   readonly text: string;
   readonly isStopped: boolean;

@@ -44,7 +44,7 @@ export type ActionLine = {readonly id: string} & Readonly<Record<string, unknown
 
 /**
  * Maximum number of action files in the directory. No daemon writes more, so `readActionLines`
- * throws if it finds more. The limit is this high because older versions wrote one file per action.
+ * throws if it finds more.
  */
 const filesMax = 4 * servicesMax;
 const namePattern = /^[0-9a-f-]{36}$/;
@@ -68,25 +68,19 @@ export async function readActionLines(
 }
 
 /**
- * Parses the lines of a file, and skips incomplete ones. Older versions wrote one file per action,
- * named by the action's id. So a file that has text but no valid line still counts as one action,
- * with the file name as its id.
+ * Parses the lines of a file, and skips incomplete ones. A damaged file, which has text but no
+ * valid line, still counts as one action, with the file name as its id.
  */
 function linesOf(name: string, text: string): readonly ActionLine[] {
   if (text === '') return [];
-  const lines = text.split('\n').flatMap((line) => asLine(name, line) ?? []);
+  const lines = text.split('\n').flatMap((line) => asLine(line) ?? []);
   return lines.length === 0 ? [{id: name}] : lines;
 }
 
-/**
- * Parses one line. A line without an action id was written by an earlier version. The name of the
- * file is then the id.
- */
-function asLine(name: string, line: string): ActionLine | null {
+function asLine(line: string): ActionLine | null {
   const value = parseJson(line);
   if (typeof value !== 'object' || value === null) return null;
-  const id = 'id' in value && typeof value.id === 'string' ? value.id : name;
-  return {...value, id};
+  return 'id' in value && typeof value.id === 'string' ? {...value, id: value.id} : null;
 }
 
 /**
@@ -112,10 +106,7 @@ function factsOf({service, rid, action, deadlineMs, words}: ActionLine): ActionF
   return {service, rid, action, deadlineMs, words: wordsOf(words)};
 }
 
-/**
- * The command line of the action. Empty if an earlier version wrote the record, because earlier
- * versions did not record the command line.
- */
+/** Returns the command line of the action, which is empty if the record of it is damaged. */
 function wordsOf(value: unknown): readonly string[] {
   const isText = (word: unknown): word is string => typeof word === 'string';
   return Array.isArray(value) && value.every(isText) ? value : [];

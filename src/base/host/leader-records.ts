@@ -3,7 +3,7 @@
  * find the program again. Each record is a small file that is valid until the next boot.
  */
 
-import {mkdir, readFile, rm, writeFile} from 'node:fs/promises';
+import {readFile, rm} from 'node:fs/promises';
 import {parseJson} from '../common/fields.ts';
 import {err, ok, type Result} from '../common/result.ts';
 import {faultOf, type BootFolder} from './boot-folder.ts';
@@ -22,8 +22,8 @@ export class LeaderRecords {
   #last: Promise<unknown> = Promise.resolve();
 
   /**
-   * `former` is the folder in which version 0.1.0 keeps these records. Records are also read from
-   * there and written there, so that upgrades and downgrades work.
+   * `former` is the directory in which release 0.1 stored these records, and in which releases up to
+   * 0.6 kept a second copy. Records are read from there and removed there, but never written.
    */
   constructor(folder: BootFolder, former: string) {
     this.#folder = folder;
@@ -62,10 +62,6 @@ export class LeaderRecords {
       } catch (error) {
         throw new Error(faultOf(file, error), {cause: error});
       }
-      await mkdir(this.#former, {recursive: true, mode: 0o700})
-        .then(() => writeFile(`${this.#former}/${fileOf(name)}`, text, {mode: 0o600}))
-        // A failure is ignored, because only version 0.1.0 needs this copy of the record.
-        .catch(() => undefined);
     });
   }
 

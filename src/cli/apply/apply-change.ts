@@ -139,12 +139,7 @@ export async function askFor(
   if (!answer.ok) return explainFailure(invocation, answer.error);
   const {exit, text, data} = answer.value;
   if (exit === exitCodes.done || data !== null) return {exit, data};
-  const isOld = exit === exitCodes.usage && text.includes('op: expected');
-  const why = isOld
-    ? 'the running daemon is older than this command and does not support it. Restart the ' +
-      'daemon first'
-    : text;
-  world.stderr.write(`ha: ${printableLines(why)}\n`);
-  if (flags['json'] === true) printJson(world, {result: 'refused', error: why});
+  world.stderr.write(`ha: ${printableLines(text)}\n`);
+  if (flags['json'] === true) printJson(world, {result: 'refused', error: text});
   return exit;
 }

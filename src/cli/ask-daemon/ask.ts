@@ -67,8 +67,8 @@ export type Failed = number;
 
 /**
  * Requests only a part of the cluster status. If `about` is a name, the part is that service. If it
- * is null, the part is a summary of all services without their resources. Falls back to the full
- * status if `about` is undefined, or if the daemon is too old to know this request.
+ * is null, the part is a summary of all services without their resources. If it is undefined, the
+ * full status is requested.
  */
 export async function askPart(
   place: Pick<Invocation, 'paths' | 'world'>,
@@ -79,13 +79,10 @@ export async function askPart(
   if (heard !== undefined) {
     return heard.part({node, about, allAlarms}, () => ask(place, {op: 'view', node}, options));
   }
-  if (about !== undefined) {
-    const question = {op: 'view', node, about: about?.slice(0, aboutCharsMax) ?? null} as const;
-    const more = {...(allAlarms && {allAlarms}), ...(withChecks && {withChecks})};
-    const answer = await ask(place, {...question, ...more}, options);
-    if (!answer.ok || answer.value.exit !== exitCodes.usage) return answer;
-  }
-  return ask(place, {op: 'view', node}, options);
+  if (about === undefined) return ask(place, {op: 'view', node}, options);
+  const question = {op: 'view', node, about: about?.slice(0, aboutCharsMax) ?? null} as const;
+  const more = {...(allAlarms && {allAlarms}), ...(withChecks && {withChecks})};
+  return ask(place, {...question, ...more}, options);
 }
 
 /**

@@ -9,7 +9,7 @@ import {ask, nodeFlag} from './ask.ts';
 /** The status matters more than this list, so it does not wait long for it, ms. */
 const silenceMs = 1_500;
 
-/** Null if there is no answer, as from a node that is silent or has an older release. */
+/** Null if there is no answer, for example because the node is unreachable. */
 export async function askProcesses(
   invocation: Invocation,
   {view, stale}: SeenView,

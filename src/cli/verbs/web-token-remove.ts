@@ -15,7 +15,7 @@ import {ask} from '../ask-daemon/ask.ts';
 import type {Invocation} from '../command-line/invocation.ts';
 import {printJson} from '../terminal/print.ts';
 
-/** `older` is a daemon of release 0.5, and `failed` one that cannot use its token files. */
+/** `older` is a daemon that is too old, and `failed` one that cannot use its token files. */
 interface Miss {
   readonly state: 'unreachable' | 'older' | 'failed';
   readonly detail: string;
@@ -37,7 +37,7 @@ export async function removeToken(
   const held = [...unrevoked(files), ...before.flatMap((one) => ('state' in one ? [] : one.held))];
   const created = held.filter((one) => one.name === name).map(({createdMs = 0}) => createdMs);
   const earlier = files.revoked.find((one) => one.name === name);
-  // A script for release 0.5 runs this command on each node in turn, and expects it to succeed.
+  // A script may run this command on each node in turn, and expects it to succeed on all of them.
   const isKnown = created.length > 0 || (earlier !== undefined && earlier.by !== by);
   const mayBeElsewhere = isName(name) && [own, ...before].some((one) => 'state' in one);
   if (!isKnown) {

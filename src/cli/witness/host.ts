@@ -1,7 +1,7 @@
 /** Sets up a witness on this machine: its files below /etc/ha/witness, and its systemd units. */
 
 import {existsSync, readFileSync} from 'node:fs';
-import {mkdir, readFile, rm} from 'node:fs/promises';
+import {mkdir, readFile} from 'node:fs/promises';
 import {isIP} from 'node:net';
 import {networkInterfaces} from 'node:os';
 import {dirname, join, resolve} from 'node:path';
@@ -54,7 +54,7 @@ export interface Settling {
   readonly changed: readonly string[];
   /**
    * What to do with the port, which accepts the clusters' connections:
-   * - `keep`: nothing, unless it is still that of release 0.2
+   * - `keep`: nothing
    * - `restart`: restart it, so that it rereads the revoked certificates and all clusters reconnect
    * - `renew`: give it a new certificate, and restart it
    */
@@ -127,12 +127,10 @@ async function startUnits(folder: string, restartsPort: boolean): Promise<string
       .replaceAll('/usr/local/bin/ha', join(project, 'bin/ha'));
     await replaceManagedFile(`${unitFolder}/${name}`, text, 0o644);
   }
-  // In release 0.2 HAProxy was the port. Its file goes last, so that a failed change is repeated.
-  const oldPortFile = `${folder}/haproxy.cfg`;
   for (const words of [
     ['daemon-reload'],
     ['enable', '--now', 'ha-witness-renew.timer', 'ha-witness.service'],
-    ...(restartsPort || existsSync(oldPortFile) ? [['restart', 'ha-witness.service']] : []),
+    ...(restartsPort ? [['restart', 'ha-witness.service']] : []),
   ]) {
     const {kind, code, stderr, fault} = await run({
       argv: ['systemctl', ...words],
@@ -142,7 +140,6 @@ async function startUnits(folder: string, restartsPort: boolean): Promise<string
       return `systemctl ${words.join(' ')}: ${fault || stderr.trim() || kind}`;
     }
   }
-  await rm(oldPortFile, {force: true});
   return null;
 }
 

@@ -38,17 +38,10 @@ const full: Trouble = {
     'it rejects writes. Reclaim unused space with "ha witness create", or remove the ' +
     'cluster that has filled it with: ha witness remove NAME',
 };
-const oldPort: Trouble = {
-  code: 'port-version',
-  isFault: false,
-  text:
-    'its port still runs ha 0.2, which does not isolate clusters from each other. To upgrade ' +
-    'it, run: ha witness create',
-};
 
-function portTroubles({fault, isOld}: PortAnswer): readonly Trouble[] {
+function portTroubles({fault}: PortAnswer): readonly Trouble[] {
   // `troublesOf` reports an expired certificate, with its date.
-  if (fault === null || fault === 'CERT_HAS_EXPIRED') return isOld ? [oldPort] : [];
+  if (fault === null || fault === 'CERT_HAS_EXPIRED') return [];
   const text = `its port cannot be used (${fault}). ${repair('ha-witness')}`;
   return [{code: 'port', isFault: true, text}];
 }

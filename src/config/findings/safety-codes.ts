@@ -158,9 +158,9 @@ export const safetyCodes = {
       'the loopback interface.',
   ),
   HA_CONF_GUARD_OLDER_NODE: warning(
-    'A node runs release 0.4 or older. No service is started or taken over while that node is ' +
+    'A node runs release 0.5 or older. No service is started or taken over while that node is ' +
       'running.',
-    'Upgrade that node to 0.5 first.',
+    'Upgrade that node to 0.6 first.',
   ),
   HA_CONF_CLASS_NONE: warning(
     'A service of class none runs on two nodes at once if the heartbeat links are cut.',

@@ -41,7 +41,6 @@ export async function ofNodes(
   const own = {from, to: ports.node, files: fileChanges(before, disk.marks, known)};
   const others = [...heard].map(async ([to, one]): Promise<Comparison> => {
     const failed = (fault: string): Comparison => ({from, to, files: [], fault});
-    if (one === 'old') return failed('its release of ha does not keep configuration versions');
     if (one === 'silent') return failed('it does not respond');
     if (one.disk === null) return failed('its files cannot be read');
     try {

@@ -180,7 +180,7 @@ async function leadLocked(run: Lead, states: States, start: ApplyReport): Promis
  * counts, because a reload may already have activated the files on the node that leads the change.
  */
 function nearMissRefusal({accepted}: Staging): readonly [NodeName, Refusal] | null {
-  for (const [node, {nearMisses = []}] of accepted) {
+  for (const [node, {nearMisses}] of accepted) {
     if (nearMisses.length > 0)
       return [node, refusal('HA_APPLY_INVALID', ...nearMisses, nearMissRemedy)];
   }
@@ -361,7 +361,7 @@ function described(
   const after = staging.own?.config;
   const paths = files.map(({path}) => path);
   const isUp = (node: NodeName, resource: string): boolean =>
-    staging.accepted.has(node) && staging.accepted.get(node)!.older?.includes(resource) !== false;
+    staging.accepted.get(node)?.older.includes(resource) === true;
   const own = after === undefined ? [] : serviceChanges({...ports, isUp}, after, paths);
   const answers = [...staging.accepted.values()];
   const failing = answers.flatMap((one) => one.failing ?? []);

@@ -12,6 +12,7 @@ import {ownState, type NodeFiles} from '../files/node-state.ts';
 import {refusal, type Refusal} from '../files/ports.ts';
 import {fetchOffer} from './source.ts';
 import {askPeer} from '../peers/ask-peer.ts';
+import {upgradeStep} from '../../base/common/too-old.ts';
 import {Deadline} from '../../base/os/deadline.ts';
 
 export interface StepValues {
@@ -21,15 +22,12 @@ export interface StepValues {
     readonly digest: string;
     readonly warnings: readonly string[];
     readonly losses?: readonly string[];
-    /** Absent from a node of release 0.5 or older. */
-    readonly nearMisses?: readonly string[];
-    /** peer 0.5: that release treats a node as too old if its answer lacks this field. */
-    readonly takesOwners?: true;
+    readonly nearMisses: readonly string[];
     readonly failing?: readonly ServiceChange[];
     /** What the databases that run there do with their new files. */
     readonly reloads?: readonly ServiceChange[];
-    /** What would run there with its old settings. Absent from a node that is too old. */
-    readonly older?: readonly string[];
+    /** What would run there with its old settings. */
+    readonly older: readonly string[];
     readonly isDone: boolean;
     readonly gone: readonly ServiceChange[];
   };
@@ -83,7 +81,6 @@ async function stepHere(
           failing,
           reloads,
           older,
-          takesOwners: true,
         });
       }
       case 'install':
@@ -124,7 +121,8 @@ export async function stepOn<Step extends ApplyStep>(
   if (exit === exitCodes.usage) return err(oldNode(node));
   if (exit !== exitCodes.done) return err(silentNode(node, text));
   const staged = step === 'stage' ? (data as StepResult<'stage'>) : null;
-  if (staged?.ok === true && staged.value.older === undefined) return err(oldNode(node));
+  // Release 0.6 was the first to report `nearMisses`.
+  if (staged?.ok === true && !Object.hasOwn(staged.value, 'nearMisses')) return err(oldNode(node));
   return data as StepResult<Step>;
 }
 
@@ -141,6 +139,6 @@ function oldNode(node: string): Refusal {
   return refusal(
     'HA_APPLY_OLD_NODE',
     'it runs a release of ha that is too old for this one',
-    `Upgrade ${node} to 0.5 first, one release at a time`,
+    upgradeStep(node),
   );
 }

@@ -17,7 +17,7 @@ export interface NodeFiles {
   readonly loaded: {readonly digest: string; readonly by: string; readonly atMs: number} | null;
   /** The checksum of the files on disk. Null if they can not be read. */
   readonly disk: string | null;
-  /** Set if the files on disk have an error. Release 0.5 does not report this. */
+  /** Set if the files on disk have an error. */
   readonly hasError?: true;
   /** The checksum of the list of scripts that are not carried. */
   readonly outside: string;
@@ -38,8 +38,8 @@ export interface PeerFiles extends NodeFiles {
   readonly scripts: Marks;
 }
 
-/** What a peer has answered. `old`: its release has no generations. `silent`: it has not. */
-export type Heard = PeerFiles | 'old' | 'silent';
+/** What a peer has answered. `silent` means that it has not. */
+export type Heard = PeerFiles | 'silent';
 
 export function ownState(ports: ApplyPorts, files: OwnFiles, change: string | null): NodeFiles {
   const {history, loaded, disk, scripts} = files;
@@ -58,7 +58,7 @@ export function ownState(ports: ApplyPorts, files: OwnFiles, change: string | nu
   };
 }
 
-// peer 0.5: for files without an error, that release must compute the same fingerprint.
+/** Returns a fingerprint that the nodes exchange, so all of them must compute it in the same way. */
 export const printOf = ({head, loaded, disk, outside, change, hasError}: NodeFiles): string =>
   sumOf(JSON.stringify([head?.id, loaded?.digest, disk, outside, change]) + (hasError ?? ''));
 
@@ -152,9 +152,9 @@ function filesFinding({ports, files, heard}: Known, answers: readonly Answer[]):
   const states = ports.peers();
   const isSame = ([node, one]: readonly [NodeName, Heard]): boolean =>
     typeof one === 'string'
-      ? one === 'old' || isOff(states.get(node))
+      ? isOff(states.get(node))
       : one.disk === disk.digest && one.loaded?.digest === disk.digest;
-  // The nodes agree. Either the generation is being recorded, or one of them can not have any.
+  // The nodes agree, and the generation is being recorded.
   if (isLoaded && [...heard].every(isSame)) return null;
   const expected = head === null ? disk.marks : filesOf(history.generations);
   const all = [

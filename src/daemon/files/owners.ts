@@ -1,6 +1,6 @@
 /**
  * The owners of files that go to another node. They travel by name, because the numbers of users
- * differ between nodes. They are in no checksum, so nodes of release 0.3 see the same files.
+ * differ between nodes. They are in no checksum.
  */
 
 import type {Stats} from 'node:fs';

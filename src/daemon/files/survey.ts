@@ -170,7 +170,7 @@ export class Survey {
     this.#later(graceMs);
     if (node === ports.node) return;
     const heard = await this.#ask(node);
-    if (heard === 'silent' || (heard !== 'old' && heard.leads === change)) return;
+    if (heard === 'silent' || heard.leads === change) return;
     await member.inTurn(() => member.release(change));
     this.soon();
   }
@@ -208,7 +208,6 @@ export class Survey {
     const known = [own.disk ?? '', own.outside];
     const question = {op: 'files-state', seen: printOf(own), known, isFresh} as const;
     const {exit, data} = await askPeer(ports, node, question, {deadline: Deadline.in(askMs)});
-    if (exit === exitCodes.usage) return 'old';
     const answer = data as StateAnswer | null;
     if (exit !== exitCodes.done || answer === null || answer.marks?.every(isChange) === false) {
       return 'silent';

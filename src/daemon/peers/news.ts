@@ -45,8 +45,7 @@ interface News {
   readonly sum: string;
   /** Undefined if the node has no ZFS pool. */
   readonly hostId: HostId | undefined;
-  /** Undefined from release 0.5. */
-  readonly clocks?: ClockReading | undefined;
+  readonly clocks: ClockReading;
   readonly alarms: readonly ToldAlarm[];
   readonly work: readonly (Omit<Work, 'ageMs' | 'node'> & {
     readonly sinceMs: number;
@@ -88,7 +87,6 @@ const alarm = object({
   sinceMs: number,
   remedies: mapped(or(fitting(cutText), []), (all) => all.slice(0, remediesMax)),
 });
-// peer 0.5: that release skips an entry without a service.
 const order = object({
   service: orNull(mapped(anyText, serviceName)),
   forMs: optional(number),
@@ -100,7 +98,7 @@ const order = object({
 const news = object({
   sum: or(anyText, ''),
   hostId: readHostId,
-  clocks: or(object({incarnation: number, nowMs: number, wallMs: number}), undefined),
+  clocks: object({incarnation: number, nowMs: number, wallMs: number}),
   alarms: or(fitting(alarm, alarmsMax), []),
   work: or(fitting(order, alarmsMax), []),
 });
@@ -234,8 +232,8 @@ export class PeerNews {
 
     const told = readOrNull(news, dataOf(answer));
     if (told === null) return void this.#answering.delete(node);
-    const {nowMs, wallMs} = this.#ports.readClocks();
-    this.#known.set(node, {...told, aheadMs: (told.clocks?.wallMs ?? wallMs) - nowMs});
+    const {nowMs} = this.#ports.readClocks();
+    this.#known.set(node, {...told, aheadMs: told.clocks.wallMs - nowMs});
     this.#answering.add(node);
     const timed = told.work.flatMap(({service, verb, by, forMs, elapsedMs: ageMs = 0}) =>
       forMs === undefined
@@ -243,8 +241,7 @@ export class PeerNews {
         : {service, verb, by, node, forMs, ageMs, beganMs: performance.now() - ageMs},
     );
     this.#timed.set(node, timed);
-    const isTooSlow =
-      told.clocks !== undefined && !this.#clocks.compare(node, told.clocks, askedMs);
+    const isTooSlow = !this.#clocks.compare(node, told.clocks, askedMs);
     // The first request may have had to open the connection, so a second one is usually faster.
     if (isTooSlow && !isRepeated) await this.#ask(node, sum, true);
   }

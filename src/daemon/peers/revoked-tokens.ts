@@ -79,7 +79,6 @@ export class RevokedTokens {
     if (holders.length + revoked.length + this.#seen.size === 0) return;
     const question = {op: 'revoked-tokens', seen: digestText(JSON.stringify(revoked))} as const;
     const fetchFrom = async (node: NodeName): Promise<void> => {
-      // peer 0.5: that release refuses the request, and catches up after its upgrade.
       const answer = await askPeer(this.#ports, node, question, {deadline: Deadline.in(askMs)});
       const report = readOrNull(tokenReport, dataOf(answer));
       if (report !== null) await this.#store(report.revoked);

@@ -77,8 +77,7 @@ export function createSources(
     const listener = (reply: Reply): void => {
       const change = reply.kind === 'event' ? readChange(reply.record) : null;
       if (change !== null) heard(node, change);
-      // A node that can not list connections is not asked again on this connection.
-      if (reply.kind === 'end' && reply.exit !== exitCodes.usage) asked.delete(node);
+      if (reply.kind === 'end') asked.delete(node);
     };
     asked.set(node, listener);
     client.request({v: protocolVersion, id: 0, node: null, actor, op: 'connections'}, listener);

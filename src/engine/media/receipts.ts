@@ -43,7 +43,7 @@ export function noteConfirmed(engine: Engine, trust: MediumTrust, position: numb
   const {peers, config, nowMs} = engine;
   const isRegularTestDue = position !== trust.position && nowMs >= trust.nextTestMs;
   trust.position = position;
-  const readers = [...peers.values()].filter((peer) => isAlive(peer) && peer.sendsReceipts);
+  const readers = [...peers.values()].filter(isAlive);
   if (config.links.length === 0 || readers.length === 0) return;
   const isWanted = readers.some(({name}) => trust.peers.get(name)?.reported?.wantsTest === true);
   // `isTestDue` means that a test is already waiting for the next heartbeat.
@@ -89,7 +89,6 @@ export function hearReceipts(
   peer: PeerRuntime,
   {frame, isOnLink}: {readonly frame: Frame; readonly isOnLink: boolean},
 ): void {
-  peer.sendsReceipts = frame.receipts !== undefined;
   for (const trust of engine.trust.values()) {
     const onMedium = peerStateOnMedium(trust, peer.name);
     const receipt = frame.receipts?.find(({medium}) => medium === trust.hash) ?? null;

@@ -24,7 +24,6 @@
 import type {ArbiterOutcome, ArbiterRow} from '../../arbitration/arbiter.ts';
 import {proofNeeded, proofRank} from '../../base/common/proof.ts';
 import {holdsWitnessLease} from '../../ownership/arbiter.ts';
-import {isAnswering} from '../../ownership/quorum.ts';
 import {isDown} from '../../state/claims.ts';
 import type {MediumTrust} from '../../state/medium-trust.ts';
 import {isAlive, isOff, type PeerRuntime} from '../../state/peer.ts';
@@ -106,9 +105,7 @@ function runsExclusively({config, state, lease}: ServiceRuntime): boolean {
 
 /** Returns true if the peer may be running, and is not known to use the same witness. */
 function mayUseOriginal(engine: Engine, trust: MediumTrust, peer: PeerRuntime): boolean {
-  if (peer.left || isOff(peer) || isSharedWith(engine, trust, peer)) return false;
-  // peer 0.5: that release does not report a replaced witness, so the reload has to stand for it.
-  return peer.sendsReceipts || !isAnswering(peer);
+  return !peer.left && !isOff(peer) && !isSharedWith(engine, trust, peer);
 }
 
 /**

@@ -56,8 +56,8 @@ export function updateLeaseExemption(engine: Engine, service: ServiceRuntime): v
 }
 
 /**
- * Returns true if all peers respect a node's freeze. A peer with a release that is too old does
- * not, and would take services over from a frozen node.
+ * Returns true if all peers respect a node's freeze. A peer with a release that is too old may
+ * not, and could take services over from a frozen node.
  */
 export function allPeersRespectFreeze({peers}: Engine): boolean {
   return ![...peers.values()].some(isTooOld);

@@ -167,7 +167,7 @@ export function refreshForecasts(engine: Engine): void {
 /**
  * Returns the node that would take the service over from `owner`, chosen by the rules of placement,
  * and its forecast. `own` is this node's forecast, if it has one. Returns null if the successor has
- * announced no forecast, for example because it runs release 0.5.
+ * announced no forecast.
  */
 export function successorForecast(
   engine: Engine,

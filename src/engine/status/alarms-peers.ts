@@ -13,7 +13,8 @@ import {alarmOf, type Alarm} from '../../base/common/problem-codes.ts';
 import {healthOf, isToBlame} from './link-losses.ts';
 import {turnedAwayText} from '../../ownership/listening.ts';
 import {isExcludedAsDead} from '../../ownership/quorum.ts';
-import type {PeerRuntime} from '../../state/peer.ts';
+import {isOff, type PeerRuntime} from '../../state/peer.ts';
+import {isTooOldOnWitness} from '../../ownership/skew.ts';
 import {isTooOld} from '../../state/peer-release.ts';
 import type {Engine} from '../../state/state.ts';
 import {disqualifiedFor} from '../../ownership/medium-trust.ts';
@@ -44,17 +45,17 @@ export function addPeerAlarms(
   const mayHaveOtherConfig = alive
     ? !agreesOnFiles(engine, peer)
     : peer.state === 'silent' && peer.isSkewed;
-  if (mayHaveOtherConfig) {
+  const isOldOnWitness = isTooOldOnWitness(engine, peer) && !isOff(peer);
+  if (isOldOnWitness || (mayHaveOtherConfig && isTooOld(peer))) {
+    current.set(`skew/${peer.name}`, alarmOf('CONFIG_SKEW', tooOldText(peer.name), []));
+  } else if (mayHaveOtherConfig) {
     const how =
       peer.configReport === null
         ? `this daemon has had no heartbeat from ${peer.name} yet, ` +
           `and ${peer.name} might have a different configuration`
         : `${peer.name}'s configuration differs from this node's`;
     const text = `${how}. No service is started or taken over automatically`;
-    const alarm = isTooOld(peer)
-      ? alarmOf('CONFIG_SKEW', tooOldText(peer.name), [])
-      : alarmOf('CONFIG_SKEW', text, ['ha config diff']);
-    current.set(`skew/${peer.name}`, alarm);
+    current.set(`skew/${peer.name}`, alarmOf('CONFIG_SKEW', text, ['ha config diff']));
   }
   if (engine.peerView.hasStranger(peer.name, engine.nowMs)) {
     const text = `two machines use the name ${peer.name}. No service starts until this is fixed`;

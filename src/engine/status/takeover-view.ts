@@ -167,9 +167,9 @@ function forecastOf(engine: Engine, service: ServiceRuntime, measured: Measured)
   const announced = last === null ? null : successorForecast(engine, service, {owner: last, own});
   const known = announced ?? own;
   if (known !== null) return known;
-  // No forecast has been announced while the service has no owner or has just moved, or if the
-  // successor runs release 0.5. If a passive peer reports that it has a proof, assume that its
-  // means work. Otherwise assume that it has the same means as this node.
+  // No forecast has been announced while the service has no owner or has just moved, or if there
+  // is no network link. If a passive peer reports that it has a proof, assume that its means work.
+  // Otherwise assume that it has the same means as this node.
   const ownMeans =
     owner === undefined && !isFrozenOrDrained
       ? estimate(engine, service, {

@@ -320,8 +320,8 @@ function nextFrame(
     // then carries the duration of the maintenance instead.
     leaseMs: engine.leaving === 'keeping' ? engine.keepMs : announcedLeaseMs(engine),
     watchdogMs: announcedWatchdogMs(engine),
-    // This flag is not about `claims`. It says that this node records a takeover on the disks
-    // before it begins one (ownership/claim.ts).
+    // A peer of release 0.6 refuses a node without `storesClaims`, and this release refuses one
+    // without `receipts` (state/peer-release.ts).
     storesClaims: true,
     receipts: disqualifiedMedia(engine),
     orders: ordersReport(engine, null),

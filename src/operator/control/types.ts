@@ -66,7 +66,7 @@ export type ReplyLine =
    * between daemons.
    */
   | {readonly id: number; readonly kind: 'still-asked'}
-  /** One piece of an `end` response that is too long for a single line. Older clients ignore it. */
+  /** One piece of an `end` response that is too long for a single line. */
   | {readonly id: number; readonly kind: 'part'; readonly text: string}
   | {
       readonly id: number;

@@ -3,7 +3,7 @@
  * that joins, and the host belongs to the cluster. Each message is a line of JSON.
  * The messages in their order: `hello` from the guest, `files` from the host, `ready` from the
  * guest, `go` from the host, and `done` from the guest. The host sends the files of the services
- * in any number of `more` before `files`. A guest that does not say `takesMore` is too old.
+ * in any number of `more` before `files`. A host of release 0.6 requires `takesMore` in `hello`.
  * The host changes its configuration only after `ready`. So if the guest can not write its files,
  * nothing changes on the host.
  */

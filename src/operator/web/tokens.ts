@@ -3,9 +3,8 @@
  * line has the name of the owner, the role, and the SHA-256 of the token. The token itself is not
  * stored.
  *
- * The file may be copied to a node with release 0.5, which accepts only those three words. So the
- * times of a token are in a comment, and the whole line of a token that expires looks like a
- * comment, because that release would otherwise accept the token for ever.
+ * The times of a token follow in a comment, and the line of a token that expires begins with
+ * `#expiring`. Release 0.6 reads and writes the same form.
  */
 
 import {isName} from '../../base/common/ids.ts';

@@ -61,7 +61,7 @@ export async function carryOut(
 
 /**
  * Tells all nodes for how long the drill runs at most, so that its fault causes no damping. Errors
- * are ignored, because a node of release 0.5 refuses the request, and a fenced node is off.
+ * are ignored, because the drill may have powered a node off.
  */
 async function announce(
   invocation: Invocation,

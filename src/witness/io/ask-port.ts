@@ -14,8 +14,6 @@ import type {PortFacts} from './survey.ts';
 export interface PortAnswer extends PortFacts {
   /** Why no node can use the port, or null. */
   readonly fault: string | null;
-  /** True for the HAProxy that release 0.2 has set up. */
-  readonly isOld: boolean;
 }
 
 const questionMs = 5_000;
@@ -42,12 +40,11 @@ export async function askPort(
     const socket = response.socket as TLSSocket;
     return {
       fault: socket.authorized ? null : String(socket.authorizationError),
-      isOld: response.statusCode === 403,
       certificateUntilMs: Date.parse(socket.getPeerCertificate().valid_to),
       version: textIn(parsed(await text(response)), 'version'),
     };
   } catch (error) {
     const fault = messageOf(error);
-    return {fault, isOld: false, certificateUntilMs: null, version: null};
+    return {fault, certificateUntilMs: null, version: null};
   }
 }

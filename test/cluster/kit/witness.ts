@@ -96,12 +96,6 @@ export class Witness {
     await waitFor('the port of the witness answers', () => this.must('witness'));
   }
 
-  /** The port as release 0.2 has set it up. */
-  startOldPort(): void {
-    const file = fileURLToPath(new URL('witness-0.2-haproxy.cfg', import.meta.url));
-    this.#spawn('ha-witness.service', ['/usr/sbin/haproxy', '-db', '-f', file]);
-  }
-
   async kill(unit: string): Promise<void> {
     const child = this.#children.get(unit);
     if (child === undefined || child.exitCode !== null || child.signalCode !== null) return;

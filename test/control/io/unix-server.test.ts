@@ -209,8 +209,6 @@ describe('the control socket', () => {
     await eventually(() => expect(client.closed).toBe(true));
     const lines = client.text.split('\n').filter((line) => line !== '');
     expect(lines.map((line) => (JSON.parse(line) as ReplyLine).kind)).toEqual(kinds);
-    // All that a client of 0.1 takes from it.
-    if (more > 0) expect(lines.at(-1)).toEqual(naming('"exit":1', '2097152 bytes'));
   });
 
   test('serves some of 500 clients, refuses the others with a sentence, and lives on', async () => {

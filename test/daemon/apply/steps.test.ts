@@ -7,11 +7,11 @@ import type {Claim} from '../../../src/daemon/apply/member.ts';
 import {stepOn} from '../../../src/daemon/apply/steps.ts';
 import type {PeerPorts} from '../../../src/daemon/peers/ask-peer.ts';
 
-const staged = {digest: 'd', warnings: [], takesOwners: true};
+const staged = {digest: 'd', warnings: [], older: []};
 
 test.each([
-  ['0.4', staged, {ok: false, error: {code: 'HA_APPLY_OLD_NODE'}}],
-  ['0.5', {...staged, older: []}, {ok: true}],
+  ['0.5', staged, {ok: false, error: {code: 'HA_APPLY_OLD_NODE'}}],
+  ['0.6', {...staged, nearMisses: []}, {ok: true}],
 ])('a node of %s takes part in a change only if it is not too old', async (_, value, result) => {
   const ports: PeerPorts = {
     node: nodeName('node1'),

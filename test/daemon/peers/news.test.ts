@@ -24,6 +24,8 @@ const broken: AlarmView = {
   service: serviceName('web'),
 };
 
+const clocks = {incarnation: 1, nowMs: 0, wallMs: 10_000};
+
 type Answer = (request: Request) => Promise<unknown> | number;
 
 /** `answer` gives the data of the other node's answer, or its exit code. */
@@ -31,7 +33,7 @@ function newsOf(node: NodeName, answer: Answer, ports: Partial<NewsPorts> = {}):
   const news = new PeerNews({
     node,
     config: () => config,
-    readClocks: () => ({incarnation: 1, nowMs: 0, wallMs: 10_000}),
+    readClocks: () => clocks,
     noteClock: () => undefined,
     journalSeq: () => 0,
     alarms: () => [],
@@ -119,7 +121,7 @@ test('a drill is reported until it ends, even if its node no longer answers', as
   const drill = {service: null, verb: 'drill', by: 'root', sinceMs: 0, forMs: 600_000};
   const restart = {service: 'web', verb: 'restart', by: 'root', sinceMs: 0};
   const work = [restart, {...drill, elapsedMs: 0}, {...drill, verb: 'over', elapsedMs: 600_000}];
-  let answer: ReturnType<Answer> = Promise.resolve({hostId: {kind: 'none'}, work});
+  let answer: ReturnType<Answer> = Promise.resolve({hostId: {kind: 'none'}, clocks, work});
   const news = newsOf(node1, () => answer);
   const verbs = (): readonly string[] => news.reported().work.map(({verb}) => verb);
   news.poll();
@@ -132,7 +134,7 @@ test('a drill is reported until it ends, even if its node no longer answers', as
 test('of a node that no longer answers, the host id stays and the alarms go', async () => {
   const {ageMs: _, ...told} = broken;
   const alarms = [{...told, sinceMs: 4_000}, {code: 'x'}, null, 7, {...told, sinceMs: 'now'}];
-  let answer: ReturnType<Answer> = Promise.resolve({hostId: {kind: 'none'}, alarms});
+  let answer: ReturnType<Answer> = Promise.resolve({hostId: {kind: 'none'}, clocks, alarms});
   const news = newsOf(node1, () => answer);
   news.poll();
   await eventually(() =>

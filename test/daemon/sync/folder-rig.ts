@@ -25,9 +25,8 @@ const names = ['node1', 'node2', 'node3'];
 
 export class FolderRig {
   readonly base = mkdtempSync(join(tmpdir(), 'ha-folders-'));
-  /** The nodes that are off, and those whose daemon knows nothing of origins, like version 0.2. */
+  /** The nodes that are off. */
   off: readonly string[] = ['node3'];
-  older: readonly string[] = [];
   /** Lines for the section, and after it. `HOME` stands for the node's folder. */
   keys = 'target = nodes';
   dst = 'HOME';
@@ -144,15 +143,6 @@ export class FolderRig {
     return [...kinds, ...alarms.map(({remedies}) => remedies[0]!)];
   }
 
-  /** Asks a node as a sender of version 0.2 does. */
-  async askAsOlder(node: string, sender: string): Promise<number> {
-    const copies = await this.#of(node);
-    const {service, resource} = copies.all()[0]!;
-    const base = {v: 1, id: 0, node: null, actor: '', service: service.name} as const;
-    const question = {...base, op: 'copy-ready', rid: resource.rid} as const;
-    return (await copies.answer(question, nodeName(sender))).exit;
-  }
-
   async remove(): Promise<void> {
     for (const name of names) await this.reboot(name);
     rmSync(this.base, {recursive: true, force: true});
@@ -235,7 +225,7 @@ export class FolderRig {
       if (asked.op === 'copy-done') await this.beforeDone?.();
       if (asked.op === 'copy-ready' || asked.op === 'copy-done')
         return copies.answer(asked, sender);
-      if (asked.op !== 'copy-folder' || this.older.includes(to)) {
+      if (asked.op !== 'copy-folder') {
         return {exit: 2, text: 'unknown op', data: null};
       }
       const step = 'dst' in asked.step ? {...asked.step, dst: this.folder(to)} : asked.step;

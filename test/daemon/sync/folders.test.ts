@@ -156,22 +156,6 @@ describe.skipIf(!hasRsync)('copies that version 0.2 has made', {timeout: 60_000}
     expect(await sync()).toBe(unsafe);
     expect(rig.files('node1')).toHaveProperty('late');
   });
-
-  test('do not go on to a node of that version, which can not answer for its folder', async () => {
-    await copied();
-    rig.older = ['node2'];
-    const before = rig.files('node2');
-    rig.write('node1', {a: 'another'});
-    expect(await sync()).toBe(unsafe);
-    expect(rig.files('node2')).toEqual(before);
-  });
-
-  test('are not taken from a node of that version while this one has data of its own', async () => {
-    await rig.start('node1');
-    expect(await rig.askAsOlder('node2', 'node1')).toBe(done);
-    await rig.takeOver('node2', {forced: true});
-    expect(await rig.askAsOlder('node1', 'node2')).toBe(unsafe);
-  });
 });
 
 describe.skipIf(!hasRsync)('a move of a service with copied folders', {timeout: 60_000}, () => {

@@ -8,7 +8,6 @@ import type {Phase, WakePorts} from '../../../src/daemon/wake/ports.ts';
 import {createWake, type Wake} from '../../../src/daemon/wake/wake.ts';
 import type {Effect} from '../../../src/engine/index.ts';
 import {ownAddress} from '../../../src/base/common/connection.ts';
-import {exitCodes} from '../../../src/base/common/exit-codes.ts';
 import {nodeName, serviceName} from '../../../src/base/common/ids.ts';
 import {parseAddress} from '../../../src/base/common/ip-address.ts';
 import type {Connections} from '../../../src/base/os/parts/connections.ts';
@@ -24,7 +23,6 @@ class Node {
   phase: Phase = 'stopped';
   epoch = 0;
   isHeard = true;
-  isOlder = false;
   hasAddress = false;
   services = new Map([[web, names]]);
   sockets: string[] = [];
@@ -124,8 +122,7 @@ function sourceOf(node: Node, asker: string): Source {
         if (line.kind === 'event' && asker === 'b') node.told.push(line.record);
         if (node.isHeard) listener(line);
       };
-      if (node.isOlder) reply({kind: 'end', exit: exitCodes.usage, text: '', data: null});
-      else node.wake.serve(nodeName(asker), {reply, onGone: () => undefined, room: async () => {}});
+      node.wake.serve(nodeName(asker), {reply, onGone: () => undefined, room: async () => {}});
     },
   };
 }
@@ -298,16 +295,6 @@ describe('the lists', () => {
       a.sockets.push(from(2).replace(ownAddress(from(2)), 'c0000202'));
     });
     expect([nodes.b.wake.counts(), nodes.c.wake.counts()]).toEqual([{web: 1}, {}]);
-  });
-
-  test('are asked of an older release once for each connection to it', async () => {
-    const nodes = await running([1], ({a}) => (a.isOlder = true));
-    await nodes.pass(10_000);
-    expect(nodes.a.counts).toMatchObject({requests: 2, lists: 0});
-    nodes.a.isOlder = false;
-    nodes.b.wake.reached(names[0]!);
-    await nodes.pass(1_000);
-    expect(nodes.b.wake.counts()).toEqual({web: 1});
   });
 
   test('cost nothing without an address', async () => {

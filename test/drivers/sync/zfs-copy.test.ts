@@ -51,9 +51,8 @@ describe('a copy between two hosts with OpenZFS', {timeout: 90_000}, () => {
     expect(rig.target().snapshots).toHaveLength(1);
   });
 
-  test.each([true, false])('cut half way is no original (marks known there: %s)', async (knows) => {
+  test('cut half way is no original', async () => {
     const {node1, programs} = rig.pair;
-    rig.pair.knowsMarks = knows;
     const startOn = (name: 'node1' | 'node2', epoch: number, forced = false) => {
       const zfs = programs[name === 'node1' ? 'zfs' : 'far-zfs']!;
       const own = name === 'node1' ? {} : {src: zfsCopy.dst, dst: zfsCopy.src};
@@ -71,9 +70,9 @@ describe('a copy between two hosts with OpenZFS', {timeout: 90_000}, () => {
     };
     expect(await rig.copy()).toMatchObject({kind: 'failed'});
     rig.pair.meanwhile = () => undefined;
-    // What the original says of itself came along, and counts for nothing.
-    expect(rig.target().received['ha:run']).toBe(knows ? undefined : '1');
-    expect(rig.target().properties['ha:copy']).toBe(knows ? 'web/sync#1' : undefined);
+    // The replica is marked, and lacks what the original says of itself.
+    expect(rig.target().received['ha:run']).toBeUndefined();
+    expect(rig.target().properties['ha:copy']).toBe('web/sync#1');
     for (const forced of [false, true]) {
       expect(await startOn('node2', 2, forced)).toMatchObject({
         kind: 'failed',

@@ -39,14 +39,6 @@ describe('a replica of plain data below an encrypted dataset', {timeout: 90_000}
     expect(rig.target().data).toBe('three');
   });
 
-  test('is encrypted by a receiver of 0.2 too, which can not mark it', async () => {
-    encryptPool();
-    rig.pair.knowsEncryption = false;
-    const detail = naming('warning', 'ha:plain=on dr/site/a');
-    expect(await rig.copy()).toMatchObject({kind: 'done', detail});
-    expect(rig.target()).toMatchObject({encrypted: true, properties: {'ha:copy': 'web/sync#1'}});
-  });
-
   test('that 0.2 stored in clear goes on, with a warning', async () => {
     expect(await rig.copy()).toMatchObject(quiet);
     rig.pair.node2.find('dr/site').encrypted = true;

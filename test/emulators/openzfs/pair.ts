@@ -44,10 +44,6 @@ export class OpenZfsPair {
   readonly node2 = new OpenZfsHost();
   /** Who the product is on the second host. */
   user = 'root';
-  /** Its `ha dr serve` is of a version that knows no marks in a receive. */
-  knowsMarks = true;
-  /** False: it is of release 0.2, which allows no word about encryption. */
-  knowsEncryption = true;
   /** Datasets that its key opens there. */
   readonly served: string[] = [];
   /** `node1: zfs ...` in order. */
@@ -133,17 +129,7 @@ export class OpenZfsPair {
 
   #serve(line: string, input: string): Said {
     const words = parseWords(line);
-    const isNews = !this.knowsMarks && words?.some((word) => word.startsWith('ha:copy=')) === true;
-    if (!this.knowsEncryption && words?.includes('encryption') === true) {
-      const why = words[1] === 'get' ? 'only a copy is allowed' : 'receive -x is not allowed';
-      return {code: 77, out: '', err: `ha: refused: ${why}: ${line}\n`};
-    }
-    const refusal =
-      words === null
-        ? 'no words'
-        : isNews && words[1] === 'receive'
-          ? 'receive -o is not allowed with this value'
-          : refusalOf(words, this.served);
+    const refusal = words === null ? 'no words' : refusalOf(words, this.served);
     if (refusal !== null) return {code: 77, out: '', err: `ha: refused: ${refusal}: ${line}\n`};
     return this.node2.run(words!, {user: this.user, input});
   }

@@ -55,8 +55,8 @@ function commitsAlone([site, primary, standby]: readonly [Site, Machine, Machine
   return primary.isAlone;
 }
 
-/** Makes the heartbeats of a standby look like those of release 0.5 where a lease is the proof. */
-function dropPromise(standby: Machine, change: {readonly configDigest?: string} = {}): void {
+/** Makes the heartbeats of a standby lack the promise to read the record. */
+function dropPromise(standby: Machine): void {
   const {auth} = standby.desk!.engine;
   standby.garble = (bytes) => {
     const frame = decodeFrame(bytes, auth);
@@ -65,20 +65,21 @@ function dropPromise(standby: Machine, change: {readonly configDigest?: string} 
       ...claim,
       copy: {record: copy!.record, isUnsure: false, follows: false},
     }));
-    return encodeFrame({...frame.value, ...change, claims}, {auth, budgetBytes: 1_200}).bytes;
+    return encodeFrame({...frame.value, claims}, {auth, budgetBytes: 1_200}).bytes;
   };
 }
 
 describe.each(Object.entries(stores))('with the record on the %s', (_, config) => {
-  it('commits wait for the standby if only the file of the primary has a watchdog', () => {
-    expect(commitsAlone(pair(config, watched, {}))).toBe(false);
+  it.each([
+    ['only the file of the primary has', watched, {}],
+    ['only the file of the standby has', {}, watched],
+    ['both files have', watched, watched],
+  ])('commits wait for a standby that can fence if %s a watchdog', (_which, first, second) => {
+    expect(commitsAlone(pair(config, first, second))).toBe(false);
   });
 
-  it.each([
-    ['both files have', watched],
-    ['only its own file has', {}],
-  ])('a standby keeps its promise without a medium if %s a watchdog', (_which, first) => {
-    const found = pair(config, first, watched);
+  it('a standby that cannot fence keeps its promise without a medium', () => {
+    const found = pair({...config, fences: []}, watched, watched);
     const [site, primary, standby] = found;
     expect(commitsAlone(found)).toBe(true);
     primary.desk = null;
@@ -87,13 +88,9 @@ describe.each(Object.entries(stores))('with the record on the %s', (_, config) =
     expect([standby.state, standby.starts]).toEqual(['copy-unheard', []]);
   });
 
-  // peer 0.5
-  it.each([
-    ['go on if it has announced the same configuration', {}, true],
-    ['wait if it has announced another one', {configDigest: 'fedcba9876543210'}, false],
-  ])('without fencing and without a promise of the standby, commits %s', (_what, change, alone) => {
+  it('commits wait for a standby that has announced no promise, whatever the settings', () => {
     const found = pair({...config, fences: []}, {}, {});
-    dropPromise(found[2], change);
-    expect(commitsAlone(found)).toBe(alone);
+    dropPromise(found[2]);
+    expect(commitsAlone(found)).toBe(false);
   });
 });

@@ -420,7 +420,7 @@ cases('a standby promises to read the stored record', promises, [byFencing, doub
   'not without a disk or etcd': [false, diskless],
   'not of a service that may run twice': [false, {web: {serviceClass: 'address'}}],
   'also without the disk where a lease is the proof': [true, byLease, disk({fault: 'EIO'})],
-  'or if the writer announces a watchdog': [true, peer({watchdogMs: 4_000}), disk({fault: 'EIO'})],
+  'but not for a watchdog beside fencing': [false, peer({watchdogMs: 4_000}), disk({fault: 'EIO'})],
   'not for a copy that is not awaited': [false, copying('mirror')],
   'not to itself': [false, recorded(node1, [node2])],
 });

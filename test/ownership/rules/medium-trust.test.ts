@@ -32,14 +32,13 @@ cases('between this node and a peer, a disk', disqualification, [], {
 });
 
 const distrust = (scene: Scene) => distrustOf(scene.engine, id, scene.peer);
-const untested: Twist = [peer({sendsReceipts: true}), trusted({isFirstUse: false})];
+const untested: Twist = trusted({isFirstUse: false, verified: new Set()});
 const verified = trusted({verified: new Set([node2])});
 const firstUse = trusted({isFirstUse: true});
 const neverConnected = peer({wasEverConnected: false});
 
 cases('a disk is evidence about a peer', distrust, untested, {
   'after it has passed the test with that peer': [null, verified],
-  'without a test if the peer runs release 0.5': [null, peer({sendsReceipts: false})],
   'without a test if the cluster has no network link': [null, cluster({links: []})],
   'without a test if a reinstalled node finds its peer dead': [null, firstUse, neverConnected],
 });

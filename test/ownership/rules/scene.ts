@@ -123,7 +123,7 @@ function viewOf(hearings: Scene['hearings']): object {
   };
 }
 
-function meet({config, services}: Engine, peer: PeerRuntime): void {
+function meet({config, services, trust}: Engine, peer: PeerRuntime): void {
   Object.assign(peer, {
     state: 'alive',
     incarnation: 1,
@@ -139,6 +139,7 @@ function meet({config, services}: Engine, peer: PeerRuntime): void {
     wasEverConnected: true,
     complete: true,
   });
+  for (const {verified} of trust.values()) verified.add(peer.name);
   const stopped = {state: 'STOPPED', epoch: 1, owner: false, handTo: 0, unable: false} as const;
   for (const service of services) peer.claims.set(service.config.name, {...stopped, sinceMs: 0});
 }

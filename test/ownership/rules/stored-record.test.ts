@@ -53,31 +53,22 @@ const promise =
   (change: Partial<StorePromise>): Twist =>
   ({service}) =>
     Object.assign(service.copies.storePromise, change);
-/** This node's report is not on the medium yet, and node2 runs a release that may rely on it. */
-const unstored: Twist = [awaited, sent({stored: 'no'}), peer({sendsReceipts: true})];
+/** This node's report is not on the medium yet, and node2 may rely on it. */
+const unstored: Twist = [awaited, sent({stored: 'no'})];
 const released = promise({releasedBy: new Set([node2])});
 const relying = ({engine, service}: Scene) => peerAwaitingStore(engine, service)?.name ?? null;
 
 cases('a report must be stored first', relying, unstored, {
   'for a peer that has not released this node': [node2],
   'for a peer that was fenced': [node2, fenced],
-  'for a peer that this daemon has never heard': [
-    node2,
-    peer({incarnation: 0, sendsReceipts: false}),
-  ],
-  'for the third node if only the second has released this node': [
-    node3,
-    three,
-    released,
-    peer({sendsReceipts: true}, node3),
-  ],
+  'for a peer that this daemon has never heard': [node2, peer({incarnation: 0})],
+  'for the third node if only the second has released this node': [node3, three, released],
 });
 
 cases('no peer waits for the report', relying, unstored, {
   'once it is stored': [null, sent({stored: 'yes'})],
   'before there is one': [null, sent(null)],
   'if the replication is not synchronous': [null, copying('scheduled')],
-  'if the peer runs release 0.5': [null, peer({sendsReceipts: false})],
   'if an operator has confirmed that the peer is off': [null, confirmed()],
   'if the peer has released this node': [null, released],
   'if a stored record already excludes the peer': [
@@ -155,8 +146,6 @@ cases('a primary relies on its standby to read the record', hasPromised, byFenci
     reports({readsStore: true}),
     peer({isSkewed: true}),
   ],
-  'without an announcement if an expired lease permits a takeover': [true, byLease],
-  'without an announcement if there is no fence device': [true, cluster({fences: []})],
 });
 
 cases('a primary does not rely on its standby to read the record', hasPromised, byFencing, {
@@ -168,5 +157,6 @@ cases('a primary does not rely on its standby to read the record', hasPromised, 
     reports({readsStore: true, record: recordOf(node3, [node2])}),
   ],
   'if the promise comes without a record': [false, reports({readsStore: true, record: null})],
-  'without an announcement if the configurations differ': [false, byLease, peer({isSkewed: true})],
+  'without an announcement if an expired lease permits a takeover': [false, byLease, reports()],
+  'without an announcement if there is no fence device': [false, cluster({fences: []}), reports()],
 });

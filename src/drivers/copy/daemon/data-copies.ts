@@ -229,7 +229,7 @@ export class DataCopies {
       this.#status.note(keyOf(copy), {asOfMs, detail: 'received'});
       this.#status.noteHeld(`${keyOf(copy)}@${sender}`, asOfMs);
       this.#status.noteFault(keyOf(copy), null);
-      if (isFolderCopy(copy)) await this.#folders.receiver.received(copy, sender);
+      if (isFolderCopy(copy)) await this.#folders.receiver.received(copy);
       if (!this.#ports.saysReady(name)) this.#ports.recheck(name);
       return end(exitCodes.done, '');
     }
@@ -240,8 +240,7 @@ export class DataCopies {
       if (isFolderCopy(copy)) return this.#folders.answer(copy, sender, request.step);
       return end(exitCodes.noSuch, `${rid} of ${name} has another run on the receiving node`);
     }
-    const why = isFolderCopy(copy) ? await this.#folders.receiver.refuseOlder(copy, sender) : null;
-    return why === null ? end(exitCodes.done, '') : end(exitCodes.unsafe, why);
+    return end(exitCodes.done, '');
   }
 
   ready(resource: RsyncResource, {service}: DriverContext): Promise<Readiness> {

@@ -296,18 +296,6 @@ async function transfer(job: CopyJob, place: Place, what: Transfer): Promise<Tra
     return {kind: 'broken', text: sentence(program, result)};
   }
   const [receiver = '', ...others] = results.map(({stderr}) => complaintsOf(stderr));
-  const isRefused = /^ha: refused: receive -[ox] /m.test(receiver);
-  // Release 0.2 refuses `-x encryption`. A stream without properties inherits the encryption too.
-  // The properties follow with the next transfer.
-  if (isRefused && what.target === 'inherits') {
-    return transfer(job, place, {...what, form: 'bare', target: 'encrypted'});
-  }
-  // Normally, `zfs receive -o` sets the property that marks the dataset as a replica. An older
-  // version of `ha dr serve` on the receiver refuses the options -o and -x. In that case, repeat
-  // the transfer without these options. The property is then set after the transfer.
-  if (isRefused && what.mark !== null) {
-    return transfer(job, place, {...what, mark: null});
-  }
   const sender = others.at(-1) ?? '';
   return faultOfTransfer({...what, node: nameOf(job.host, place), receiver, sender});
 }

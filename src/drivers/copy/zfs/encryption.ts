@@ -44,16 +44,12 @@ export async function sealedIn(
   return new Set(paths.filter((path) => !marked.has(`${dataset}${path}`)));
 }
 
-/** Null if the receiver runs release 0.2 or older, whose `ha dr serve` refuses the question. */
-async function isParentEncrypted(
-  {job, place}: Route,
-  name: string,
-): Promise<boolean | string | null> {
+/** Returns whether the parent of a replica is encrypted, or an error message. */
+async function isParentEncrypted({job, place}: Route, name: string): Promise<boolean | string> {
   if (isOld(place) || !name.includes('/')) return false;
   const argv = ['zfs', 'get', '-H', '-o', 'value', 'encryption', parentOf(name)];
   const answer = await answerOf(job, place, argv);
-  if (typeof answer !== 'string') return !['off', '-'].includes(answer.stdout.trim());
-  return answer.includes('ha: refused: ') ? null : answer;
+  return typeof answer === 'string' ? answer : !['off', '-'].includes(answer.stdout.trim());
 }
 
 /** Below an encrypted original a dataset is plain on purpose, and the receiver may have no key. */
@@ -86,7 +82,7 @@ export async function formOf(route: Route, {path}: DatasetPlan): Promise<Form | 
   if (isPlainOnPurpose(route, path)) return {form, target: 'as-sent'};
   const isBelow = await isParentEncrypted(route, to);
   if (typeof isBelow === 'string') return isBelow;
-  return {form, target: isBelow === false ? 'as-sent' : 'inherits'};
+  return {form, target: isBelow ? 'inherits' : 'as-sent'};
 }
 
 /** Names the first replica that is in clear below an encrypted dataset, or has no way back. */
@@ -122,7 +118,7 @@ export async function warningsOf(route: Route, tree: Tree): Promise<readonly str
       typeof unmarked === 'string' ? [] : [...unmarked],
       (name) =>
         `warning: ${name} has a key of its own, so it could not be copied back. To allow that, ` +
-        `run "${marking(name)}" on ${node}, and update ha there`,
+        `run "${marking(name)}" on ${node}`,
     ),
     ...[isBelow, unmarked].flatMap((one) =>
       typeof one === 'string' ? [`warning: the encryption could not be read: ${one}`] : [],

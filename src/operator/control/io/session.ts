@@ -233,13 +233,8 @@ export class Session {
       return;
     }
     for (const text of parts) this.#write({id, kind: 'part', text});
-    // This `end` line is only a stand-in: the real response is in the `part` lines above. A current
-    // client unpacks them and never shows the error text below. An older client ignores `part`
-    // lines, so it shows this text.
-    const text =
-      `the response has more than ${lineBytesMax} bytes, which this version of ha cannot ` +
-      'read: use a newer version';
-    const end = {id, kind: 'end', exit: exitCodes.failed, text, data: null} as const;
+    // This `end` line is only a stand-in, because the real response is in the `part` lines above.
+    const end = {id, kind: 'end', exit: exitCodes.failed, text: '', data: null} as const;
     this.#finish(id, JSON.stringify({...end, parts: parts.length}));
   }
 

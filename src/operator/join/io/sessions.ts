@@ -7,7 +7,7 @@ import {messageOf} from '../../../base/common/result.ts';
 import {inPortions, joinMoreCharsMax, joinProtocol} from '../messages.ts';
 import type {Introduction, JoinEntry, JoinFile} from '../messages.ts';
 import type {Channel} from './channel.ts';
-import {tooOldText} from '../../../base/common/too-old.ts';
+import {isTooOldVersion, tooOldText} from '../../../base/common/too-old.ts';
 
 export interface StagedFiles {
   /**
@@ -62,7 +62,7 @@ export async function welcome(channel: Channel, host: HostSide): Promise<Joined>
   if (guest?.kind !== 'hello') return refuse('the other machine did not send a join request');
   const self = host.self();
   if (guest.protocol !== joinProtocol) return refuse(otherVersion(self, guest));
-  if (guest.takesMore !== true) return refuse(tooOldText(guest.node));
+  if (isTooOldVersion(guest.version)) return refuse(tooOldText(guest.node));
   const admission = await host.admit(guest);
   if (typeof admission === 'string') return refuse(admission);
   for (const entries of inPortions(admission.more ?? [])) channel.send({kind: 'more', entries});
@@ -109,6 +109,7 @@ export async function accept(
     channel.send({kind: 'refused', why});
     return {why};
   };
+  if (isTooOldVersion(host.version)) return failed(new Error(tooOldText(host.node)));
   let staged;
   try {
     staged = await guest.stage(host.files, portions.flat());

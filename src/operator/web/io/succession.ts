@@ -1,8 +1,7 @@
 /**
  * Lets an HTTP process outlive its daemon, until a new one takes its place. Each marks itself with
- * the socket `web.PID.PORT` in the run directory. `web.PID` is a gate of release 0.3, which was a
- * process. A socket that accepts a connection proves that the pid is still that process, also if it
- * hangs. These names and SIGUSR2 are the same in every release.
+ * the socket `web.PID.PORT` in the run directory. A socket that accepts a connection proves that the
+ * pid is still that process, even if it hangs. These names and SIGUSR2 are the same in every release.
  */
 
 import {once} from 'node:events';
@@ -15,8 +14,7 @@ import {socketPathCharsMax} from '../../control/paths.ts';
 interface Mark {
   readonly name: string;
   readonly pid: number;
-  /** Null for a gate. */
-  readonly port: number | null;
+  readonly port: number;
 }
 
 /** Tells an HTTP process to accept no more connections. */
@@ -37,22 +35,20 @@ export async function mark(run: string, port: number): Promise<void> {
 export async function otherMarks(run: string): Promise<readonly Mark[]> {
   const marks: Mark[] = [];
   for (const name of await readdir(run)) {
-    const [, pid, port] = /^web\.([1-9]\d*)(?:\.(\d+))?$/.exec(name) ?? [];
+    const [, pid, port] = /^web\.([1-9]\d*)\.(\d+)$/.exec(name) ?? [];
     if (pid === undefined || Number(pid) === process.pid) continue;
-    const one = {name, pid: Number(pid), port: port === undefined ? null : Number(port)};
+    const one = {name, pid: Number(pid), port: Number(port)};
     if (await lives(run, one)) marks.push(one);
   }
   return marks;
 }
 
-/** Ends all but the present HTTP process. Gates go first, or they would start new ones. */
+/** Ends all but the present HTTP process. */
 export async function retireOthers(run: string, frontPid: () => number | null): Promise<void> {
   const marks = (await otherMarks(run)).filter(({pid}) => pid !== frontPid());
-  const fronts = marks.filter(({port}) => port !== null);
-  const gates = marks.filter(({port}) => port === null);
-  for (const one of fronts) await signal(run, one, retireSignal);
-  if (fronts.length > 0) await sleep(lastAnswersMs);
-  for (const one of [...gates, ...fronts]) await signal(run, one, 'SIGKILL');
+  for (const one of marks) await signal(run, one, retireSignal);
+  if (marks.length > 0) await sleep(lastAnswersMs);
+  for (const one of marks) await signal(run, one, 'SIGKILL');
 }
 
 /** Resolves when a process that has lost its parent should wait no longer for a successor. */

@@ -14,8 +14,6 @@ const tickMs = 12;
 
 export class FolderReceiver {
   readonly #ports: FolderPorts;
-  /** The nodes that have sent a step. Any other sender is older than version 0.3. */
-  readonly #careful = new Set<NodeName>();
 
   constructor(ports: FolderPorts) {
     this.#ports = ports;
@@ -25,7 +23,6 @@ export class FolderReceiver {
   async take(copy: FolderCopy, sender: NodeName, step: FolderStep): Promise<unknown> {
     const {records, status} = this.#ports;
     const key = keyOf(copy);
-    this.#careful.add(sender);
     switch (step.kind) {
       case 'look':
         return this.#look(copy, sender, step);
@@ -51,24 +48,11 @@ export class FolderReceiver {
     }
   }
 
-  /** An older sender overwrites whatever it finds. Returns why it must not send, or null. */
-  async refuseOlder(copy: FolderCopy, sender: NodeName): Promise<string | null> {
-    const {records, node} = this.#ports;
-    const {service, resource} = copy;
-    if (this.#careful.has(sender) || (await records.of(keyOf(copy))).end === 'sent') return null;
-    if (!(await isHome(copy, await placeOf(resource.dst)))) return null;
-    return (
-      `${service.name} has run on ${node}, so ${resource.dst} may have files that ${sender} ` +
-      `lacks. The version of ha on ${sender} would delete them. Upgrade ${sender}`
-    );
-  }
-
-  /** Call this after a complete transfer. That of an older sender outdates the records. */
-  async received(copy: FolderCopy, sender: NodeName): Promise<void> {
+  /** Call this after a complete transfer. */
+  async received(copy: FolderCopy): Promise<void> {
     const {records} = this.#ports;
-    const isOlder = !this.#careful.has(sender);
-    if (!isOlder && (await records.of(keyOf(copy))).isOwn !== true) return;
-    await records.change(keyOf(copy), () => ({isOwn: false, ...(isOlder && {folders: []})}));
+    if ((await records.of(keyOf(copy))).isOwn !== true) return;
+    await records.change(keyOf(copy), () => ({isOwn: false}));
   }
 
   async #look(copy: FolderCopy, sender: NodeName, step: Step<'look'>): Promise<FolderSeen> {

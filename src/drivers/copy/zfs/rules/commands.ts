@@ -30,8 +30,8 @@ export interface Transfer {
    */
   readonly target: 'as-sent' | 'encrypted' | 'inherits';
   /**
-   * The value for the replica's `ha:copy` property, as `SERVICE/RID`. Null if the receiver runs an
-   * older `ha` that does not allow the sender to set this property.
+   * The value for the replica's `ha:copy` property, as `SERVICE/RID`. Null for a child
+   * dataset, which inherits the property.
    */
   readonly mark: string | null;
 }
