@@ -104,9 +104,11 @@ function samples(): ReadonlyMap<string, string> {
   return found;
 }
 
+let sampled: ReadonlyMap<string, string> | null = null;
+
 keepPromises({
   name: 'metrics',
   to: 'monitoring systems',
   questions: () => [...samples().keys()],
-  ask: (sample) => samples().get(sample) ?? null,
+  ask: (sample) => (sampled ??= samples()).get(sample) ?? null,
 });

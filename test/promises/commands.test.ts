@@ -36,12 +36,12 @@ keepPromises({
 });
 
 describe('a promise that is not kept', () => {
-  test('is told with the line, the release and whom it was made to', async () => {
+  test('is told with the line and whom it was made to', async () => {
     const answers = {
       'ha frobnicate': '0 done',
       'ha status --cold': '0 done',
       'ha status': '0 done',
     };
-    expect(await broken(answers, {to: 'scripts', ask: answerTo}, '0.0')).toMatchSnapshot();
+    expect(await broken(answers, {to: 'scripts', ask: answerTo})).toMatchSnapshot();
   });
 });

@@ -1,94 +1,82 @@
 /**
- * What a release has promised, and whether the present program keeps it. A promise is a question
- * that the program answers: a line that is typed, a key that is written, a name in an answer. Each
- * release has a folder with the answers that it gave; `RECORD=0.3 npm test -- test/promises` makes
- * that of 0.3. What is new needs no word here, what is gone or answers otherwise fails.
+ * Compares the program with what users rely on. A promise is a question that the program answers,
+ * such as a command line, a configuration key or a path in a JSON answer.
+ *
+ * The directory `surface` has the one snapshot of these answers. An addition needs no entry there,
+ * but an answer that is gone or has changed fails the test. To break a promise deliberately, edit
+ * the snapshot and give the upgrade step in the changelog. A directory such as `0.6` has the values
+ * that must be read from the files which that release has stored.
+ *
+ * `RECORD=0.7 npm test -- test/promises` replaces the snapshot, and writes the directory `0.7`.
  */
 
-import {existsSync, mkdirSync, readdirSync, readFileSync, writeFileSync} from 'node:fs';
-import {describe, expect, test} from 'vitest';
+import {globSync, mkdirSync, readFileSync, writeFileSync} from 'node:fs';
+import {dirname, join} from 'node:path';
+import {expect, test} from 'vitest';
 
 export interface Promised {
-  /** Of the file in each release's folder. */
+  /** The name of the file in the snapshot. */
   readonly name: string;
-  /** Who relies on it, as the message names them. */
+  /** Who relies on these answers. */
   readonly to: string;
-  /** Asked when a release is recorded: all that it can be asked, from its own tables. */
+  /** Returns all questions that the program's own tables yield. It is called only to record. */
   readonly questions: () => readonly string[] | Promise<readonly string[]>;
-  /** null: it is not there, or is refused. */
+  /** Returns null if what the question names does not exist, or is refused. */
   readonly ask: (question: string) => string | null | Promise<string | null>;
-  /** Whether another answer is as good as the one that was promised. Default: none is. */
+  /** Returns true if a different answer is as good as the promised one. By default none is. */
   readonly isKept?: (was: string, is: string) => boolean;
 }
 
 type Answers = Readonly<Record<string, string>>;
 
-/** Thousands of questions on a machine that does three other things. */
+const {RECORD: recordedRelease} = process.env;
+/** A file has up to some thousand questions, and the machine may be busy. */
 const askMsMax = 400_000;
 
-const folder = new URL('.', import.meta.url);
-
-/** Folders of releases, as `0.1`. */
-const releases = (): readonly string[] =>
-  readdirSync(folder).filter((name) => /^\d+\.\d+$/.test(name));
-
-async function record(release: string, promised: Promised): Promise<void> {
-  const answers: Record<string, string> = {};
-  for (const question of await promised.questions()) {
-    const answer = await promised.ask(question);
-    if (answer !== null) answers[question] = answer;
-  }
-  mkdirSync(new URL(`${release}/`, folder), {recursive: true});
-  const path = new URL(`${release}/${promised.name}.json`, folder);
-  writeFileSync(path, `${JSON.stringify(answers, null, 1)}\n`);
-}
-
-/** A sentence for each promise that is not kept. */
+/** Returns a sentence for each promise that is not kept. */
 export async function broken(
   answers: Answers,
   {to, ask, isKept}: Pick<Promised, 'to' | 'ask' | 'isKept'>,
-  release: string,
 ): Promise<readonly string[]> {
   const sentences: string[] = [];
   for (const [question, was] of Object.entries(answers)) {
     const is = await ask(question);
     if (is === was || (is !== null && isKept?.(was, is) === true)) continue;
     const now = is === null ? 'is gone, or refused' : `says "${is}"`;
-    sentences.push(`"${question}": ${release} promised "${was}" to ${to}, and now it ${now}`);
+    sentences.push(`"${question}": "${was}" was promised to ${to}, and now it ${now}`);
   }
   return sentences;
 }
 
-/** A test per release; or, where one is to be recorded, its file. */
-export function keepPromises(promised: Promised): void {
-  const {RECORD: recorded} = process.env;
-  describe(`${promised.name} that ${promised.to} rely on`, () => {
-    if (recorded !== undefined) {
-      test(`are recorded as those of ${recorded}`, () => record(recorded, promised), askMsMax);
-      return;
-    }
-    // Releases share most of their questions.
-    const asked = new Map<string, ReturnType<Promised['ask']>>();
-    const ask: Promised['ask'] = (question) => {
-      if (!asked.has(question)) asked.set(question, promised.ask(question));
-      return asked.get(question) ?? null;
-    };
-    test.each(releases())(
-      'of %s are still there',
-      async (release) => {
-        const path = new URL(`${release}/${promised.name}.json`, folder);
-        if (!existsSync(path)) return;
-        const answers = JSON.parse(readFileSync(path, 'utf8')) as Answers;
-        expect(Object.keys(answers).length).toBeGreaterThan(0);
-        expect(await broken(answers, {...promised, ask}, release)).toEqual([]);
-      },
-      askMsMax,
-    );
-  });
+async function record(path: string, {questions, ask}: Promised): Promise<void> {
+  const answers: Record<string, string> = {};
+  for (const question of await questions()) {
+    const answer = await ask(question);
+    if (answer !== null) answers[question] = answer;
+  }
+  mkdirSync(dirname(path), {recursive: true});
+  writeFileSync(path, `${JSON.stringify(answers, null, 1)}\n`);
 }
 
-/** Each value by the way to it, without folders of this run. */
-function leaves(value: unknown, path = ''): readonly (readonly [string, string])[] {
+async function compare(path: string, promised: Promised): Promise<void> {
+  const answers = JSON.parse(readFileSync(path, 'utf8')) as Answers;
+  expect(Object.keys(answers).length).toBeGreaterThan(0);
+  expect(await broken(answers, promised)).toEqual([]);
+}
+
+/** Defines the test that compares the answers with their file in `directory`, or records them. */
+export function keepPromises(promised: Promised, directory = 'surface'): void {
+  const file = `${directory}/${promised.name}.json`;
+  const act = recordedRelease === undefined ? compare : record;
+  test(
+    `${promised.to} can rely on ${file}`,
+    () => act(join(import.meta.dirname, file), promised),
+    askMsMax,
+  );
+}
+
+/** Returns each value with the path that leads to it. */
+function leaves(value: unknown, path: string): readonly (readonly [string, string])[] {
   if (value instanceof Map) return leaves(Object.fromEntries(value), path);
   if (typeof value === 'object' && value !== null && Object.keys(value).length > 0) {
     return Object.entries(value).flatMap(([key, item]) => leaves(item, `${path}/${key}`));
@@ -98,22 +86,15 @@ function leaves(value: unknown, path = ''): readonly (readonly [string, string])
 
 /** Promises every value that `open` reads from the files that a release has stored. */
 export function keepStored(name: string, open: (release: string) => Promise<unknown>): void {
-  const opened = new Map<string, Promise<ReadonlyMap<string, string>>>();
-  const known = (release: string): Promise<ReadonlyMap<string, string>> => {
-    const values = opened.get(release) ?? open(release).then((all) => new Map(leaves(all)));
-    opened.set(release, values);
-    return values;
-  };
-  keepPromises({
-    name,
-    to: 'nodes that are upgraded',
-    questions: async () => {
-      const {RECORD: release = ''} = process.env;
-      return [...(await known(release)).keys()].map((path) => release + path);
-    },
-    ask: async (question) => {
-      const slash = question.indexOf('/');
-      return (await known(question.slice(0, slash))).get(question.slice(slash)) ?? null;
-    },
-  });
+  const releases =
+    recordedRelease === undefined
+      ? globSync(`*/${name}.json`, {cwd: import.meta.dirname}).map(dirname)
+      : [recordedRelease];
+  for (const release of releases.toSorted()) {
+    let opened: Promise<ReadonlyMap<string, string>> | null = null;
+    const values = () => (opened ??= open(release).then((all) => new Map(leaves(all, release))));
+    const questions = async () => [...(await values()).keys()];
+    const ask = async (path: string) => (await values()).get(path) ?? null;
+    keepPromises({name, to: 'nodes that are upgraded', questions, ask}, release);
+  }
 }

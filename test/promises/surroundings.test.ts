@@ -78,7 +78,7 @@ async function look(): Promise<ReadonlyMap<string, string>> {
         found.set(`${name} of a ${who}`, stable(site, value));
       }
     }
-    // No release writes this one for a user who can not make cgroups. The gate can.
+    // The daemon does not write this one for a user who can not make cgroups. The gate can.
     const excused = findTracking().way === 'marks' ? ['run/cgroup'] : [];
     for (const file of [...filesIn(site, 'state'), ...filesIn(site, 'run'), ...excused]) {
       found.set(file, 'is there while the daemon runs');
