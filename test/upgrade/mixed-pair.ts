@@ -6,8 +6,8 @@ import {projectRoot} from '../cluster/harness/node.ts';
 import {waitFor} from '../cluster/harness/wait-for.ts';
 import type {Pair} from '../cluster/kit/pair.ts';
 
-/** The programs. A test sets `old` when it is built. */
-export const versions = {old: '', new: join(projectRoot, 'bin/ha')};
+/** The programs. A test sets those of earlier releases when they are built. */
+export const versions = {tooOld: '', old: '', new: join(projectRoot, 'bin/ha')};
 export type Version = keyof typeof versions;
 
 export const start = (pair: Pair, node: string, version: Version): Promise<void> =>

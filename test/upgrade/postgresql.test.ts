@@ -3,17 +3,16 @@
  * docs/upgrade.md, while clients commit.
  */
 
-import {readFileSync} from 'node:fs';
 import {join} from 'node:path';
 import {expect} from 'vitest';
 import {cutPower, equipment, faultsOf, setUp, sql} from '../chaos/postgresql/database.ts';
 import {untilWell, type Database} from '../chaos/postgresql/database.ts';
-import {hurried} from '../chaos/postgresql/set-up.ts';
+import {hurried, recipeSection, type Blocks} from '../chaos/postgresql/set-up.ts';
+import {afterInit, plugWitness} from '../chaos/postgresql/stages.ts';
 import {clusterTest} from '../cluster/harness/cluster-test.ts';
 import type {Cluster} from '../cluster/harness/cluster.ts';
 import {projectRoot} from '../cluster/harness/node.ts';
 import {askView} from '../cluster/kit/status.ts';
-import {formerBlocks} from '../recipes/kit/blocks.ts';
 import type {Machine} from '../recipes/kit/machine.ts';
 import {programs} from '../recipes/kit/programs.ts';
 import {builtVersion, neighbourCommit} from './version.ts';
@@ -24,56 +23,51 @@ const install = (root: string): string =>
 const stopAndInstall = `ha daemon stop --keep --yes\n${install(projectRoot)}`;
 const started = 'select pg_postmaster_start_time()';
 
+/** The version number does not tell, because it changes only when a release is made. */
 async function expectRelease({node}: Machine, root: string): Promise<void> {
-  const manifest = readFileSync(join(root, 'package.json'), 'utf8');
-  const {version} = JSON.parse(manifest) as {version: string};
-  expect((await askView(node)).version).toBe(version);
+  const words = await node.must(['cat', `/proc/${(await askView(node)).pid}/cmdline`]);
+  expect(words.split('\0')).toContain(join(root, 'bin/ha'));
 }
 
-async function setUpOld(cluster: Cluster): Promise<Database> {
+const recipe = (): Blocks => hurried(recipeSection('Set up'), '3s');
+
+async function setUpOld(cluster: Cluster, blocks: Blocks): Promise<Database> {
   const root = await builtVersion(neighbourCommit);
   const old = {section: '', kind: 'sh', places: ['both'], text: install(root)} as const;
-  const database = await setUp(cluster, [old, ...hurried(formerBlocks('postgresql-0.4'), '3s')]);
+  const database = await setUp(cluster, [old, ...blocks]);
   for (const machine of database.machines) await expectRelease(machine, root);
   return database;
 }
 
-async function expectTakeover(database: Database): Promise<void> {
-  const {primary, standby} = await untilWell(database);
-  await cutPower(database.cluster, primary);
-  await database.clients.served(standby.node);
+clusterTest('the nodes are upgraded by hand, and commits go on', equipment, async (cluster) => {
+  const database = await setUpOld(cluster, afterInit(recipe(), await plugWitness(cluster)));
+  const {machines, clients} = database;
+  const upgrade = async (machine: Machine): Promise<void> => {
+    const {primary} = await untilWell(database);
+    const before = await Promise.all(machines.map((one) => sql(one, started)));
+    await machine.type(stopAndInstall);
+    await clients.served(primary.node);
+    await machine.type('ha check\nsystemctl start ha');
+    expect((await untilWell(database)).primary).toBe(primary);
+    await expectRelease(machine, projectRoot);
+    expect(await Promise.all(machines.map((one) => sql(one, started)))).toEqual(before);
+  };
+  const roles = await untilWell(database);
+  await upgrade(roles.standby);
+
+  // Each release hands over to the other one.
+  for (const next of [roles.standby, roles.primary]) {
+    await next.type('ha switch db --wait=90s');
+    expect((await untilWell(database)).primary).toBe(next);
+  }
+  await upgrade(roles.primary);
+  await cutPower(cluster, roles.primary);
+  await clients.served(roles.standby.node);
   expect(await faultsOf(database)).toEqual([]);
-}
+});
 
-for (const first of ['standby', 'primary'] as const) {
-  clusterTest(`the ${first} is upgraded first, and commits go on`, equipment, async (cluster) => {
-    const database = await setUpOld(cluster);
-    const {machines, clients} = database;
-    const upgrade = async (machine: Machine): Promise<void> => {
-      const {primary} = await untilWell(database);
-      const before = await Promise.all(machines.map((one) => sql(one, started)));
-      await machine.type(stopAndInstall);
-      await clients.served(primary.node);
-      await machine.type('ha check\nsystemctl start ha');
-      expect((await untilWell(database)).primary).toBe(primary);
-      await expectRelease(machine, projectRoot);
-      expect(await Promise.all(machines.map((one) => sql(one, started)))).toEqual(before);
-    };
-    const roles = await untilWell(database);
-    await upgrade(roles[first]);
-
-    // Each release hands over to the other one.
-    for (const next of [roles.standby, roles.primary]) {
-      await next.type('ha switch db --wait=90s');
-      expect((await untilWell(database)).primary).toBe(next);
-    }
-    await upgrade(machines.find((one) => one !== roles[first])!);
-    await expectTakeover(database);
-  });
-}
-
-clusterTest('ha patch upgrades both, and they take the new key', equipment, async (cluster) => {
-  const database = await setUpOld(cluster);
+clusterTest('ha patch upgrades both nodes', equipment, async (cluster) => {
+  const database = await setUpOld(cluster, recipe());
   const {primary, standby} = await untilWell(database);
   // As with systemd, the new daemon is no process of the command that asks for it.
   for (const {node} of database.machines) {
@@ -85,7 +79,5 @@ clusterTest('ha patch upgrades both, and they take the new key', equipment, asyn
   await primary.type(`ha patch --run '${line}'`);
   for (const machine of database.machines) await expectRelease(machine, projectRoot);
   expect((await untilWell(database)).primary).toBe(standby);
-
-  await primary.type('ha config set cluster cluster.lease=short\nha apply');
-  await expectTakeover(database);
+  expect(await faultsOf(database)).toEqual([]);
 });

@@ -14,7 +14,7 @@ import {basename, join} from 'node:path';
 import {runCommand} from '../cluster/harness/command.ts';
 import {projectRoot} from '../cluster/harness/node.ts';
 
-/** The releases whose surface and files are promised. */
+/** The releases whose stored files must open. */
 const released = {
   '0.1': '926acf9',
   '0.2': 'c5c59fd4',
@@ -27,13 +27,10 @@ const released = {
 export const lastRelease = Object.keys(released).at(-1)!;
 const buildMsMax = 500_000;
 
-const {HA_OLD_COMMIT: named} = process.env;
-/** The commit that `npm run test:upgrade` names, else the last release. */
-export const neighbourCommit = named ?? released['0.6'];
+/** The last release, from which a cluster is upgraded node by node, unless another is named. */
+export const neighbourCommit = process.env['HA_OLD_COMMIT'] ?? released['0.6'];
 /** The newest release that this version refuses. */
-export const tooOldCommit = released['0.4'];
-/** The release after it, which runs beside both. */
-export const betweenCommit = released['0.5'];
+export const tooOldCommit = released['0.5'];
 
 const cache = join(projectRoot, 'node_modules/.cache/versions');
 const git = ['git', '-C', projectRoot];
@@ -70,14 +67,10 @@ export async function builtVersion(commit: string): Promise<string> {
     await must(['sh', '-c', unpack, 'sh', projectRoot, whole, draft]);
     symlinkSync(join(projectRoot, 'node_modules'), join(draft, 'node_modules'));
     const tsc = join(projectRoot, 'node_modules/.bin/tsc');
-    if (existsSync(join(draft, 'projects'))) {
-      await must([tsc, '-b', join(draft, 'projects/cli.json'), '--noCheck']);
-      renameSync(join(draft, '.build'), join(draft, 'dist'));
-    } else {
-      const settings = join(draft, 'tsconfig.build.json');
-      await must([tsc, '-p', settings, '--noCheck', '--outDir', join(draft, 'dist')]);
-    }
-    renameSync(draft, folder);
+    await must([tsc, '-b', join(draft, 'projects/cli.json'), '--noCheck']);
+    renameSync(join(draft, '.build'), join(draft, 'dist'));
+    // Another test file may have built the same commit meanwhile.
+    if (!existsSync(folder)) renameSync(draft, folder);
   } finally {
     rmSync(draft, {recursive: true, force: true});
   }
