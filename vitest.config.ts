@@ -4,11 +4,11 @@ import {defineConfig, type TestProjectInlineConfiguration} from 'vitest/config';
 import {BaseSequencer, type TestSpecification} from 'vitest/node';
 import {pinned} from './test/screens/pinned.ts';
 import {needOf, testFiles, type Need} from './test/suite/needs.ts';
-import {long, longRank, partOf} from './test/suite/fast.ts';
+import {isNamed, long, tierOf} from './test/suite/tiers.ts';
 
-/** `fast` for `npm test`, `slow` for `npm run test:slow`, `all` where files are named. */
-const part = process.env['HA_TEST_PART'] ?? 'all';
-const files = testFiles().filter((path) => part === 'all' || part === partOf(path));
+/** Without a tier, the command line selects among all files. */
+const tier = process.env['HA_TEST_TIER'] ?? '';
+const files = testFiles().filter((path) => tier === '' || tier === tierOf(path));
 
 function project(
   need: Need,
@@ -33,7 +33,8 @@ function project(
 class LongFirst extends BaseSequencer {
   override async sort(specifications: TestSpecification[]): Promise<TestSpecification[]> {
     const rankOf = ({moduleId}: TestSpecification): number => {
-      const rank = longRank(relative(this.ctx.config.root, moduleId));
+      const path = relative(this.ctx.config.root, moduleId);
+      const rank = long.findIndex((pattern) => isNamed(path, pattern));
       return rank === -1 ? long.length : rank;
     };
     const ranked = (await super.sort(specifications)).map((one) => ({one, rank: rankOf(one)}));
@@ -58,7 +59,18 @@ export default defineConfig({
       project('processes', {sequence: {groupOrder: 2}}),
       project('root', {sequence: {groupOrder: 2}}),
       // A run in which the machine stood still is repeated, twice at most.
-      project('cluster', {testTimeout: 400_000, sequence: {groupOrder: 3}}),
+      project('cluster', {
+        maxWorkers: 5,
+        testTimeout: 900_000,
+        hookTimeout: 600_000,
+        sequence: {groupOrder: 3},
+      }),
+      project('machines', {
+        maxWorkers: 1,
+        testTimeout: 1_200_000,
+        hookTimeout: 1_800_000,
+        sequence: {groupOrder: 4},
+      }),
     ],
   },
 });

@@ -18,8 +18,8 @@ jobs:
     # The gate needs a whole virtual machine, because it creates namespaces, cgroups and loop
     # devices. Do not use a permanent runner, because a pull request gets root on it.
     runs-on: ubuntu-24.04
-    # `.ci/run` ends itself after 85 minutes.
-    timeout-minutes: 100
+    # The gate needs less than an hour on two cores.
+    timeout-minutes: 90
     steps:
       - uses: actions/checkout@de0fac2e4500dabe0009e67214ff5f5447ce83dd # v6.0.2
         with:
@@ -35,6 +35,7 @@ jobs:
           docker run --rm --init --privileged \
             --volume /dev:/dev \
             --volume /var/cache/understudy-clean-root \
+            --volume /var/cache/understudy-tests \
             --volume "$GITHUB_WORKSPACE:/checkout:ro" \
             node:24-bookworm \
             sh -ec 'cp -R /checkout /project; exec /project/.ci/run'

@@ -10,6 +10,8 @@ import {installPackages, rootPackages, wanted} from './packages.mjs';
 import {ownNode, root, run, say, spawned} from './process.mjs';
 
 const folder = '/var/cache/understudy-clean-root';
+/** The systems that test/suite/prefetch.ts downloads. */
+const downloads = '/var/cache/understudy-tests';
 const release = 'bookworm';
 /** Comes with mmdebstrap. Else dpkg waits for the disk after each of thousands of files. */
 const withoutSync = '/usr/share/mmdebstrap/hooks/eatmydata';
@@ -55,13 +57,15 @@ mount --rbind /sys sys
 mount -t proc proc proc
 mount -t tmpfs -o mode=755 tmpfs run
 mount -t tmpfs tmpfs tmp
-mkdir -p ".$project" run/lock former
+mkdir -p ".$project" ".$downloads" run/lock former
+mount --bind "$downloads" ".$downloads"
 mount --rbind "$project" ".$project"
 # Debian's installer writes this file, and no package does.
 printf '127.0.0.1 localhost\\n::1 localhost\\n127.0.1.1 %s\\n' "$(uname -n)" >etc/hosts
 pivot_root . former
 cd "$project"
 umount -l /former
+ip link set lo up
 "$@"
 # The shell stays, as process 1, and takes in those whose parent has ended.
 exit 0`;
@@ -100,11 +104,13 @@ export async function testCleanRoot(words) {
   installPackages(rootPackages);
   const built = await build();
   if (built !== 0) return built;
-  // Where that fails it says why, and so does the test that needs it.
-  if (!isStranger) await run(['node', 'test/upgrade/build-last.ts']);
+  mkdirSync(downloads, {recursive: true});
+  const fetched = isStranger ? 0 : await run(['node', 'test/suite/prefetch.ts']);
+  if (fetched !== 0) return fetched;
   const base = await cleanRoot();
   if (base === null) return 1;
-  const own = ['--mount', '--propagation', 'private', '--uts', '--pid', '--fork', '--kill-child'];
+  const namespaces = ['--mount', '--net', '--uts', '--pid'];
+  const own = [...namespaces, '--propagation', 'private', '--fork', '--kill-child'];
   const user = isStranger ? ['bash', '-c', asStranger, 'bash'] : [];
   // This is `npm test`. The Node of the machine is not in the root, and neither is its npm.
   const tests = [relative(root, ownNode), 'scripts/run.mjs', 'test', ...args];
@@ -115,6 +121,7 @@ export async function testCleanRoot(words) {
     // A test that lacks its program must fail, not be skipped.
     CI: 'true',
     base,
+    downloads,
     project: root,
     elsewhere,
   });

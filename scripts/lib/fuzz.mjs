@@ -1,4 +1,4 @@
-// `npm run fuzz`: what holds for spoiled input, against more of it than the gate has time for.
+// `npm run tool -- fuzz`: what holds for spoiled input, against more of it than the gate has time for.
 
 import {parseArgs} from 'node:util';
 import {run, say} from './process.mjs';

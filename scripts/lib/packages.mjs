@@ -46,7 +46,7 @@ export const wanted = {
   'samba': 'a server of a recipe',
   'smbclient': 'its client',
   'rsync': 'rsync: copies of folders',
-  'git': 'the commits that the evidence of the tests is about',
+  'git': 'the history, from which older releases and the date of a package are taken',
   'kmod': 'modprobe, which an agent looks for',
   'nginx-light': 'a web server as an application, and under its agent',
   'keepalived': 'the addresses that an import takes over',
@@ -87,7 +87,7 @@ export const wanted = {
   'busybox-static': 'what runs in them; the first shell of a virtual machine',
 };
 
-/** For `npm run test:vm` beside the others. The kernel is fetched and unpacked, not installed. */
+/** For the extended part `vm`. The kernel is fetched and unpacked, not installed. */
 export const machinePackages = {
   'qemu-system-x86': 'the virtual machines',
   'qemu-system-arm': 'one with the processor ARM',
@@ -98,14 +98,14 @@ export const machinePackages = {
   'python3-rtslib-fb': 'what targetcli would save of the disks that the kernel serves',
 };
 
-/** For `npm run test:documents` beside the others. */
-export const documentPackages = {
+/** For the extended part `guides`. */
+export const guidePackages = {
   'bird2': 'speaks BGP and BFD on the nodes and on their router',
   'qemu-system-x86': 'a guest that is migrated',
   'libvirt-daemon-driver-qemu': 'how libvirtd runs it',
 };
 
-/** For `npm run test:providers` beside the others. */
+/** For the extended part `cloud`. */
 export const providerPackages = {
   'awscli': 'the client of AWS',
   'azure-cli': 'that of Azure',
@@ -113,10 +113,7 @@ export const providerPackages = {
   'python3-openstackclient': 'that of OpenStack',
 };
 
-/** For `npm run test:replicas` beside the others. */
-export const replicaPackages = {mmdebstrap: "fetches Debian 13's Patroni"};
-
-/** For `npm run test:packages` beside the others. */
+/** For the extended part `packages`. */
 export const packagePackages = {
   'mmdebstrap': 'the systems of the machines',
   'lintian': 'checks the package for Debian',

@@ -7,6 +7,7 @@ import {join} from 'node:path';
 import {setTimeout as delay} from 'node:timers/promises';
 import {build} from './build.mjs';
 import {install} from './install.mjs';
+import {withoutNetwork} from './isolation.mjs';
 import {hindrance, installPackages, missing} from './packages.mjs';
 import {interrupted, run, say} from './process.mjs';
 import {setUps} from './set-ups.mjs';
@@ -54,7 +55,7 @@ async function session({title, page, real, emulated, files, only = ''}, notes) {
   writeFileSync(notes, '');
   const config = ['--config', 'test/documents/play.config.ts', '--testNamePattern', only];
   const env = {HA_TEST_SESSION: notes, HA_TEST_SESSION_BEGAN: String(Date.now())};
-  const code = await run(['vitest', 'run', ...config, ...files], env);
+  const code = await run([...withoutNetwork(), 'vitest', 'run', ...config, ...files], env);
   const lines = [...new Set(readFileSync(notes, 'utf8').split('\n'))];
   const noted = (kind) =>
     lines.flatMap((line) => (line.startsWith(kind) ? line.slice(kind.length) : []));

@@ -5,8 +5,6 @@
 
 import {existsSync, mkdirSync, readFileSync, writeFileSync} from 'node:fs';
 import {dirname} from 'node:path';
-import {partOf} from '../../test/suite/fast.ts';
-import {testFiles} from '../../test/suite/needs.ts';
 import {say} from './process.mjs';
 
 function nameOf(module, test) {
@@ -80,9 +78,7 @@ export default class TotalsReporter {
 
   onTestRunEnd(modules, unhandledErrors) {
     clearInterval(this.#progress);
-    const ran = new Set(modules.map((module) => module.relativeModuleId));
-    const left = testFiles().filter((path) => !ran.has(path) && partOf(path) === 'slow');
-    const totals = {passed: 0, failed: [], skipped: [], errors: unhandledErrors.length, left};
+    const totals = {passed: 0, failed: [], skipped: [], errors: unhandledErrors.length};
     for (const module of modules) {
       totals.errors += module.errors().length;
       for (const test of module.children.allTests()) {

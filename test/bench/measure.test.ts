@@ -1,6 +1,4 @@
 import {expect, test} from 'vitest';
-import {ratioRows} from './growth/addresses.ts';
-import {applyRows} from './growth/growth-bench.ts';
 import {busyCores, exitCodeOf, row} from './measure.ts';
 
 const core = (user: number, nice: number, idle: number) => ({
@@ -21,12 +19,4 @@ test.each([
 ])('a run with the figure %o exits with %i', (figure, code) => {
   const met = row({what: 'another', value: 1, unit: 'ms', atMost: 1});
   expect(exitCodeOf([met, row({what: 'one', unit: 'ms', ...figure}), met])).toBe(code);
-});
-
-test('the duration of ha apply and the ratio of a takeover of addresses have no target', () => {
-  const slow = new Map([['apply', [{workMs: 1, turnMs: 1, wallMs: 5_000, exit: 0, output: ''}]]]);
-  expect(exitCodeOf(applyRows([slow, slow, slow]))).toBe(0);
-  const few = {'start of the daemon': 1, 'idle': 1, 'planned switch': 1, 'takeover': 1};
-  expect(exitCodeOf(ratioRows([few, {...few, takeover: 20}]))).toBe(0);
-  expect(exitCodeOf(ratioRows([few, {...few, 'planned switch': 20}]))).toBe(1);
 });

@@ -48,24 +48,6 @@ export function spreadOf(samples: readonly number[]): Spread {
 
 export const medianOf = (samples: readonly number[]): number => spreadOf(samples).p50;
 
-/** Microseconds of one call. */
-export function timeUs(work: () => void): number {
-  const start = process.hrtime.bigint();
-  work();
-  return Number(process.hrtime.bigint() - start) / 1_000;
-}
-
-/** Microseconds of `count` single calls, after a warm-up of a tenth of them. */
-export function samplesUs(count: number, work: (index: number) => void): number[] {
-  const warmUp = Math.ceil(count / 10);
-  for (let index = 0; index < warmUp; index += 1) work(index);
-  const samples: number[] = [];
-  for (let index = 0; index < count; index += 1) {
-    samples.push(timeUs(() => work(warmUp + index)));
-  }
-  return samples;
-}
-
 type Cores = readonly Pick<CpuInfo, 'times'>[];
 
 /** How many cores were at work between two answers of `os.cpus()`, on average. */

@@ -27,8 +27,6 @@ export interface TwoDaemonsOptions {
   readonly services?: ReadonlyMap<string, string>;
   /** Further lines of `[cluster]`. */
   readonly timing?: string;
-  /** The path of `ha`. The default is that of this working tree. */
-  readonly program?: string;
   /** Further environment of the daemons. */
   readonly environment?: Readonly<Record<string, string>>;
 }
@@ -45,12 +43,12 @@ export async function startTwoDaemons(options: TwoDaemonsOptions = {}): Promise<
     const ports = await freePorts(5);
     const secret = `1 ${randomBytes(32).toString('hex')}\n`;
     writeFileSync(join(directory, 'disk'), Buffer.alloc(diskBytes));
-    const {services, timing = '', environment: more = {}, program = ha} = options;
+    const {services, timing = '', environment: more = {}} = options;
     const cluster = clusterConf(directory, ports, timing);
     for (const name of names) writeNode({directory, name, cluster, secret, services});
-    for (const name of names) children.push(startDaemon(program, directory, name, more));
+    for (const name of names) children.push(startDaemon(directory, name, more));
     const environment = environmentOf(directory, names[0] ?? '');
-    await untilReady(program, environment);
+    await untilReady(environment);
     return {pids: children.map(({pid}) => pid ?? 0), environment, close};
   } catch (error) {
     close();
@@ -117,26 +115,22 @@ device = ${join(directory, 'disk')}
 }
 
 function startDaemon(
-  program: string,
   directory: string,
   name: string,
   more: Readonly<Record<string, string>>,
 ): ChildProcess {
   const log = openSync(join(directory, `${name}.log`), 'a');
-  return spawn(program, ['daemon'], {
+  return spawn(ha, ['daemon'], {
     stdio: ['ignore', log, log],
     env: {PATH: process.env['PATH'], ...environmentOf(directory, name), ...more},
   });
 }
 
 /** Both alive, all links up, the service where it belongs. */
-async function untilReady(
-  program: string,
-  environment: Readonly<Record<string, string>>,
-): Promise<void> {
+async function untilReady(environment: Readonly<Record<string, string>>): Promise<void> {
   const deadlineMs = performance.now() + readyMs;
   for (;;) {
-    const {stdout} = spawnSync(program, ['status'], {
+    const {stdout} = spawnSync(ha, ['status'], {
       encoding: 'utf8',
       env: {PATH: process.env['PATH'], ...environment},
     });

@@ -1,5 +1,5 @@
 /**
- * `npm run chaos`: real daemons on nodes of the harness, under faults and orders by chance. A seed
+ * `npm run tool -- chaos`: real daemons on nodes of the harness, under faults and orders by chance. A seed
  * draws the same troubles each time; what comes of them depends on the machine too, so a finding
  * keeps everything that was said. Exit 1 where something was found.
  */

@@ -63,6 +63,18 @@ async function writeToken(node: ClusterNode, token: string): Promise<void> {
   await node.must([...argv, 'status=none'], {input: token});
 }
 
+test.skipIf(clusterObstacle() !== null)(
+  'a client that misses its node reaches nothing',
+  async () => {
+    for (const family of ['-4', '-6']) {
+      const routes = JSON.parse(
+        await must(['ip', family, '-json', 'route', 'show', 'table', 'all']),
+      );
+      expect((routes as {dev: string}[]).filter(({dev}) => dev !== 'lo')).toEqual([]);
+    }
+  },
+);
+
 describe('a node', () => {
   clusterTest('has a name, a boot and memory of its own, and a durable state', {}, async (c) => {
     const node = c.node('node1');

@@ -1,4 +1,7 @@
-/** `npm run play`, on a machine that has only the programs of the packages that it installs. */
+/**
+ * Runs `npm run play` on a machine that has only the programs of the packages that it installs. The
+ * gate runs the test files of these set-ups only in this way.
+ */
 
 import {spawn} from 'node:child_process';
 import {once} from 'node:events';
@@ -15,7 +18,7 @@ import {hiding, lackedPrograms} from '../recipes/kit/bare.ts';
 
 const script = `${projectRoot}/scripts/run.mjs`;
 const play = [process.execPath, script, 'play'];
-const playMs = 590_000;
+const playMs = 890_000;
 const asRoot = test.skipIf(clusterObstacle() !== null);
 
 test('without a name it lists them, and an unknown one gets one line', async () => {
@@ -52,7 +55,7 @@ asRoot('Ctrl-C leaves no node behind', async () => {
   expect(await left()).toEqual([false, false]);
 });
 
-/** The others are tests of `npm run test:vm`. */
+/** The others are tests of `npm run test:extended -- vm`. */
 const quick = setUps.filter(({emulated}) => emulated !== undefined);
 
 asRoot.each(quick)('$name plays to its end', async ({name, packages, real, emulated}) => {

@@ -1,6 +1,6 @@
 /**
  * Plays a property against spoiled input. The gate plays few rounds, always the same ones, so
- * that it fails for a change alone; `npm run fuzz` plays as many as it is told, of its own seed.
+ * that it fails for a change alone; the tool `fuzz` plays as many as it is told, of its own seed.
  */
 
 import fc from 'fast-check';

@@ -1,5 +1,5 @@
 /**
- * `npm run test:load [-- MINUTES]`: the guard must never end a service that may run. A pair works
+ * `npm run tool -- load [MINUTES]`: the guard must never end a service that may run. A pair works
  * among busy processes and without free memory, and has troubles that must cost no service.
  */
 
@@ -122,7 +122,7 @@ async function main(): Promise<number> {
   const minutes = Number(process.argv[2] ?? 30);
   const wrong = minutes > 0 ? (clusterObstacle() ?? pressureObstacle()) : 'expected MINUTES';
   if (wrong !== null) {
-    process.stderr.write(`test:load: ${wrong}\n`);
+    process.stderr.write(`load: ${wrong}\n`);
     return 2;
   }
   const cluster = await startCluster();

@@ -1,5 +1,5 @@
 /**
- * `npm run mutants [FILE...]`: changes one expression of a source file at a time and asks whether
+ * `npm run tool -- mutants [FILE...]`: changes one expression of a source file at a time and asks whether
  * its tests notice. Prints what survived, and how many did not. FILE is the begin of a path below
  * src/. The exit code is 1 if the tests of a whole subject notice less than the manual says.
  */

@@ -1,4 +1,4 @@
-/** What `npm run mutants` changes, and what it leaves alone. */
+/** What `npm run tool -- mutants` changes, and what it leaves alone. */
 
 import {runInNewContext} from 'node:vm';
 import {describe, expect, it} from 'vitest';

@@ -6,6 +6,7 @@ import {existsSync} from 'node:fs';
 import {mkdir, readdir, rename, rm} from 'node:fs/promises';
 import {join} from 'node:path';
 import {promisify} from 'node:util';
+import {online} from '../online.ts';
 
 const folder = '/var/cache/understudy-tests';
 const makeMs = 30 * 60_000;
@@ -53,8 +54,9 @@ async function made(release: string, options: readonly string[], kind = release)
   const making = `${base}.tmp`;
   const words = ['--variant=minbase', '--format=directory', ...options, release, making];
   // What it mounts there must end with it, also if it is killed.
-  const argv = ['--mount', '--propagation', 'private', 'mmdebstrap', ...words];
-  await promisify(execFile)('unshare', argv, {timeout: makeMs, maxBuffer: 1 << 26});
+  const own = ['unshare', '--mount', '--propagation', 'private'];
+  const [program, ...args] = online([...own, 'mmdebstrap', ...words]);
+  await promisify(execFile)(program, args, {timeout: makeMs, maxBuffer: 1 << 26});
   await rename(making, base);
   return base;
 }

@@ -7,11 +7,17 @@ import {join} from 'node:path';
 import {promisify} from 'node:util';
 import {afterAll, beforeAll, expect, test} from 'vitest';
 import {projectRoot} from '../tidy/files.ts';
+import {online} from '../online.ts';
 
 const call = promisify(execFile);
 /** The Node of the machine, which may be older than the one that the program needs. */
 const env = {...process.env, PATH: '/usr/local/bin:/usr/bin:/bin'};
 let folder: string;
+
+function npm(cwd: string, ...words: readonly string[]): Promise<{readonly stdout: string}> {
+  const [program, ...args] = online(['npm', ...words]);
+  return call(program, args, {env, cwd});
+}
 
 beforeAll(async () => {
   folder = await mkdtemp(join(tmpdir(), 'ha-npm-'));
@@ -27,9 +33,9 @@ test.each([
   const own = await mkdtemp(join(folder, 'own-'));
   await call('git', ['clone', '--quiet', projectRoot, join(folder, 'clone')]).catch(() => null);
   const quiet = ['--no-audit', '--no-fund', '--loglevel=error'];
-  const packed = await call('npm', ['pack', '--silent', source()], {env, cwd: own});
+  const packed = await npm(own, 'pack', '--silent', source());
   const file = join(own, packed.stdout.trimEnd());
-  await call('npm', ['install', '--global', '--prefix', own, ...quiet, file], {env});
+  await npm(own, 'install', '--global', '--prefix', own, ...quiet, file);
   const {stdout} = await call(join(own, 'bin/ha'), ['demo', '--once'], {env});
   expect(stdout, title).toContain('The demo succeeded');
 });

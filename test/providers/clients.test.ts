@@ -27,7 +27,7 @@ interface Client {
   readonly prepare?: (node: ClusterNode, env: Variables) => Promise<unknown>;
 }
 
-/** Where `npm run test:providers` installs it. */
+/** Where `npm run test:extended` installs it. */
 const gcloud = '/var/cache/understudy-tests/gcloud/bin';
 const home = '/tmp/home';
 

@@ -4,7 +4,7 @@
  */
 
 import {existsSync, globSync, readFileSync} from 'node:fs';
-import {basename, dirname, join} from 'node:path';
+import {dirname, join} from 'node:path';
 import {codeOnly} from '../tidy/code-only.ts';
 import {projectRoot} from '../tidy/files.ts';
 import {importsOf} from '../tidy/imports.ts';
@@ -14,16 +14,15 @@ import {importsOf} from '../tidy/imports.ts';
  * - processes: starts programs, opens sockets, or replaces parts of its own process
  * - root: needs root or a package, and is skipped where that is missing
  * - cluster: real daemons on nodes made of namespaces
+ * - machines: whole systems in containers or virtual machines, each of which needs a core
  */
-export type Need = 'pure' | 'processes' | 'root' | 'cluster';
+export type Need = 'pure' | 'processes' | 'root' | 'cluster' | 'machines';
 
-/** Folders with a command and a vitest.config.ts of their own. */
-export const apart = globSync('test/*/vitest.config.ts', {cwd: projectRoot}).map((path) =>
-  basename(dirname(path)),
-);
-
-const harmless =
-  /^(?:vitest|fast-check|xstate|zod|node:(?:assert|buffer|crypto|fs|os|path|url|util|zlib)\b.*)$/;
+const onClusters = /^test\/(?:cluster|documents|providers|recipes|replicas|upgrade|versions)\//;
+const pureLibraries = /^(?:vitest|fast-check|xstate|zod|@exodus\/bytes|@rgrove\/parse-xml)(?:\/|$)/;
+const pureBuiltIns = /^node:(?:assert|buffer|crypto|fs|os|path|url|util|zlib)\b/;
+const isHarmless = (specifier: string): boolean =>
+  specifier.startsWith('.') || pureLibraries.test(specifier) || pureBuiltIns.test(specifier);
 const changesProcess = /\bvi\.(?!fn\b)|\bprocess\.(?:chdir|umask|on|once|env\[.*\] =)[( ]/;
 const skips = /\.(?:skipIf|runIf)\(|\bskip\(/;
 
@@ -46,8 +45,7 @@ function moduleAt(path: string): Module {
   const module = {
     // A test may quote an import of a file that does not exist.
     imports: files.filter((one) => existsSync(join(projectRoot, one))),
-    pure:
-      named.every((one) => one.startsWith('.') || harmless.test(one)) && !changesProcess.test(text),
+    pure: named.every(isHarmless) && !changesProcess.test(text),
   };
   modules.set(path, module);
   return module;
@@ -55,7 +53,9 @@ function moduleAt(path: string): Module {
 
 /** `path` is relative to the root of the project. */
 export function needOf(path: string): Need {
-  if (/^test\/(?:cluster|recipes)\//.test(path)) return 'cluster';
+  if (/^test\/(?:packages|vm)\//.test(path)) return 'machines';
+  // The tests of a driver have no nodes, and must not see the processes of another test's nodes.
+  if (onClusters.test(path) && !path.endsWith('-driver.test.ts')) return 'cluster';
   const text = textOf(path);
   if (skips.test(text) && skips.test(codeOnly(text))) return 'root';
   const reached = new Set([path]);
@@ -67,8 +67,4 @@ export function needOf(path: string): Need {
   return 'pure';
 }
 
-/** Every test file of vitest.config.ts. */
-export function testFiles(): readonly string[] {
-  const exclude = apart.map((name) => `test/${name}/**`);
-  return globSync('test/**/*.test.ts', {cwd: projectRoot, exclude});
-}
+export const testFiles = (): readonly string[] => globSync('test/**/*.test.ts', {cwd: projectRoot});

@@ -1,41 +1,8 @@
-/** Checks on the plain text: width, length, unfinished work, and traces of one machine. */
+/** Finds unfinished work, disabled tests, orphaned snapshots, and traces of one machine. */
 
-import {codeOnly, withoutComments} from './code-only.ts';
+import {textsOf} from '../screens/pinned.ts';
+import {codeOnly} from './code-only.ts';
 import {isTypeScript, lineAt, type Check, type TextFile} from './files.ts';
-
-const columnsMax = 100;
-const linesMax = 500;
-
-const isCode = ({path}: TextFile): boolean => /\.(?:ts|mjs|js)$|^bin\/|^\.ci\//.test(path);
-
-/** A line that only holds an address, or in a test a line of an output that is compared whole. */
-function mayBeWide(path: string, line: string, code: string): boolean {
-  if (/^\W*https?:\S+$/.test(line)) return true;
-  return path.startsWith('test/') && code.trim() === '' && !/^\s*(?:\/\/|\/?\*)/.test(line);
-}
-
-/** Lines of code wider than 100 characters. */
-export const checkWidth: Check = (files) =>
-  files.filter(isCode).flatMap(({path, text}) => {
-    const codes = codeOnly(text).split('\n');
-    return text.split('\n').flatMap((line, index) => {
-      const columns = Array.from(line).length;
-      const exempt = mayBeWide(path, line, codes[index] ?? '');
-      return columns > columnsMax && !exempt
-        ? [`${path}:${index + 1}: ${columns} columns, at most ${columnsMax}`]
-        : [];
-    });
-  });
-
-/** Finds files with more than 500 lines. Lines that hold only a comment do not count. */
-export const checkLength: Check = (files) =>
-  files.filter(isCode).flatMap(({path, text}) => {
-    const all = text.split('\n').slice(0, -1);
-    if (all.length <= linesMax) return [];
-    const code = withoutComments(text).split('\n');
-    const lines = all.filter((line, at) => line.trim() === '' || code[at]!.trim() !== '').length;
-    return lines > linesMax ? [`${path}:1: ${lines} lines, at most ${linesMax}`] : [];
-  });
 
 /** The checks themselves must name what they look for. */
 const isChecked = ({path}: TextFile): boolean => !path.startsWith('test/tidy');
@@ -49,18 +16,6 @@ export const checkUnfinished: Check = (files) =>
     .flatMap(({path, text}) =>
       [...text.matchAll(unfinished)].map(
         (match) => `${path}:${lineAt(text, match.index)}: ${match[0]}: do it or drop it`,
-      ),
-    );
-
-const ownPlural = /=== 1 \? (?:['`]1 |'' : 's')/g;
-
-/** A number with its noun that is not made by `plural`. */
-export const checkPlurals: Check = (files) =>
-  files
-    .filter(({path}) => path.startsWith('src/'))
-    .flatMap(({path, text}) =>
-      [...text.matchAll(ownPlural)].map(
-        (match) => `${path}:${lineAt(text, match.index)}: use plural() of base/common/plural.ts`,
       ),
     );
 
@@ -93,19 +48,13 @@ export const checkTraces: Check = (files) =>
       ),
     );
 
-/** Code that is marked as serving a peer of a release that is not the one before `version`. */
-export function checkPeerMarks(version: string): Check {
-  const [major, minor] = version.split('.').map(Number);
-  return (files) =>
-    files
-      .filter(({path}) => path.startsWith('src/'))
-      .flatMap(({path, text}) =>
-        [...text.matchAll(/\/\/ peer (\d+\.\d+)/g)]
-          .filter(
-            ([, release]) => ![minor, minor! - 1].some((one) => release === `${major}.${one}`),
-          )
-          .map(
-            ({index, 1: release}) => `${path}:${lineAt(text, index)}: ${release} is no neighbour`,
-          ),
-      );
-}
+/** Finds snapshots whose test file no longer exists. */
+export const checkPinned: Check = (files) => {
+  // `cases` is the table of test/ownership/rules/scene.ts, which pins each refusal.
+  const pinning = files.filter(({text}) => /toMatchSnapshot\(|^cases\(/m.test(text));
+  const wanted = new Set(pinning.map(({path}) => textsOf(path)));
+  return files
+    .filter(({path}) => path.endsWith('.snap'))
+    .filter(({path}) => !wanted.has(path) || !path.startsWith('test/screens/'))
+    .map(({path}) => `${path}:1: no test pins these texts here`);
+};

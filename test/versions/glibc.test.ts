@@ -7,7 +7,7 @@ import {join} from 'node:path';
 import {expect, onTestFinished, test} from 'vitest';
 import type {Finding} from '../../src/config/findings/place.ts';
 
-/** `npm run test:versions glibc` installs Red Hat's build of the library in this directory. */
+/** `npm run test:extended` installs Red Hat's build of the library in this directory. */
 const root = '/var/cache/understudy-tests/glibc';
 const lib = `${root}/x86_64-conda-linux-gnu/sysroot/lib64`;
 const dist = new URL('../../dist/', import.meta.url).pathname;

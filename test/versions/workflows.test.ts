@@ -4,7 +4,7 @@ import {spawnSync} from 'node:child_process';
 import {expect, test} from 'vitest';
 import {readFiles} from '../tidy/files.ts';
 
-/** `npm run test:versions workflows` installs both programs in this directory. */
+/** `npm run test:extended` installs both programs in this directory. */
 const bin = '/var/cache/understudy-tests/actionlint/bin';
 const workflows = readFiles('.github/workflows');
 

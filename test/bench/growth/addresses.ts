@@ -48,7 +48,7 @@ check_url = http://127.0.0.1:${port}/
 interval = 10s
 `;
 
-export async function addressRows(idleMs: number, ha = 'ha'): Promise<readonly Row[]> {
+export async function addressRows(idleMs: number): Promise<readonly Row[]> {
   const obstacle = clusterObstacle();
   if (obstacle !== null) {
     process.stderr.write(`bench: no addresses were measured: ${obstacle}\n`);
@@ -59,7 +59,7 @@ export async function addressRows(idleMs: number, ha = 'ha'): Promise<readonly R
     process.stderr.write(`bench: ${count} addresses ...\n`);
     const cluster = await startCluster({disk: 'none'});
     try {
-      all.push(await costsOf(cluster, count, idleMs, ha));
+      all.push(await costsOf(cluster, count, idleMs));
     } finally {
       await cluster.close();
     }
@@ -67,7 +67,7 @@ export async function addressRows(idleMs: number, ha = 'ha'): Promise<readonly R
   return ratioRows(all);
 }
 
-export function ratioRows(all: readonly Costs[]): readonly Row[] {
+function ratioRows(all: readonly Costs[]): readonly Row[] {
   return Object.entries(phases).map(([what, atMost]) => {
     const [few = 0, many = 0] = all.map((costs) => costs[what as keyof Costs]);
     const at = `${figure(counts[1])} addresses and checks against ${counts[0]}`;
@@ -76,12 +76,7 @@ export function ratioRows(all: readonly Costs[]): readonly Row[] {
   });
 }
 
-async function costsOf(
-  cluster: Cluster,
-  count: number,
-  idleMs: number,
-  ha: string,
-): Promise<Costs> {
+async function costsOf(cluster: Cluster, count: number, idleMs: number): Promise<Costs> {
   const [node1, node2] = [cluster.node('node1'), cluster.node('node2')];
   const servers = await prepare(cluster, count);
   const usedMs = (nodes: readonly ClusterNode[]): number =>
@@ -96,14 +91,14 @@ async function costsOf(
   };
   const daemons: NodeProcess[] = [];
   const startOn = async (node: ClusterNode): Promise<unknown> =>
-    daemons.push(await node.start(['setsid', ha, 'daemon'], 'daemon'));
+    daemons.push(await node.start(['setsid', 'ha', 'daemon'], 'daemon'));
   // The log tells it. To ask the daemon would add to what is measured.
   const untilStarted = (at: number, total: number): Promise<unknown> =>
     slowly(`${total} starts`, () => daemons[at]!.output().split('-> STARTED').length > total);
   const untilReady = (node: ClusterNode): Promise<unknown> =>
     slowly('a takeover is possible', async () => {
       await sleep(2_000);
-      return (await node.exec([ha, 'status'])).stdout.includes('takeover possible');
+      return (await node.exec(['ha', 'status'])).stdout.includes('takeover possible');
     });
 
   const start = await cost([node1], () => startOn(node1).then(() => untilStarted(0, count)));
@@ -111,10 +106,10 @@ async function costsOf(
   await untilReady(node1);
   const idle = await cost([node1], () => sleep(idleMs));
   const planned = await cost([node1, node2], async () => {
-    await node1.must([ha, 'drain', 'node1'], {deadlineMs: patienceMs});
+    await node1.must(['ha', 'drain', 'node1'], {deadlineMs: patienceMs});
     await untilStarted(1, count);
   });
-  await node1.must([ha, 'undrain', 'node1']);
+  await node1.must(['ha', 'undrain', 'node1']);
   await untilReady(node2);
   // The cables first: the kernel of a node that is off would still answer for its addresses.
   await cluster.network.cut('node2');

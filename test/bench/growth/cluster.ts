@@ -38,15 +38,14 @@ export interface MeasuredCluster {
   readonly close: () => void;
 }
 
-/** `services`: their files, by name. `program`: the path of `ha`. */
+/** `services`: their files, by name. */
 export async function startMeasured(
   services: ReadonlyMap<string, string>,
-  program = ha,
 ): Promise<MeasuredCluster> {
   const directory = mkdtempSync(join(tmpdir(), 'ha-growth-'));
   const file = join(directory, 'meter');
   const metered = {HA_BENCH_METER: file, NODE_OPTIONS: `--import=${meter}`};
-  const daemons = await startTwoDaemons({services, timing, environment: metered, program});
+  const daemons = await startTwoDaemons({services, timing, environment: metered});
   const env = {PATH: process.env['PATH'], ...daemons.environment, ...metered};
   const longestTurn = async (): Promise<number> => {
     const turns = await Promise.all(daemons.pids.map((pid) => askTurn(pid, `${file}.${pid}`)));
@@ -70,7 +69,7 @@ export async function startMeasured(
       const beforeMs = usedMs();
       const words = line.replace('SVC', 's5').split(' ');
       const sinceMs = performance.now();
-      const {pid, status, stdout, stderr} = spawnSync(program, words, {
+      const {pid, status, stdout, stderr} = spawnSync(ha, words, {
         env,
         maxBuffer: outputBytesMax,
       });

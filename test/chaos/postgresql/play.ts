@@ -1,5 +1,5 @@
 /**
- * `npm run chaos -- --stage postgresql`: the recipe under faults by chance. A round has a fault,
+ * `npm run tool -- chaos --stage postgresql`: the recipe under faults by chance. A round has a fault,
  * and a second one during the takeover, after it, or during the repair. Only power, network and
  * daemons are given back: nobody forces or confirms anything.
  */

@@ -6,6 +6,7 @@ import {account, type Fault} from '../../emulators/bucket/front.ts';
 import type {Cluster} from '../harness/cluster.ts';
 import {must} from '../harness/command.ts';
 import {startOnStation} from '../harness/station-process.ts';
+import {online} from '../../online.ts';
 
 const address = '10.50.0.91';
 export const bucketUrl = `http://${address}:9000/leases/blue`;
@@ -20,7 +21,9 @@ export async function programOf(store: StoreName): Promise<string> {
   if (!existsSync(`${folder}/.complete`)) {
     rmSync(folder, {recursive: true, force: true});
     const from = ['--override-channels', '-c', 'conda-forge', name];
-    await must(['micromamba', 'create', '-qy', '-p', folder, ...from], {deadlineMs: 400_000});
+    await must(online(['micromamba', 'create', '-qy', '-p', folder, ...from]), {
+      deadlineMs: 400_000,
+    });
     writeFileSync(`${folder}/.complete`, '');
   }
   return `${folder}/bin/${program}`;

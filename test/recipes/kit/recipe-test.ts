@@ -3,7 +3,7 @@
  * the active node, while a client writes. `CRASHES=20` plays twenty instead of one, without the
  * pause that the nodes make between two takeovers, and prints how long the client had to wait.
  * `LONG=1` goes on after the failover, and `BARE=1` hides the programs that the page does not
- * install. `npm run test:recipes` sets both. `PUBLISH=1` writes the gaps into docs/figures.json.
+ * install. The extended tests set both. `PUBLISH=1` writes the gaps into docs/figures.json.
  */
 
 import {setTimeout as delay} from 'node:timers/promises';

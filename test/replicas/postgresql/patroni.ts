@@ -25,8 +25,7 @@ const programs = '/usr/lib/postgresql/15/bin';
 const proxyAddress = '10.50.0.77';
 
 /** Debian 12 has Patroni 3, which is installed, and Debian 13 has Patroni 4. */
-export const patroniReleases = [3, 4] as const;
-type Release = (typeof patroniReleases)[number];
+type Release = 3 | 4;
 
 /** The members are not named like their hosts, and listen only on their own addresses. */
 const configOf = ({node}: Machine, archive: string): string => `scope: db

@@ -8,6 +8,7 @@ import {chmod, copyFile, mkdir, readdir, readFile, rename, rm, writeFile} from '
 import {basename, join, resolve} from 'node:path';
 import {fileURLToPath} from 'node:url';
 import {must, runCommand} from '../../cluster/harness/command.ts';
+import {online} from '../../online.ts';
 
 export interface Image {
   readonly kernel: string;
@@ -48,7 +49,7 @@ async function kernelPackage(): Promise<string> {
   };
   const known = await find();
   if (known !== undefined) return known;
-  await must(['apt-get', '-qq', 'update'], {deadlineMs: downloadMs});
+  await must(online(['apt-get', '-qq', 'update']), {deadlineMs: downloadMs});
   const name = await find();
   if (name === undefined) throw new Error('apt-cache names no kernel for linux-image-amd64');
   return name;
@@ -59,7 +60,7 @@ async function unpackKernel(name: string, folder: string): Promise<void> {
   await rm(work, {recursive: true, force: true});
   await mkdir(work, {recursive: true});
   const download = ['sh', '-c', `cd "$1" && apt-get -qq download "$2"`, 'sh', work, name];
-  await must(download, {deadlineMs: downloadMs});
+  await must(online(download), {deadlineMs: downloadMs});
   const file = (await readdir(work)).find((entry) => entry.endsWith('.deb'));
   await must(['dpkg-deb', '-x', join(work, file ?? ''), work], {deadlineMs: downloadMs});
   await rm(join(work, file ?? ''));

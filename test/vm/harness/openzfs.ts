@@ -4,6 +4,7 @@ import {basename} from 'node:path';
 import {fileURLToPath} from 'node:url';
 import {must} from '../../cluster/harness/command.ts';
 import type {Image} from './image.ts';
+import {online} from '../../online.ts';
 
 const build = fileURLToPath(new URL('./build-zfs.sh', import.meta.url));
 export const buildMs = 40 * 60_000;
@@ -15,7 +16,7 @@ export type Version = '2.1' | '2.3';
 /** Returns lines of sh for the boot. */
 export async function openZfs(image: Image, version: Version): Promise<readonly string[]> {
   const words = [build, basename(image.modules), ...(version === '2.1' ? [] : ['-backports'])];
-  const built = (await must(words, {deadlineMs: buildMs})).trim();
+  const built = (await must(online(words), {deadlineMs: buildMs})).trim();
   return [
     // The machine's root may have zfs-fuse, whose programs have the same names.
     `for part in bin sbin lib; do cp -a --remove-destination '${built}'/root/$part/. /$part/; done`,

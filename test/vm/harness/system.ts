@@ -10,6 +10,7 @@ import {join} from 'node:path';
 import {fileURLToPath} from 'node:url';
 import {must, type CommandResult} from '../../cluster/harness/command.ts';
 import {Machine} from './machine.ts';
+import {online} from '../../online.ts';
 
 export interface System {
   readonly name: string;
@@ -53,7 +54,7 @@ export async function prepareSystem({name, architecture, packages}: System): Pro
   await mkdir(making);
   // What it mounts and starts must end with it, also if it is killed.
   const alone = ['unshare', '--mount', '--pid', '--kill-child', '--mount-proc', '--wd', making];
-  await must([...alone, 'sh', builder, ...words], {deadlineMs: buildMs});
+  await must(online([...alone, 'sh', builder, ...words]), {deadlineMs: buildMs});
   await rename(making, folder);
   return folder;
 }

@@ -1,20 +1,6 @@
-/** Checks on the documents: who needs a page, and the list of dependencies against package.json. */
+/** Compares the list of dependencies in the manual with package.json. */
 
 import type {Check} from './files.ts';
-
-const opening = '**Who needs this:**';
-
-/** Pages in docs/ must say after their title who needs them, and when. */
-export const checkOpenings: Check = (files) =>
-  files
-    .filter(({path}) => /^docs\/.*\.md$/.test(path))
-    .flatMap(({path, text}) => {
-      const [title = '', paragraph = ''] = text.split(/\n\s*\n/);
-      if (!title.startsWith('# ')) return [`${path}:1: expected a title, as "# Title"`];
-      return paragraph.trimStart().startsWith(opening)
-        ? []
-        : [`${path}:3: expected the first paragraph to begin with "${opening}"`];
-    });
 
 interface Manifest {
   readonly dependencies?: Readonly<Record<string, string>>;
