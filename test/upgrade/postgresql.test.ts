@@ -26,7 +26,7 @@ const started = 'select pg_postmaster_start_time()';
 /** The version number does not tell, because it changes only when a release is made. */
 async function expectRelease({node}: Machine, root: string): Promise<void> {
   const words = await node.must(['cat', `/proc/${(await askView(node)).pid}/cmdline`]);
-  expect(words.split('\0')).toContain(join(root, 'bin/ha'));
+  expect(words).toContain(`${join(root, 'bin/ha')} daemon`);
 }
 
 const recipe = (): Blocks => hurried(recipeSection('Set up'), '3s');

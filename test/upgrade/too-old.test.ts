@@ -64,7 +64,7 @@ const media: readonly (readonly [string, PairOptions, (pair: Pair) => Promise<un
 
 for (const [medium, options, plug] of media) {
   pairTest(`through ${medium} alone it is refused, and not taken over`, options, async (pair) => {
-    await plug(pair);
+    const store = await plug(pair);
     await startTooOld(pair);
     await stopDaemon(pair, 'node2', '--keep');
     await pair.cluster.network.impair({from: 'node1', to: 'node2'}, {from: 'node2', to: 'node1'});
@@ -73,10 +73,15 @@ for (const [medium, options, plug] of media) {
 
     await pair.powerOff('node1');
     await pair.untilPeer('node2', 'node1', 'silent');
+    if (store instanceof EtcdMembers) {
+      await waitFor("node1's lease has expired", async () => !(await store.hasLease('node1')));
+    }
     await pair.untilRefuses('node2', 'config-skew');
     await untilRefused(pair);
     expect(pair.starts()).toEqual(['node1']);
-    await pair.must('node2', 'confirm-dead', 'node1', '--i-have-checked');
+    await waitFor('node2 accepts that node1 is off', () =>
+      pair.must('node2', 'confirm-dead', 'node1', '--i-have-checked'),
+    );
     await pair.untilState('node2', 'STARTED');
   });
 }
