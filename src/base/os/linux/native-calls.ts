@@ -49,7 +49,9 @@ export const nativeUses: readonly Use[] = [
 
 export async function missingCalls(): Promise<readonly MissingCalls[]> {
   const {libc} = await loadLibc().catch(() => ({libc: null}));
-  if (libc === null) return [{names: [], effect: 'the daemon cannot start', isHarmless: false}];
+  if (libc === null) {
+    return [{names: [], effect: 'this copy of ha cannot run the daemon', isHarmless: false}];
+  }
   const isMissing = (name: string): boolean => {
     try {
       libc.func(`void ${name}()`);
