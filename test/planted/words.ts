@@ -4,6 +4,13 @@ import type {Defect} from './defect.ts';
 
 export const words: readonly Defect[] = [
   {
+    name: 'a flapping link is held down for longer than hold_down',
+    file: 'heartbeat/link-track.ts',
+    find: 'this.#holdMs = this.#flapCount === 0 ? 0 : holdMs;',
+    replace: 'this.#holdMs = this.#flapCount < 2 ? holdMs : 2 * this.#holdMsMax;',
+    by: {scenario: 'bucket-held-down-after-repair'},
+  },
+  {
     name: 'who speaks another version is taken for silent',
     file: 'heartbeat/receiver.ts',
     find: 'peer?.tracks[mediumIndex]!.noteUnreadable(nowMs);',

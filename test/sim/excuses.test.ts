@@ -9,6 +9,7 @@ import {runSchedule} from '../../src/tools/sim/explore.ts';
 import {parseScenario} from '../../src/tools/sim/scenario.ts';
 import type {TimedAction} from '../../src/tools/sim/schedule.ts';
 import {markDirty, writable} from '../../src/state/state.ts';
+import {misconfigure} from './misconfigure.ts';
 
 interface Played {
   readonly broken: string | null;
@@ -89,7 +90,7 @@ describe('the rule about hiccups', () => {
 
   it('notices a restart of a service that could have been suspended', () => {
     const blunt: StepFunction = (engine, input, nowMs) => {
-      for (const service of engine.services) service.config = {...service.config, suspendMs: 0};
+      misconfigure(engine, {suspendMs: 0});
       return engineStep(engine, input, nowMs);
     };
     expect(play(text(''))).toEqual({broken: null});
@@ -201,9 +202,7 @@ describe('a rule with a time limit', () => {
   ])('%s notices a lazy node, also while commands are given', (rule, services, event, change) => {
     const text = `cluster; ${services}; ${up}; run 1s; ${event}; ${asking}run 1s`;
     const lazy: StepFunction = (engine, input, nowMs) => {
-      for (const one of nowMs > 20_000 ? engine.services : []) {
-        one.config = {...one.config, ...change};
-      }
+      if (nowMs > 20_000) misconfigure(engine, change);
       return engineStep(engine, input, nowMs);
     };
     expect(play(text)).toEqual({broken: null});
@@ -218,12 +217,42 @@ describe('a rule with a time limit', () => {
 });
 
 describe('the rule against needless ends', () => {
+  /** An engine that stops renewing its guard's deadlines at `fromMs`. */
+  const hastyFrom =
+    (fromMs: number): StepFunction =>
+    (engine, input, nowMs) =>
+      engineStep(engine, input, nowMs).filter(({type}) => type !== 'guard' || nowMs < fromMs);
+
   it('notices a guard that ends a service whose node could renew its lease', () => {
     const text = `cluster; service web; ${up}; run 60s`;
-    const hasty: StepFunction = (engine, input, nowMs) =>
-      engineStep(engine, input, nowMs).filter(({type}) => type !== 'guard' || nowMs < 40_000);
     expect(play(text)).toEqual({broken: null});
-    expect(play(text, hasty)).toEqual({broken: 'S17'});
+    expect(play(text, hastyFrom(40_000))).toEqual({broken: 'S17'});
+  });
+
+  it.each([
+    ['the peer has written to it', 'rollback * 10s; run 20s; crash node2'],
+    ['the peer is confirmed dead', 'crash node2; run 9s; rollback * 15s; run 9s; CONFIRM'],
+    ['the disk is reset', 'crash node2; run 9s; rollback * 15s; run 3s; ha node1 hb --reset hb#3'],
+  ])('expects a lease from a restored disk again once %s', (_when, faults) => {
+    const events = faults.replace('CONFIRM', 'ha node1 confirm-dead node2');
+    const text = `cluster; service web; ${up}; ${events}; run 110s`;
+    expect(play(text)).toEqual({broken: null});
+    expect(play(text, hastyFrom(80_000))).toEqual({broken: 'S17'});
+  });
+
+  it('does not expect a restored disk to end a suspension', () => {
+    const faults = 'crash node2; run 9s; rollback * 15s; run 9s; ha node1 hb --reset hb#3';
+    expect(play(`cluster; service web; ${up}; ${faults}; run 110s`)).toEqual({broken: null});
+  });
+
+  it.each([
+    [900, 'S17'],
+    [1_000, null],
+  ])('takes the harmless pause from the manual: %i ms', (pauseMs, broken) => {
+    const cluster = 'cluster dead=2750ms lease=short';
+    const pause = `suspend node1; run ${pauseMs}ms; wake node1`;
+    const text = `${cluster}; service web; ${up}; run 20s; ${pause}; run 1500ms`;
+    expect(play(text, hastyFrom(39_700))).toEqual({broken});
   });
 });
 
@@ -248,9 +277,7 @@ it('excuses a skew that the status does not show only while the files differ', (
   // An engine that moves nothing, and takes its peer for skewed.
   const stuck: StepFunction = (engine, input, nowMs) => {
     if (nowMs < 10_000) return engineStep(engine, input, nowMs);
-    // A new configuration at each step would make the engine instruct its guard without end.
-    for (const one of engine.services.filter(({config}) => config.orchestrate !== 'no'))
-      one.config = {...one.config, orchestrate: 'no'};
+    misconfigure(engine, {orchestrate: 'no'});
     const effects = engineStep(engine, input, nowMs);
     for (const peer of engine.peers.values()) peer.isSkewed = true;
     return effects;

@@ -32,7 +32,7 @@ import {NeedlessEnd, completed, doubtfulLease} from './needless-end.ts';
 import {History} from './history.ts';
 import {LeaseMonotony, earlyStart} from './lease.ts';
 import {Ledger} from './ledger.ts';
-import {checkLiveness, unheard, untrue} from './liveness.ts';
+import {checkHoldDown, checkLiveness, unheard, untrue} from './liveness.ts';
 import {Media} from './media.ts';
 import {NeedlessFence, fenceExcuses, resetExcuses} from './needless-fence.ts';
 import {holds} from './needs-operator.ts';
@@ -44,6 +44,7 @@ import {outageExcuses, staysDown} from './outage-excuses.ts';
 import {Affinity, misplaced} from './affinity.ts';
 import {checkRecovery} from './recovery.ts';
 import {Restless, restarts} from './restless.ts';
+import {RestoredMedia} from './restored-media.ts';
 import {Restraint, undamped} from './restraint.ts';
 import {Retries} from './retries.ts';
 import {flexService, type Report, type Violation} from './rule.ts';
@@ -114,7 +115,7 @@ export const excusesOf: Readonly<Record<RuleId, readonly object[]>> = {
 
 export interface Checks {
   /**
-   * The rule checks, in calling order. The first five entries only collect data for the others.
+   * The rule checks, in calling order. The first six entries only collect data for the others.
    */
   readonly observers: readonly Observer[];
   readonly violations: readonly Violation[];
@@ -149,6 +150,7 @@ export function createChecks(world: World, {hasAlerts = false} = {}): Checks {
     new Affinity(ledger),
   ];
   const history = new History(world, contact);
+  const restored = new RestoredMedia(world, history);
   const downtime = new Downtime(ledger, contact, history);
   watchDuties(world, () => [downtime, ...timed].flatMap((one) => one.duties()), report);
   return {
@@ -158,6 +160,7 @@ export function createChecks(world: World, {hasAlerts = false} = {}): Checks {
       byHand,
       circumstances,
       history,
+      restored,
       new SingleEffect({ledger, byHand, circumstances}, report),
       watchStatus(ledger, circumstances, report),
       new Grants(ledger, report),
@@ -167,7 +170,7 @@ export function createChecks(world: World, {hasAlerts = false} = {}): Checks {
       new FrozenSilence(ledger, report),
       new FenceFirst(ledger, report),
       new NeedlessFence(ledger, report),
-      new NeedlessEnd(ledger, contact, report),
+      new NeedlessEnd(ledger, contact, restored, report),
       new Media(world, report),
       new Outage(ledger, report),
       new StopOrder(ledger, report),
@@ -184,11 +187,13 @@ export function createChecks(world: World, {hasAlerts = false} = {}): Checks {
     violations,
     report,
     checkEnd: (quietMs) => {
+      const repairedMs = world.clock.nowMs() - quietMs;
       orders.checkEnd(quietMs);
       checkLiveness(world, (found) => {
         const nowMs = world.clock.nowMs();
         if (found.rule !== 'L4' || !failbacks.isMoving(found.service, nowMs)) report(found);
       });
+      if (violations.length === 0) checkHoldDown(world, repairedMs, report);
       if (violations.length === 0 && quietMs > 0) checkRecovery(world, report);
       if (violations.length === 0) alerts?.checkEnd();
     },
@@ -213,10 +218,12 @@ function checksOfEdits(witnesses: Witnesses, orders: Orders, report: Report) {
       orders,
     ],
     checkEnd(quietMs: number): void {
+      const repairedMs = world.clock.nowMs() - quietMs;
       if (quietMs > 0) checkRecovery(world, report, () => world.followAdvice());
       orders.checkEnd(quietMs);
       checkLiveness(world, report);
       checkNothingLeft(world, report);
+      checkHoldDown(world, repairedMs, report);
     },
   };
 }

@@ -1,11 +1,13 @@
 /**
  * Checks the cluster at the end of a run, some time after all faults were repaired.
  * - L2: no service runs twice.
- * - L4: all nodes report the same state, and that state matches what really runs.
+ * - L4: all nodes report the same state, and that state matches what really runs. A link or
+ *   disk that has been flapping may stay held down for as long as the manual allows.
  */
 
 import {view} from '../../../engine/index.ts';
 import type {EngineView} from '../../../state/view.ts';
+import type {MediumPeerView} from '../../../state/view-nodes.ts';
 import type {InstanceView} from '../../../state/view-services.ts';
 import type {ServiceConfig} from '../../../config/types.ts';
 import type {NodeName} from '../../../base/common/ids.ts';
@@ -99,15 +101,48 @@ function checkMoves(views: Views, service: ServiceConfig, report: Report): void 
   }
 }
 
-/** Every node must see every other running node as alive. */
+/**
+ * Every node must see every other running node as alive, unless it merely holds down a link or disk
+ * that works again. `checkHoldDown` limits the time for that.
+ */
 function checkNodes(views: Views, report: Report): void {
   for (const [node, seen] of views) {
     for (const other of seen.nodes) {
       if (other.state === 'alive' || !views.has(other.name)) continue;
+      const paths = pathsOf(seen).filter((one) => one.node === other.name && one.state !== 'up');
+      if (other.state === 'degraded' && paths.length > 0 && paths.every(isHeldDown)) continue;
       const rest = 'though all faults have ended';
       const text = `${node} still sees ${other.name} as ${other.state}, ${rest}`;
       report({rule: 'L4', node, service: null, text});
     }
+  }
+}
+
+const pathsOf = ({media}: EngineView): readonly MediumPeerView[] =>
+  media.flatMap(({peers}) => peers);
+
+const isHeldDown = ({state}: MediumPeerView): boolean => state === 'held-down';
+
+/**
+ * Lets time pass until no link or disk is held down. Its first heartbeat arrives within its dead
+ * time after the repair, and it then has to stay up for at most `hold_down`.
+ */
+export function checkHoldDown(world: World, repairedMs: number, report: Report): void {
+  for (;;) {
+    const held = world.config.nodes.flatMap((node) => {
+      const daemon = world.daemon(node);
+      const paths = daemon === null ? [] : pathsOf(view(daemon.engine, daemon.nowMs()));
+      return paths.filter(isHeldDown).map((path) => ({node, path}));
+    });
+    if (held.length === 0) return;
+    const quietMs = world.clock.nowMs() - repairedMs;
+    const late = held.find(({path}) => quietMs > path.deadMs + world.config.timing.holdDownMsMax);
+    if (late !== undefined) {
+      const {node, path} = late;
+      const text = `${node} holds a link or disk to ${path.node} down for longer than hold_down`;
+      return report({rule: 'L4', node, service: null, text});
+    }
+    world.runUntil(world.clock.nowMs() + 1_000);
   }
 }
 

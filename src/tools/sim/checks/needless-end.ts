@@ -1,12 +1,14 @@
 /**
  * Checks that a lease does no needless harm.
  * - S17: no service that may run is suspended or ended. That is so if all nodes hear each other
- *   well, if the node could renew its lease all along, apart from one short absence of its daemon,
- *   or if all others know of a freeze or `--keep`.
+ *   well, if the node could renew its lease all along, apart from one absence of its daemon that
+ *   the manual calls harmless, or if all others know of a freeze or `--keep`.
  * - S18: the guard resets a node only if something of the service is left, or was not seen to end.
  */
 
 import {leasesOf} from '../../../config/times/inequalities.ts';
+import {hasShortLease} from '../../../config/times/short-lease.ts';
+import type {ClusterConfig} from '../../../config/types.ts';
 import type {Command} from '../../../state/commands.ts';
 import type {GuardNews} from '../../../guard/types.ts';
 import type {NodeName, ServiceName} from '../../../base/common/ids.ts';
@@ -16,12 +18,13 @@ import type {Contact} from './contact.ts';
 import {noteJudged} from './coverage.ts';
 import {cloned, oldFiles, storageFaulty, type AtNode} from './duties.ts';
 import type {Ledger} from './ledger.ts';
+import type {RestoredMedia} from './restored-media.ts';
 import {isExcused, type Excuse, type Report} from './rule.ts';
 
 /** The actions that disturb a lease for a moment, and leave no lasting fault. */
 const jolts: ReadonlySet<Action['verb']> = new Set(['rollback', 'disk', 'etcd-members', 'clone']);
-/** A daemon may be absent for this share of the shortest lease or dead time. */
-const absenceShare = 1 / 8;
+/** The short lease ends this long before the dead time does, ms. */
+const suspensionMs = 750;
 /** Every node knows what another has said for this many beats. */
 const toldBeats = 4;
 /** The time in which the guard learns of a stop that has succeeded, ms. */
@@ -51,9 +54,19 @@ export const completed: readonly Excuse<{readonly isBegun: boolean}>[] = [
   },
 ];
 
+/**
+ * The longest absence of a daemon that must not affect its services. In general that is `stall`.
+ * For a pause under the short lease, docs/reference/rules.md states a time of its own.
+ */
+function harmlessMs(config: ClusterConfig, isPause: boolean): number {
+  const {deadMs, beatMs, stallMs} = config.timing;
+  return isPause && hasShortLease(config) ? deadMs - 2 * beatMs - suspensionMs : stallMs;
+}
+
 export class NeedlessEnd implements Observer {
   readonly #ledger: Ledger;
   readonly #contact: Contact;
+  readonly #restored: RestoredMedia;
   readonly #report: Report;
   /** When the lease of each node was last in doubt. */
   readonly #troubledMs = new Map<NodeName, number>();
@@ -62,10 +75,13 @@ export class NeedlessEnd implements Observer {
   readonly #frozen = new Set<string>();
   /** The services that the guard has begun to stop, as `node/service`. */
   readonly #doomed = new Set<string>();
+  /** When the present suspension of each service began, by `node/service`. */
+  readonly #suspendedMs = new Map<string, number>();
   readonly #keeping = new Set<number>();
   readonly #kept = new Set<NodeName>();
 
-  constructor(ledger: Ledger, contact: Contact, report: Report) {
+  constructor(ledger: Ledger, contact: Contact, restored: RestoredMedia, report: Report) {
+    this.#restored = restored;
     this.#contact = contact;
     this.#ledger = ledger;
     this.#report = report;
@@ -92,15 +108,17 @@ export class NeedlessEnd implements Observer {
   onDaemon(node: NodeName, event: DaemonEvent, atMs: number): void {
     if (event === 'power-off') this.#troubledMs.set(node, atMs);
     if (event !== 'up' && event !== 'resumed') return;
-    const {sinceMs} = this.#ledger.blind(node);
-    const isShort = this.#kept.delete(node) || this.#isShort(node, sinceMs, atMs);
-    if (!isShort) this.#troubledMs.set(node, atMs);
+    const isHarmless = this.#kept.delete(node) || this.#isHarmless(node, event === 'resumed', atMs);
+    if (!isHarmless) this.#troubledMs.set(node, atMs);
     this.#returnedMs.set(node, atMs);
   }
 
   onGuard(node: NodeName, {service, kind}: GuardNews, atMs: number): void {
     if (kind === 'reset') this.#checkReset(node, service, atMs);
-    if (kind === 'stopping') this.#doomed.add(`${node}/${service}`);
+    const key = `${node}/${service}`;
+    if (kind === 'stopping') this.#doomed.add(key);
+    if (kind === 'suspended' && !this.#suspendedMs.has(key)) this.#suspendedMs.set(key, atMs);
+    if (kind === 'resumed') this.#suspendedMs.delete(key);
     if (kind === 'stopped' || kind === 'resumed') return;
     const why = this.#whyMayRun(node, service, atMs);
     noteJudged('S17');
@@ -114,6 +132,7 @@ export class NeedlessEnd implements Observer {
       const {service, cause, data} = effect.entry;
       const key = `${node}/${service}`;
       if (data['to'] === 'STOPPED') this.#doomed.delete(key);
+      if (data['to'] === 'STOPPED' || data['to'] === 'STARTED') this.#suspendedMs.delete(key);
       const isLost = cause.reason === 'lease-lost' || cause.reason === 'guard-suspended';
       if (isLost && service !== null) this.#checkContact(node, service);
     }
@@ -137,13 +156,18 @@ export class NeedlessEnd implements Observer {
     if (this.#kept.has(node)) return 'all nodes know of --keep';
     this.#noteFreeze(node, service, atMs);
     if (this.#frozen.has(`${node}/${service}`)) return 'all nodes know of the freeze';
-    const {sinceMs, untilMs} = this.#ledger.blind(node);
+    const waitedMs = this.#restored.waitedUntilMs(node);
+    // A restored medium may have lost a takeover claim, so it cannot end an earlier suspension.
+    if ((this.#suspendedMs.get(`${node}/${service}`) ?? atMs) <= waitedMs) return null;
     const troubledMs = Math.max(
       this.#troubledMs.get(node) ?? -Infinity,
       this.#ledger.world.configured(node).sinceMs,
+      waitedMs,
     );
     const isCalm = this.#hasLease(node) && atMs - troubledMs > this.#calmMs(node);
-    const isThere = untilMs < Infinity || this.#isShort(node, sinceMs, atMs);
+    const isPause = this.#ledger.world.daemon(node)?.paused === true;
+    const isThere =
+      this.#ledger.blind(node).untilMs < Infinity || this.#isHarmless(node, isPause, atMs);
     return isCalm && isThere ? 'the node could renew its lease' : null;
   }
 
@@ -198,18 +222,17 @@ export class NeedlessEnd implements Observer {
     );
   }
 
-  #isShort(node: NodeName, sinceMs: number, untilMs: number): boolean {
-    const leasesMs = this.#leasesMs(node);
+  /** True if the daemon's latest absence, up to `untilMs`, is a single one and short enough. */
+  #isHarmless(node: NodeName, isPause: boolean, untilMs: number): boolean {
+    const {sinceMs} = this.#ledger.blind(node);
+    const {config} = this.#ledger.world.configured(node);
     const isFirst = sinceMs - (this.#returnedMs.get(node) ?? -Infinity) > this.#calmMs(node);
-    return isFirst && untilMs - sinceMs < absenceShare * Math.min(...leasesMs);
+    return isFirst && untilMs - sinceMs <= harmlessMs(config, isPause);
   }
 
   /** After this time an earlier trouble has no effect any more. */
   #calmMs(node: NodeName): number {
-    return 3 * Math.max(0, ...this.#leasesMs(node));
-  }
-
-  #leasesMs(node: NodeName): readonly number[] {
-    return leasesOf(this.#ledger.world.configured(node).config).map(({leaseMs}) => leaseMs);
+    const leases = leasesOf(this.#ledger.world.configured(node).config);
+    return 3 * Math.max(0, ...leases.map(({leaseMs}) => leaseMs));
   }
 }

@@ -11,6 +11,7 @@ import {isMoving, isRunning} from '../../../operator/status/model.ts';
 import {servingOf} from '../../../operator/status/serving.ts';
 import type {DaemonView} from '../../../operator/control/daemon-view.ts';
 import type {Daemon} from '../daemon.ts';
+import type {Machine} from '../machine.ts';
 import type {Observer} from '../observer.ts';
 import type {Resource} from '../resource.ts';
 import type {World} from '../world.ts';
@@ -95,18 +96,35 @@ export function watchStatus(
     world.clock.at(nowMs + checkEveryMs, inspect);
   };
   world.clock.at(checkEveryMs, inspect);
-  return {onTruth: (_node, name) => endPeriodIfUnserved(world, periods, name)};
+  return {onTruth: (_node, name) => endPeriodIfChanged(world, circumstances, periods, name)};
 }
 
-/** An outage ends a period of service, even if it is over again before the next inspection. */
-function endPeriodIfUnserved(
+/**
+ * An outage ends a period of service, and a start ends an outage, even if the change is undone
+ * before the next inspection.
+ */
+function endPeriodIfChanged(
   world: World,
+  circumstances: Circumstances,
   periods: Map<ServiceName, Period>,
   firstName: ServiceName,
 ): void {
   const service = world.config.services.find(({name}) => world.firstName(name) === firstName);
-  if (service === undefined || periods.get(service.name)?.truth !== 'served') return;
-  if (servers(world, service).length === 0) periods.delete(service.name);
+  if (service === undefined) return;
+  const ended: Truth =
+    awakeServers(world, circumstances, service).length > 0 ? 'unserved' : 'served';
+  if (periods.get(service.name)?.truth === ended) periods.delete(service.name);
+}
+
+/** The resources of a paused machine are up, but they answer no client. */
+function awakeServers(
+  world: World,
+  circumstances: Circumstances,
+  service: ServiceConfig,
+): readonly Machine[] {
+  return servers(world, service).filter(
+    ({node}) => circumstances.suspendedUntilMs(node) < Infinity,
+  );
 }
 
 /** One check with its timeout, and the time in which a peer hears of its result or misses it. */
@@ -116,10 +134,7 @@ function lagMs({config}: World, {monitorMs, resources}: ServiceConfig): number {
 }
 
 function truthOf(world: World, circumstances: Circumstances, service: ServiceConfig): Truth {
-  // The resources of a paused machine are up, but they answer no client.
-  const serving = servers(world, service).filter(
-    ({node}) => circumstances.suspendedUntilMs(node) < Infinity,
-  );
+  const serving = awakeServers(world, circumstances, service);
   const isChanging = world.machines.some((machine) =>
     machine.resourcesOf(service.name).some((one) => one.running('start') + one.running('stop') > 0),
   );

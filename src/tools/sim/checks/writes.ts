@@ -21,7 +21,7 @@ import {Downtime} from './downtime.ts';
 import {watchDuties} from './duties.ts';
 import {History} from './history.ts';
 import {Ledger} from './ledger.ts';
-import {checkLiveness} from './liveness.ts';
+import {checkHoldDown, checkLiveness} from './liveness.ts';
 import {Media} from './media.ts';
 import {Orders} from './orders.ts';
 import {checkRecovery} from './recovery.ts';
@@ -95,10 +95,12 @@ export function checksOfCopies(world: World, replication: Replication, report: R
   return {
     observers: [...Object.values(witnesses), once, status, ...more, orders, writes],
     checkEnd(quietMs: number): void {
+      const repairedMs = world.clock.nowMs() - quietMs;
       if (quietMs === 0 || !writes.checkEnd()) return;
       checkRecovery(world, report);
       orders.checkEnd(quietMs);
       checkLiveness(world, report);
+      checkHoldDown(world, repairedMs, report);
     },
   };
 }
