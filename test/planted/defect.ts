@@ -16,6 +16,11 @@ export interface Defect {
    * a rule or differs; or, for what no simulator sees, a test.
    */
   readonly by: BySeeds | ByTest | {readonly scenario: string};
+  /**
+   * One of the seeds in `by` that is known to find the defect. It is tried before the others, so an
+   * outdated value only makes the search slower.
+   */
+  readonly knownSeed?: number;
 }
 
 export interface BySeeds {
@@ -29,6 +34,12 @@ export interface ByTest {
   readonly test: string;
   /** Part of its title. Not given: any test of the file. */
   readonly title?: string;
+}
+
+/** The seeds that search for the defect, in the order in which they are tried. */
+export function seedsOf({from = 1, seeds}: BySeeds, knownSeed?: number): readonly number[] {
+  const all = Array.from({length: seeds}, (_, index) => from + index);
+  return all.toSorted((one, other) => Number(other === knownSeed) - Number(one === knownSeed));
 }
 
 /** Why the change does not fit the text of its file any more, or null. */

@@ -1,4 +1,4 @@
-/** The search for a planted defect. `npm run test:nightly -- planted` looks for all of them. */
+/** The search for a planted defect. `npm run tool -- planted` looks for all of them. */
 
 import {afterAll, expect, it} from 'vitest';
 import {catalogue} from './catalogue.ts';

@@ -32,7 +32,7 @@ function outcomeOf(modules: readonly TestModule[]): Outcome {
   const tests = modules.flatMap((module) => [...module.children.allTests()]);
   const failed = tests.find((test) => test.result().state === 'failed');
   if (failed !== undefined) {
-    return {kind: 'found', rule: 'test', text: failed.fullName, seeds: null};
+    return {kind: 'found', rule: 'test', text: failed.fullName, seed: null};
   }
   const errors = modules.flatMap((module) => module.errors());
   if (errors.length > 0) return {kind: 'broken', text: errors[0]!.message};

@@ -1,11 +1,11 @@
-/** Every planted defect still fits its file. quick.test.ts and main.ts look for them. */
+/** Every planted defect still fits its file. main.ts looks for them. */
 
 import {existsSync, readFileSync} from 'node:fs';
 import {join} from 'node:path';
 import {describe, expect, it} from 'vitest';
 import {projectRoot} from '../tidy/files.ts';
 import {catalogue} from './catalogue.ts';
-import {misfit, planted} from './defect.ts';
+import {misfit, planted, seedsOf} from './defect.ts';
 
 const sourceOf = (file: string): string => readFileSync(join(projectRoot, 'src', file), 'utf8');
 
@@ -24,6 +24,11 @@ describe('the planted defects', () => {
       'test' in by ? [by.test] : 'scenario' in by ? [`test/scenarios/${by.scenario}.txt`] : [],
     );
     expect(files.filter((file) => !existsSync(join(projectRoot, file)))).toEqual([]);
+  });
+
+  it('are searched with the known seed first, and then with the rest of the range', () => {
+    expect(seedsOf({from: 5, seeds: 4}, 7)).toEqual([7, 5, 6, 8]);
+    expect(seedsOf({seeds: 3}, 9)).toEqual([1, 2, 3]);
   });
 
   it('do not fit where the text is gone, there twice, or the same', () => {

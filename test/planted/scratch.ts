@@ -5,16 +5,16 @@ import {cpSync, mkdtempSync, readFileSync, rmSync, symlinkSync, writeFileSync} f
 import {tmpdir} from 'node:os';
 import {join} from 'node:path';
 import {projectRoot} from '../tidy/files.ts';
-import {planted} from './defect.ts';
+import {planted, seedsOf} from './defect.ts';
 import type {Defect} from './defect.ts';
 
 export type Outcome =
-  /** `rule`: the broken rule, `transcript`, or `test`; `seeds`: runs until then, null without. */
+  /** `rule`: the broken rule, `transcript`, or `test`; `seed`: the one that found it, if any. */
   | {
       readonly kind: 'found';
       readonly rule: string;
       readonly text: string;
-      readonly seeds: number | null;
+      readonly seed: number | null;
     }
   | {readonly kind: 'missed'}
   /** The change does not run at all, which finds nothing. */
@@ -52,9 +52,9 @@ export class Scratch {
   }
 }
 
-function commandOf(tree: string, {by}: Defect): readonly string[] {
+function commandOf(tree: string, {by, knownSeed}: Defect): readonly string[] {
   if ('test' in by) return ['test/planted/look-test.ts', tree, by.test, by.title ?? ''];
-  const seen = 'scenario' in by ? [by.scenario] : ['', String(by.from ?? 1), String(by.seeds)];
+  const seen = 'scenario' in by ? [by.scenario] : ['', ...seedsOf(by, knownSeed).map(String)];
   return ['test/planted/look.ts', tree, ...seen];
 }
 
@@ -63,7 +63,7 @@ function look(tree: string, defect: Defect): Promise<Outcome> {
   const [script = '', ...args] = commandOf(tree, defect);
   const child = spawn(process.execPath, [join(projectRoot, script), ...args], {
     timeout: huntMsMax,
-    env: {...process.env, CI: 'true'},
+    env: {...process.env, CI: 'true', NODE_COMPILE_CACHE: join(tree, '.node-cache')},
   });
   let out = '';
   let err = '';
