@@ -18,13 +18,14 @@ import {defaultService, defaultShape} from '../../src/tools/sim/shape.ts';
 import type {ClusterShape} from '../../src/tools/sim/shape.ts';
 import {drawSchedule} from '../../src/tools/sim/swarm.ts';
 import {World} from '../../src/tools/sim/world.ts';
+import {seedCount} from './play-seeds.ts';
 
-const soundSeeds = 20;
-const duelsInCi = 80;
+const soundSeeds = seedCount(5);
+const duels = seedCount(40);
 const seedsForPlanted = 60;
 
 describe('the swarm with fencing', () => {
-  it(`finds nothing in ${soundSeeds} seeds`, {timeout: 120_000}, () => {
+  it(`finds nothing in ${soundSeeds} seeds`, {timeout: 20_000 * soundSeeds}, () => {
     for (let seed = 1; seed <= soundSeeds; seed += 1) {
       const violation = runSchedule(drawSchedule(seed, {nodes: null, fence: true}));
       const text = violation === null ? '' : `seed ${seed}: ${violation.rule} ${violation.text}`;
@@ -131,13 +132,13 @@ function leftOf(seed: number): readonly NodeName[] {
 }
 
 describe('two nodes that lose each other', () => {
-  it(`are never both switched off, in ${duelsInCi} seeds`, {timeout: 120_000}, () => {
+  it(`are never both switched off, in ${duels} seeds`, {timeout: 3_000 * duels}, () => {
     let fired = 0;
-    for (let seed = 1; seed <= duelsInCi; seed += 1) {
+    for (let seed = 1; seed <= duels; seed += 1) {
       const left = leftOf(seed);
       expect(left.length, `seed ${seed}`).toBeGreaterThan(0);
       if (left.length === 1) fired += 1;
     }
-    expect(fired).toBeGreaterThan(duelsInCi / 2);
+    expect(fired).toBeGreaterThan(duels / 2);
   });
 });

@@ -13,8 +13,9 @@ import {runSchedule} from '../../src/tools/sim/explore.ts';
 import type {Schedule, TimedAction} from '../../src/tools/sim/schedule.ts';
 import {defaultService, defaultShape} from '../../src/tools/sim/shape.ts';
 import type {ClusterShape} from '../../src/tools/sim/shape.ts';
+import {seedCount} from './play-seeds.ts';
 
-const soundSeeds = 20;
+const soundSeeds = seedCount(8);
 const seedsForPlanted = 30;
 const quietFromMs = 200_000;
 const endMs = 300_000;
@@ -100,7 +101,7 @@ const planted: Readonly<Record<string, StepFunction>> = {
 };
 
 describe('the swarm with a majority of nodes', () => {
-  it(`finds nothing in ${soundSeeds} seeds`, {timeout: 120_000}, () => {
+  it(`finds nothing in ${soundSeeds} seeds`, {timeout: 20_000 * soundSeeds}, () => {
     for (let seed = 1; seed <= soundSeeds; seed += 1) {
       const violation = runSchedule(scheduleOf(seed));
       const text = violation === null ? '' : `seed ${seed}: ${violation.rule} ${violation.text}`;

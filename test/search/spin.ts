@@ -57,7 +57,7 @@ export function search(model: Model, defines: readonly string[], level: '-O0' | 
   try {
     const flags = defines.map((name) => `-D${name}`);
     run('spin', ...flags, '-a', pathOf(model));
-    run('gcc', level, '-DSAFETY', '-DCOLLAPSE', `-DMEMLIM=${memoryMb}`, '-o', 'pan', 'pan.c');
+    run('gcc', level, '-DSAFETY', '-DNOFAIR', `-DMEMLIM=${memoryMb}`, '-o', 'pan', 'pan.c');
     return read(run('./pan', `-m${depthMax}`, '-w22'));
   } finally {
     rmSync(directory, {recursive: true, force: true});

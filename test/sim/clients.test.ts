@@ -8,6 +8,7 @@ import {runSchedule} from '../../src/tools/sim/explore.ts';
 import type {Schedule, TimedAction} from '../../src/tools/sim/schedule.ts';
 import {defaultService, defaultShape} from '../../src/tools/sim/shape.ts';
 import {writable} from '../../src/state/state.ts';
+import {misconfigure} from './misconfigure.ts';
 
 const boot: readonly TimedAction[] = [1, 2].map((number) => ({
   atMs: 0,
@@ -43,11 +44,11 @@ const believing =
 const trusting = believing(({reach}) => {
   for (const word of reach.heard.values()) Object.assign(word, {word: 'reachable', sinceMs: 0});
 });
-const hasty = believing((service) => {
-  const track = {devices: ['eth1'], usesPing: true, delayMs: 0};
-  service.config = {...service.config, track};
-  writable(service.reach).moves = 0;
-});
+const hasty: StepFunction = (engine, input, nowMs) => {
+  misconfigure(engine, {track: {devices: ['eth1'], usesPing: true, delayMs: 0}});
+  for (const {reach} of engine.services) writable(reach).moves = 0;
+  return engineStep(engine, input, nowMs);
+};
 const deaf = believing(({reach}) => {
   writable(reach).sinceMs = null;
   writable(reach).reported = 'reachable';

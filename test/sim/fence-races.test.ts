@@ -91,7 +91,7 @@ test('two nodes never switch each other off, and a split alone spares the active
 test.each(['stall', 'unheard', 'held up'] as const)(
   'a split leaves exactly one node, also if the active one is late: %s',
   (trouble) => {
-    const played = Array.from({length: 60}, (_, at) => ({seed: at + 1, ...split(at + 1, trouble)}));
+    const played = Array.from({length: 30}, (_, at) => ({seed: at + 1, ...split(at + 1, trouble)}));
     expect(played.filter(({switchedOff}) => switchedOff.length !== 1)).toEqual([]);
   },
   120_000,

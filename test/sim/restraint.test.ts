@@ -12,6 +12,7 @@ import {runSchedule} from '../../src/tools/sim/explore.ts';
 import {parseScenario} from '../../src/tools/sim/scenario.ts';
 import type {Schedule, TimedAction} from '../../src/tools/sim/schedule.ts';
 import {drawSchedule} from '../../src/tools/sim/swarm.ts';
+import {misconfigure} from './misconfigure.ts';
 
 /** A golden scenario as a schedule: a defect can be planted into its engines. */
 function scheduleOf(name: string): Schedule {
@@ -55,7 +56,7 @@ const timid: StepFunction = (engine, input, nowMs) => {
 
 /** Takes a disaster site for a part of the main site. */
 const siteless: StepFunction = (engine, input, nowMs) => {
-  for (const service of engine.services) service.config = {...service.config, drpnodes: []};
+  misconfigure(engine, {drpnodes: []});
   return engineStep(engine, input, nowMs);
 };
 

@@ -1,6 +1,6 @@
 /**
- * Seeds with defects planted: the checkers must be able to fail. With the engine as it is: see
- * seeds.test.ts.
+ * Seeds with defects planted: the checkers must be able to fail. The seeds for the unchanged
+ * engine are in test/search.
  */
 
 import {describe, expect, it} from 'vitest';
@@ -17,6 +17,7 @@ import type {StepFunction} from '../../src/tools/sim/daemon-ports.ts';
 import {formatSchedule} from '../../src/tools/sim/schedule.ts';
 import {denseDensity, drawSchedule} from '../../src/tools/sim/swarm.ts';
 import {naming} from '../naming.ts';
+import {misconfigure} from './misconfigure.ts';
 
 const seedsForPlanted = 150;
 
@@ -37,9 +38,7 @@ const planted: Readonly<Record<string, StepFunction>> = {
     return engineStep(engine, input, nowMs);
   },
   'silence passes for proof': (engine, input, nowMs) => {
-    for (const service of engine.services) {
-      service.config = {...service.config, serviceClass: 'none'};
-    }
+    misconfigure(engine, {serviceClass: 'none'});
     return engineStep(engine, input, nowMs);
   },
   'epochs do not grow': (engine, input, nowMs) =>

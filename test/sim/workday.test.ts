@@ -4,7 +4,7 @@ import {describe, expect, it} from 'vitest';
 import {step as engineStep} from '../../src/engine/index.ts';
 import type {StepFunction} from '../../src/tools/sim/daemon-ports.ts';
 import {runSchedule} from '../../src/tools/sim/explore.ts';
-import {formatSchedule} from '../../src/tools/sim/schedule.ts';
+import {formatSchedule, type Schedule} from '../../src/tools/sim/schedule.ts';
 import {drawWorkday} from '../../src/tools/sim/workday.ts';
 import {Stage} from './stage.ts';
 
@@ -74,6 +74,12 @@ const planted: Readonly<Record<string, StepFunction>> = {
   },
 };
 
+/** The runs in which each of these defects can matter. */
+const premises: Readonly<Record<string, (run: Schedule) => boolean>> = {
+  L23: (run) => formatSchedule(run).includes('confirm-dead'),
+  L13: (run) => / (?:affinity|anti)=/.test(formatSchedule(run)),
+};
+
 describe('a workday', () => {
   it('is the same for the same seed', () => {
     const text = (seed: number): string => formatSchedule(drawWorkday(seed, {nodes: null}));
@@ -83,8 +89,7 @@ describe('a workday', () => {
 
   it.each(Object.entries(planted))('can break %s', {timeout: 300_000}, (rule, step) => {
     const seeds = Array.from({length: 200}, (_, index) => index + 1);
-    const breaks = (seed: number): boolean =>
-      runSchedule(drawWorkday(seed, {nodes: 2}), {step})?.rule === rule;
-    expect(seeds.some(breaks)).toBe(true);
+    const runs = seeds.map((seed) => drawWorkday(seed, {nodes: 2})).filter(premises[rule]!);
+    expect(runs.some((run) => runSchedule(run, {step})?.rule === rule)).toBe(true);
   });
 });

@@ -1,0 +1,4 @@
+import {ordinarySeeds} from './fixed-seeds.ts';
+import {testRanges} from './play-seeds.ts';
+
+testRanges(ordinarySeeds);

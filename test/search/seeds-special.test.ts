@@ -1,0 +1,4 @@
+import {specialSeeds} from './fixed-seeds.ts';
+import {testRanges} from './play-seeds.ts';
+
+testRanges(specialSeeds);
