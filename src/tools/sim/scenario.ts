@@ -1,6 +1,6 @@
 /**
  * A scenario is a text that describes a cluster and what happens to it. When a scenario is played,
- * the decisions of the nodes are printed (docs/internals/safety-evidence.md). A random run that
+ * the decisions of the nodes are printed (docs/internals/scenarios.md). A random run that
  * breaks a rule is printed as a scenario, which can be saved.
  */
 

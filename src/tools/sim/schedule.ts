@@ -24,7 +24,7 @@ export interface Schedule {
 
 /**
  * Writes the schedule as a scenario that can be saved and repeated
- * (docs/internals/safety-evidence.md).
+ * (docs/internals/scenarios.md).
  */
 export function formatSchedule(schedule: Schedule): string {
   const lines = [...formatShape(schedule.shape), `noise ${schedule.seed}`];

@@ -17,7 +17,7 @@ import {
 type Services = Texts['services'];
 type Rewriter = (texts: Texts, words: readonly string[], config: ClusterConfig) => Partial<Texts>;
 
-/** Each edit, with the words that follow it in a scenario (docs/internals/safety-evidence.md). */
+/** Each edit, with the words that follow it in a scenario (docs/internals/scenarios.md). */
 const rewriters = {
   set: ({services}, [service = '', section = '', key = '', ...value]) => {
     const keys = services[service]?.[section];
