@@ -273,7 +273,7 @@ export const defaultKeys = {
   parents_down: key.choice(
     'What happens to this service when a parent fails or moves. With `stop`, it stops before ' +
       'the parent, and starts again after it. With `keep`, it keeps running.',
-    {choices: ['stop', 'keep'], otherwise: '`keep`, but `stop` if release 0.3 has run the service'},
+    {choices: ['stop', 'keep'], default: 'keep'},
   ),
   soft_parents: key.names(
     'Services that start before this one and stop after it, but only when both are starting ' +

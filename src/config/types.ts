@@ -322,7 +322,7 @@ export interface ServiceConfig {
   readonly suspendMs?: number;
   /** Absent unless the running service returns to a node that it prefers. */
   readonly failback?: FailbackConfig;
-  /** `parents_down`, if it is written. It is in no digest, because release 0.3 ignores it. */
+  /** `parents_down`, if it is written. The default is `keep`. It is in no digest. */
   readonly parentsDown?: ParentsDown;
   /**
    * If several services can start at the same time, the lowest number starts first. Absent means

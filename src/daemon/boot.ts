@@ -87,6 +87,9 @@ export async function boot(reader: Reader): Promise<void> {
   if (former !== null) {
     for (const line of formerLines(former)) log.error({reason: 'config-refused'}, line);
   }
+  for (const {service, cause} of prepared.value.warnings) {
+    log.warn({service, reason: cause.reason}, cause.detail);
+  }
   const boundary = new Boundary(log, (code) => void endProcess(code));
   saveAddressesIn(options.state);
   const daemon = new Daemon({

@@ -5,7 +5,6 @@
  * that says which replicas are up to date.
  */
 
-import {allOf} from '../base/common/copy-record.ts';
 import {leavesByStore} from '../config/times/inequalities.ts';
 import {copyReceivers} from '../base/common/copy-receivers.ts';
 import type {NodeName} from '../base/common/ids.ts';
@@ -30,7 +29,7 @@ const copyingCache = new WeakMap<ServiceConfig, Copying | null>();
  * Returns how a service replicates, or null if it does not. If its resources use several kinds of
  * replication, the strictest kind counts. The result is cached for each configuration.
  */
-function copyingOf(config: ServiceConfig): Copying | null {
+export function copyingOf(config: ServiceConfig): Copying | null {
   let copying = copyingCache.get(config);
   if (copying === undefined) {
     const feeds = config.resources.flatMap((one) =>
@@ -86,11 +85,9 @@ export function savedCopies(
   config: ServiceConfig,
   facts: ServiceFacts,
 ): Pick<ServiceRuntime, 'replica' | 'copies'> {
-  const {copies: saved, ahead, epoch} = facts;
+  const {copies: saved, epoch} = facts;
   const hasCrashed = facts.lastAction === 'started' && facts.bootId !== bootId;
-  // Release 0.3 saved no record, but only the name of a node whose data was newer than ours.
-  const old = ahead === undefined ? null : {epoch, version: 0, writer: ahead, ...allOf([])};
-  const record = saved?.record ?? old;
+  const record = saved?.record ?? null;
   const named = record === null ? [] : [record.writer, ...record.copies];
   // Until a node reports otherwise, assume that it may have created a newer record. The exception
   // is a brand-new service (epoch 0), which cannot have run on a node that we have had contact

@@ -133,7 +133,6 @@ export function addService(
     announcement: new Announcement(),
     pendingStart: new PendingStart(),
     freezeAfterStart: null,
-    isOf03: facts.of03 === true,
     persisted: '',
     lastReport: null,
     dueMs: engine.nowMs,

@@ -38,7 +38,6 @@ import {onGuard} from './proof/guard-reports.ts';
 import {createGuard} from '../state/guard.ts';
 import type {ServiceRuntime} from '../state/service.ts';
 import {chooseNames, renameOrders} from './orders/follow-renames.ts';
-import {addOrdersForSavedFreezes} from './orders/obey-node.ts';
 import {createStanding} from '../state/standing.ts';
 import {adoptMedia} from './media/saved-trust.ts';
 import {createOwnLease} from './proof/own-lease.ts';
@@ -189,7 +188,6 @@ function addFirstServices(engine: Engine, options: EngineOptions): void {
     engine,
     new Map([...(options.leftovers ?? [])].map(([name, kind]) => [names(name), kind])),
   );
-  addOrdersForSavedFreezes(engine);
   for (const report of guard) onGuard(engine, reportWithNames(report, names));
 }
 

@@ -92,7 +92,7 @@ export interface ServiceClaim {
   readonly reach: Reach;
   /** Set if the service may outlive the sender's lease, because its guard could not end it. */
   readonly unguarded?: true;
-  /** Set if the service has `parents`, and the sender knows of no daemon of 0.3 that has had it. */
+  /** Set if the service has `parents`. Only release 0.6 reads it (see `ownClaim`). */
   readonly keeps?: true;
   /** Set if the sender has not seen the service run since it has got its state directory. */
   readonly unseen?: true;

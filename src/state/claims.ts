@@ -58,8 +58,8 @@ export function ownClaim(engine: Engine, service: ServiceRuntime): ServiceClaim 
   // - `ready`: whether this node could take the service over.
   // - `bid`: this node's score for a promotion.
   // - `copy`: this node's replication report.
-  // - `keeps`: release 0.3 has never managed this service, which affects the default of
-  //   `parents_down`.
+  // - `keeps`: the service has parents. Without this flag, a peer of release 0.6 would change
+  //   its default of `parents_down` to `stop`, permanently.
   // - `unseen`: this node began without a saved state, and has not seen the service run since.
   const unable = isUnable(engine, service);
   const looks = service.reprobe.sent;
@@ -67,7 +67,7 @@ export function ownClaim(engine: Engine, service: ServiceRuntime): ServiceClaim 
   const ready = service.ready.sent;
   const bid = service.ready.election?.bids.get(engine.node);
   const copy = service.copies.sent?.word;
-  const keeps = !service.isOf03 && service.config.placement.parents.length > 0;
+  const keeps = service.config.placement.parents.length > 0;
   const isSame =
     lastReport?.unable === unable &&
     (lastReport.keeps ?? false) === keeps &&

@@ -42,8 +42,6 @@ export function factsOf(service: ServiceRuntime, bootId: string): ServiceFacts {
     ...(service.lease.isSpared && {spared: true as const}),
     // This node began without a saved state, and has not seen the service run since.
     ...(service.isUnseen && {unseen: true as const}),
-    // The service was once managed by release 0.3.
-    ...(service.isOf03 && {of03: true as const}),
     // The inventory lists the resources in use here, with the settings that they were started with.
     ...(items.length > 0 && {inventory: itemsText(items), inventoryBoot: bootId}),
     // A service that was renamed or removed may still run under its former settings.
@@ -62,11 +60,10 @@ export function factsOf(service: ServiceRuntime, bootId: string): ServiceFacts {
 
 /**
  * Returns the data to save about the service's replicas. That is the replication record, which says
- * which replicas are up to date, with its flags. If a synchronous local replica is behind, it also
- * includes the node that has the newer data (`ahead`).
+ * which replicas are up to date, with its flags.
  */
-function copiesOf({replica, copies, config}: ServiceRuntime): Partial<ServiceFacts> {
-  const {record, isUnsure, ahead} = replica;
+function copiesOf({replica, copies}: ServiceRuntime): Partial<ServiceFacts> {
+  const {record, isUnsure} = replica;
   const openTo = [...new Set(copies.earlierQuorums.flatMap((quorum) => quorum.copies))];
   const marks = {
     ...(isUnsure && {unsure: true as const}),
@@ -75,8 +72,7 @@ function copiesOf({replica, copies, config}: ServiceRuntime): Partial<ServiceFac
     ...(copies.isReloaded && {reloaded: true as const}),
     ...(copies.storePromise.isRelied && {relies: true as const}),
   };
-  const isBehind = ahead !== null && replica.copyingOf(config)?.isSynchronous === true;
-  return {...(record && {copies: {record, ...marks}}), ...(isBehind && {ahead})};
+  return record === null ? {} : {copies: {record, ...marks}};
 }
 
 /** Returns true if the service was removed from the configuration, but may still run here. */

@@ -46,10 +46,7 @@ export interface Doubt {
 
 /** The newest record of one service, and this node's doubts about whether a newer one exists. */
 export class Replica {
-  /**
-   * Derives the kind of replication from the resource types. It is not a field of a resource,
-   * because the settings that release 0.3 has saved would lack it.
-   */
+  /** Derives the kind of replication from the resource types. */
   readonly copyingOf: CopyingOf;
   readonly #node: NodeName;
   #belief: Belief;

@@ -81,11 +81,6 @@ export interface ServiceFacts {
     readonly relies?: true;
   };
   /**
-   * The last primary, if the local replica is behind. It is kept for compatibility with release
-   * 0.3.
-   */
-  readonly ahead?: NodeName;
-  /**
    * The peer that most recently reported the service as running or possibly running. Absent if
    * there is none.
    */
@@ -120,8 +115,6 @@ export interface ServiceFacts {
   readonly suspended?: true;
   /** See `isUnseen` of `ServiceRuntime`. */
   readonly unseen?: true;
-  /** See `isOf03` of `ServiceRuntime`. */
-  readonly of03?: true;
   /**
    * The resources that this node has started (`itemsText`), and the boot in which it started them.
    * Absent if there are none.

@@ -231,11 +231,6 @@ export interface ServiceRuntime {
    * start. It is -Infinity if the notes also show the end of that stop.
    */
   guardStopSinceMs?: number;
-  /**
-   * True if the service was ever managed by release 0.3, on any node. This changes the default of
-   * the key `parents_down`.
-   */
-  isOf03: boolean;
   /** When to re-evaluate the service's dependencies on its parents or children. */
   relativesDueMs?: number;
   /** When this node last took the service over. The key `damping` delays the next takeover. */

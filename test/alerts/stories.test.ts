@@ -12,6 +12,7 @@ import {untold} from '../../src/operator/alerts/book.ts';
 import type {DaemonView} from '../../src/operator/control/daemon-view.ts';
 import type {AlarmView} from '../../src/state/view.ts';
 import {incidentsOf} from '../../src/operator/status/history/incidents.ts';
+import {convertAlerts} from '../../src/daemon/migration/alerts.ts';
 import {Stage} from '../sim/stage.ts';
 import {alertOf, causeOf} from './support.ts';
 
@@ -369,17 +370,11 @@ test('open alerts of release 0.2 go on under new keys, and end with their ids', 
   const {wallMs: atMs} = story.stage;
   const tellings = {'alert#1': {...untold, said: 'problem' as const, by: 'node1', atMs}};
   const rest = {sinceMs: atMs, goneMs: null, overMs: null, returns: 0, tellings};
-  const own = {key: 'WATCHDOG_FAILED', kind: 'WATCHDOG_FAILED', service: null};
   await writeBook(`${story.folder}/node1`, [
     {...rest, id: 'a', cause: causeOf({key: 'FROZEN node2 web', kind: 'FROZEN node2'})},
-    {...rest, id: 'b', cause: causeOf(own)},
   ]);
-  story.alarms = [noWatchdog];
+  await convertAlerts(`${story.folder}/node1`);
   expect(await story.play(2, 'ha node2 freeze-stop web')).toEqual([]);
-  story.alarms = [];
   await story.play(2, 'ha node2 unfreeze web');
-  expect(story.messages.map(({what, id}) => `${what} ${id}`).sort()).toEqual([
-    'clear a',
-    'clear b',
-  ]);
+  expect(story.messages.map(({what, id}) => `${what} ${id}`)).toEqual(['clear a']);
 });

@@ -13,7 +13,6 @@ import type {Request} from '../../src/operator/control/types.ts';
 import type {ArrayPorts} from '../../src/drivers/array/daemon/array-copies.ts';
 import {Copies, type CopiesPorts} from '../../src/daemon/sync/copies.ts';
 import {DataCopies} from '../../src/drivers/copy/daemon/data-copies.ts';
-import {LastRuns} from '../../src/daemon/sync/last-runs.ts';
 import {lateCopies} from '../../src/daemon/sync/late-copies.ts';
 import {createRegistry, type DriverRegistry} from '../drivers/all-drivers.ts';
 import {createRsyncDriver, rsyncArguments} from '../../src/drivers/copy/rsync/driver.ts';
@@ -101,7 +100,7 @@ function pair(
       heardNodes: () => [],
       startedEpoch: () => 3,
       tree: () => new Map(),
-      runs: new LastRuns({state: stateOf(node), runOf: () => null}),
+      lastRun: () => null,
       recheck,
       saysReady: () => true,
       give: () => undefined,

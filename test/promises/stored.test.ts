@@ -14,7 +14,8 @@ import {readBook} from '../../src/operator/alerts/io/book-file.ts';
 import type {ClusterConfig} from '../../src/config/types.ts';
 import {readHistory} from '../../src/daemon/files/history-file.ts';
 import {readAccepted} from '../../src/daemon/files/accepted-files.ts';
-import {readFacts} from '../../src/daemon/saved-state/facts-store.ts';
+import {migrateState} from '../../src/daemon/migration/migrate.ts';
+import {nodeName} from '../../src/base/common/ids.ts';
 import {FolderRecords} from '../../src/drivers/copy/daemon/folders/records.ts';
 import {lagHistory} from '../../src/drivers/copy/daemon/replica-status.ts';
 import {syncedSums} from '../../src/daemon/sync/synced-files.ts';
@@ -108,10 +109,14 @@ async function openAll(release: string): Promise<unknown> {
   const auth = authOf(folder, config);
   const wallMs = Date.parse(readFileSync(join(folder, 'at.txt'), 'utf8').trim());
   const bootId = readFileSync(join(folder, 'node1/boot_id'), 'utf8').trim();
-  const states = nodes.map(async (node) => {
-    const expected = {cluster: config.name, node, nowMs: 0, wallMs};
-    return [node, await readFacts(join(folder, node, 'state'), expected)] as const;
-  });
+  const states = await Promise.all(
+    nodes.map(async (node) => {
+      const [state, own] = [join(folder, node, 'state'), {config, node: nodeName(node)}];
+      const migration = await migrateState(state, own, {nowMs: 0, wallMs});
+      if (!migration.ok) throw new Error(migration.error.message);
+      return [node, migration.value.reading] as const;
+    }),
+  );
   const journal = join(folder, 'node1/state/journal');
   const all = {sinceSeq: 0, service: null, limit: 10_000};
   const records = await readJournal(journal, all);
@@ -132,7 +137,7 @@ async function openAll(release: string): Promise<unknown> {
     accepted: accepted.value?.accepted ?? null,
     generations: history.value.generations,
     contents: [...history.value.contents].map(([mark, bytes]) => [mark, bytes.length]),
-    states: Object.fromEntries(await Promise.all(states)),
+    states: Object.fromEntries(states),
     slots: slotsOf(folder, config).map((bytes) => read(bytes, auth)),
     frames: framesOf(folder).map((bytes) => read(bytes, auth)),
     journal: await verifyJournal(journal),

@@ -7,8 +7,6 @@ import {chmodSync, cpSync, readdirSync, readFileSync, writeFileSync} from 'node:
 import {join} from 'node:path';
 import {fileURLToPath} from 'node:url';
 import {afterEach, describe, expect, test} from 'vitest';
-import {serviceName} from '../../src/base/common/ids.ts';
-import {servicesOf03} from '../../src/daemon/saved-state/of-release-03.ts';
 import {Site, type TestDaemon} from '../daemon/harness.ts';
 import {eventually} from '../eventually.ts';
 
@@ -118,8 +116,6 @@ describe.each(readdirSync(stored))('the state of a daemon of %s', (release) => {
     expect(view.alarms.map(({code}) => code)).not.toContain('PERSIST_FAILED');
     const mail = view.services.find(({name}) => name === 'mail')!;
     expect(mail.instances[0]!.local!.freeze).toMatchObject({by: 'root', why: 'new disk'});
-    const marked = await servicesOf03(join(site.path, 'node1.state'));
-    expect(marked?.has(serviceName('web'))).toBe(release === '0.3');
     const records = await daemon.records();
     expect(records[0]!.seq).toBe(1);
     expect(records.at(-1)!.incarnation).toBeGreaterThan(records[0]!.incarnation);

@@ -50,7 +50,7 @@ export const startErrors = {
   HA_STATE_CORRUPT: {
     meaning:
       '`facts.json` or its log is damaged or missing. The daemon starts with all services ' +
-      'frozen.',
+      'frozen. If the damaged file is `writers.json` of release 0.3, the daemon does not start.',
     remedy:
       'Check which services run on each node, and then run `ha unfreeze SVC`. See [the full ' +
       'procedure](../status.md#every-service-is-frozen-after-a-start).',

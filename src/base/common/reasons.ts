@@ -137,6 +137,7 @@ export const reasons = {
   'config-proposed': 'a new configuration waits for the other nodes; the old one stays active',
   'config-refused': 'the new configuration was refused; the daemon continues with the old one',
   'config-partial': 'a part of this daemon could not apply the new configuration',
+  'default-changed': 'the upgrade has changed a default that this service relied on',
   'state-damaged':
     'the state directory was damaged: nothing starts until an operator has checked the services',
   'journal-refused': 'the state directory is not writable, so this node starts no service',

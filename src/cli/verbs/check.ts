@@ -37,7 +37,7 @@ import {daemonView, guardFacts, measuredStops} from '../config/guard-facts.ts';
 import {loadConfiguration} from '../config/load-config.ts';
 import {foreignAddressFindings} from '../config/foreign-addresses.ts';
 import {nativeFindings} from '../config/native-findings.ts';
-import {parentsNotes} from '../config/parents-notes.ts';
+import {parentsNotes} from '../../config/check/parents-down.ts';
 import {poolFaultLines, poolFaults} from '../config/pool-faults.ts';
 import {bucketLines, shortLeaseLines} from '../output/lease-lines.ts';
 import {printJson, printLines} from '../terminal/print.ts';
@@ -62,7 +62,7 @@ export async function check(invocation: Invocation): Promise<number> {
   } = config === null
     ? {line: null, findings: [], leaseLines: []}
     : await assess(invocation, {config, node, weak: weakNodes}, view);
-  const ofParents = config === null ? [] : await parentsNotes(config, paths.state);
+  const ofParents = config === null ? [] : parentsNotes(config);
   const advisers = [hungFindings, noMediumNotes, strictModeNotes];
   const advice = config === null ? [] : advisers.flatMap((findingsOf) => findingsOf(config));
   const ofCloud = config === null ? [] : await foreignAddressFindings(config, {node, view});

@@ -43,16 +43,9 @@ export interface Placement {
 /** What a running service does when one of its `parents` fails or moves. */
 export type ParentsDown = 'stop' | 'keep';
 
-/** Release 0.3 stopped the child. The releases before it, like OpenSVC, did not. */
-export const unwrittenParentsDown = (isOf03: boolean): ParentsDown => (isOf03 ? 'stop' : 'keep');
-
-/** Says which meaning holds for a service whose file does not choose one. */
-export function unwrittenText(isOf03: boolean): string {
-  const effect = isOf03
-    ? 'it stops when a parent fails or moves, because release 0.3 has run it'
-    : 'it keeps running when a parent fails or moves';
-  return `parents_down is not written, and means ${unwrittenParentsDown(isOf03)}: ${effect}`;
-}
+/** Describes the default of `parents_down`. */
+export const unwrittenText =
+  'parents_down is not written, and means keep: it keeps running when a parent fails or moves';
 
 export const standbySuffix = ':standby';
 

@@ -3,10 +3,10 @@
  * brings. The way back is staged together with the new files, so it needs no space later.
  */
 
-import {link, readdir, readFile, readlink, symlink} from 'node:fs/promises';
+import {link, readdir, readlink, symlink} from 'node:fs/promises';
 import {isLeftOut, modeMax, rootNames, type Bundle} from '../../config/edit/bundle.ts';
 import {isMissing} from '../../base/host/bounded.ts';
-import {isFolder, markOf, noSum, partsOf, type Change, type Kind, type Marks} from './marks.ts';
+import {isFolder, markOf, noSum, partsOf, type Change, type Marks} from './marks.ts';
 import {idsOfEntries, type Ids} from './owners.ts';
 import {
   beginStage,
@@ -19,9 +19,7 @@ import {
   writeStaged,
   type Stage,
   type Staged,
-  type Step,
 } from './stage.ts';
-import {replaceFile} from '../../base/host/replace-file.ts';
 
 export interface Installation {
   /** Puts the new files in place. If that fails, it restores the old ones and rejects. */
@@ -32,7 +30,8 @@ export interface Installation {
   undo(): Promise<void>;
 }
 
-const prefix = '.sync-';
+/** The name of a service's staging directory is this, followed by the service's name. */
+export const stagePrefix = '.sync-';
 
 /** Stages `entries` to replace all that is `held`. In both a folder comes before its contents. */
 export async function stageEntries(
@@ -92,9 +91,9 @@ export async function installBundle(
   conf: string,
   {service, entries}: Bundle,
 ): Promise<Omit<Installation, 'place'>> {
-  const stage = {conf, folder: `${conf}/${prefix}${service}`};
+  const stage = {conf, folder: `${conf}/${stagePrefix}${service}`};
   // An interrupted installation may hold the only copy of the old files.
-  await finishInstall(stage);
+  await finishStage(stage);
   const ids = await idsOfEntries(conf, entries);
   if (!ids.ok) throw new Error(ids.error);
   const coming = new Map(
@@ -126,49 +125,12 @@ export async function finishInstalls(conf: string): Promise<void> {
     if (isMissing(error)) return [];
     throw error;
   });
-  for (const name of names.filter((one) => one.startsWith(prefix))) {
-    await finishInstall({conf, folder: `${conf}/${name}`});
+  for (const name of names.filter((one) => one.startsWith(stagePrefix))) {
+    await finishStage({conf, folder: `${conf}/${name}`});
   }
 }
 
-async function finishInstall(stage: Stage): Promise<void> {
-  const steps = await stepsOfIntent(stage);
-  if (steps !== null) await replaceFile(`${stage.folder}/remove`, JSON.stringify(steps));
-  await finishStage(stage);
-}
-
-/** What releases up to 0.3 wrote in place of the lists. */
-interface Intent {
-  readonly service: string;
-  readonly direction: 'forth' | 'back';
-  readonly entries: readonly {readonly path: string; readonly kind: Kind; readonly mode: number}[];
-  /** The paths that were there before, and those of them that go. */
-  readonly held: readonly string[];
-  readonly surplus: readonly string[];
-}
-
-/** Returns null if there is no whole intent. Then such a release has replaced nothing yet. */
-async function stepsOfIntent({conf, folder}: Stage): Promise<readonly Step[] | null> {
-  const intent = await readFile(`${folder}/intent.json`, 'utf8')
-    .then((text) => JSON.parse(text) as Intent | null)
-    .catch(() => null);
-  if (!Array.isArray(intent?.entries) || !folder.endsWith(`/${prefix}${intent.service}`))
-    return null;
-  const {direction, entries, held, surplus}: Intent = intent;
-  if (direction === 'forth') {
-    const coming = entries.map(({path, kind, mode}): Step => [path, markOf(kind, mode, noSum)]);
-    return [...surplus.map((path): Step => [path, null]), ...coming];
-  }
-  const steps = entries.flatMap(({path}): Step[] => (held.includes(path) ? [] : [[path, null]]));
-  for (const path of held) {
-    const [old, now] = [await markAt(`${folder}/old/${path}`), await markAt(`${conf}/${path}`)];
-    // `old` has only what was replaced. Its folders were made to hold that.
-    if (old !== null && !(isFolder(old) && isFolder(now))) steps.push([path, old, 'old']);
-  }
-  return steps;
-}
-
-async function markAt(path: string): Promise<string | null> {
+export async function markAt(path: string): Promise<string | null> {
   const found = await lookAt(path);
   if (found === null) return null;
   const kind = found.isDirectory() ? 'folder' : found.isSymbolicLink() ? 'link' : 'file';

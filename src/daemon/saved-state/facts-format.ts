@@ -47,11 +47,8 @@ export interface StoredFacts {
 /** A snapshot as it was read from disk. */
 export interface FactsSnapshot {
   readonly facts: StoredFacts;
-  /**
-   * The snapshot's sequence number, which also appears in the file name of its change log. Null for
-   * format version 1, which has no change log.
-   */
-  readonly generation: number | null;
+  /** The snapshot's sequence number, which also appears in the file name of its change log. */
+  readonly generation: number;
   readonly checksum: string;
 }
 
@@ -64,10 +61,16 @@ export interface BothClocks {
   readonly wallMs: number;
 }
 
+/** The entry of one service as it is stored, before its fields are validated. */
+export type StoredEntry = Readonly<Record<string, unknown>>;
+
+export interface ReadOptions extends BothClocks {
+  /** Converts an entry that an earlier release may have written (../migration). */
+  readonly convert?: (name: ServiceName, entry: StoredEntry) => StoredEntry;
+}
+
 const format = 'understudy-facts';
 const version = 2;
-/** The format version that has no change log. Its whole file was rewritten at each change. */
-const versionWithoutLog = 1;
 const bodyKey = '"facts":';
 
 /**
@@ -82,6 +85,7 @@ export function formatFacts(
     ([name, one]) => `${JSON.stringify(name)}:${JSON.stringify(one)}`,
   );
   const head = JSON.stringify({
+    // Without this key, release 0.6 and the migration take the file for one of release 0.3.
     since: '0.4',
     cluster: facts.cluster,
     node: facts.node,
@@ -89,37 +93,43 @@ export function formatFacts(
     generation,
     nodeFacts: facts.nodeFacts,
   });
-  const body = `${head.slice(0, -1)},"services":{\n${services.join(',\n')}}}`;
+  return sealSnapshot(`${head.slice(0, -1)},"services":{\n${services.join(',\n')}}}`);
+}
+
+/** Adds the format, the version and the checksum to the JSON text of the facts. */
+export function sealSnapshot(body: string): {readonly text: string; readonly checksum: string} {
   const checksum = sha256Text(body);
   const first = `{"format":"${format}","version":${version},"checksum":"${checksum}",`;
   return {text: `${first}\n${bodyKey}${body}}\n`, checksum};
 }
 
-/** True for a snapshot of release 0.3 or older. These write the file anew, and without `since`. */
-export function isBefore04(text: string): boolean {
-  return !text.includes(`\n${bodyKey}{"since":`);
-}
-
-/** Parses the text of `facts.json`. Returns an error message if it is invalid. */
-export function parseFacts(text: string, clocks: BothClocks): Result<FactsSnapshot, string> {
+/** Returns the facts in a snapshot of format version `expected`, if its checksum is correct. */
+export function unsealSnapshot(
+  text: string,
+  expected: number,
+): Result<{readonly facts: unknown; readonly checksum: string}, string> {
   const file = parseJson(text);
   if (file === undefined) return err(`its content is not valid JSON (${text.length} characters)`);
   if (!isObject(file) || file['format'] !== format)
     return err(`its key "format" is missing or is not ${format}`);
-  const isOld = file['version'] === versionWithoutLog;
-  if (file['version'] !== version && !isOld) {
-    return err(`format version ${String(file['version'])} is not supported (expected ${version})`);
+  if (file['version'] !== expected) {
+    return err(`format version ${String(file['version'])} is not supported (expected ${expected})`);
   }
   const start = text.indexOf(bodyKey);
-  const body = text.slice(start + bodyKey.length, text.lastIndexOf('}'));
-  const checksum = sha256Text(body);
+  const checksum = sha256Text(text.slice(start + bodyKey.length, text.lastIndexOf('}')));
   if (start < 0 || file['checksum'] !== checksum) return err('its checksum is wrong');
-  const facts = readBody(file['facts'], clocks);
+  return ok({facts: file['facts'], checksum});
+}
+
+/** Parses the text of `facts.json`. Returns an error message if it is invalid. */
+export function parseFacts(text: string, options: ReadOptions): Result<FactsSnapshot, string> {
+  const sealed = unsealSnapshot(text, version);
+  if (!sealed.ok) return sealed;
+  const facts = readBody(sealed.value.facts, options);
   if (!facts.ok) return facts;
-  const given = isOld ? null : (file['facts'] as Record<string, unknown>)['generation'];
-  const generation = readOrNull(count(), given);
-  if (generation !== given) return err('the key "generation" is missing');
-  return ok({facts: facts.value, generation, checksum});
+  const head = readOrNull(object({generation: count()}), sealed.value.facts);
+  if (head === null) return err('the key "generation" is missing');
+  return ok({facts: facts.value, generation: head.generation, checksum: sealed.value.checksum});
 }
 
 // A field that is damaged or missing gets the value that is safe, or its entry is left out. Only
@@ -151,7 +161,6 @@ const serviceFacts = object({
   lastAction: orNull(choice(['started', 'stopped'])),
   freeze,
   peerLatch: or(object({node, state: choice(['FROZEN_START', 'STOP_FAILED'])}), null),
-  // Version 1 of the file has no `underWay`. Assume that no start or stop was running.
   underWay: or(action, null),
   held: ifFits(mapped(rids, (all) => all.slice(0, resourcesMax))),
   copies: ifFits(
@@ -164,7 +173,6 @@ const serviceFacts = object({
       relies: isSet,
     }),
   ),
-  ahead: ifFits(node),
   holder: ifFits(node),
   outlives: ifFits(choice(['service', 'frozen'])),
   outlasting: ifFits(fitting(node)),
@@ -173,7 +181,6 @@ const serviceFacts = object({
   suspended: isSet,
   marked: isSet,
   unseen: isSet,
-  of03: isSet,
   startsMs: ifFits(fitting(count())),
   tries: ifFits(object({count: count(), pauses: count(), latched: isSet})),
   failback: ifFits(object({tries: count(), isChosen: or(flag, false)})),
@@ -188,7 +195,7 @@ const addresses = list(object({}));
 const isOwnLink = fits<OwnLink>(
   object({id: anyText, end: object({listen: addresses, sendTo: addresses})}),
 );
-/** Older files lack the flags that block automatic fencing. To be safe, they then count as set. */
+/** To be safe, a missing flag that blocks automatic fencing counts as set. */
 const fence = object({
   node,
   lied: or(flag, true),
@@ -234,31 +241,32 @@ const nodeFacts = object({
 });
 const author = object({cluster: anyText, node: anyText, incarnation: count()});
 
-function readBody(body: unknown, clocks: BothClocks): Result<StoredFacts, string> {
+function readBody(body: unknown, options: ReadOptions): Result<StoredFacts, string> {
   if (!isObject(body) || !isObject(body['services']) || !isObject(body['nodeFacts'])) {
     return err('the key "services" or "nodeFacts" is missing');
   }
   const read = readOrNull(author, body);
   if (read === null) return err('the key "cluster", "node" or "incarnation" is missing');
-  const services = readServices(body['services'], clocks);
+  const services = readServices(body['services'], options);
   if (!services.ok) return services;
   return ok({
     ...read,
     services: services.value,
-    nodeFacts: readNodeFacts(body['nodeFacts'], clocks),
+    nodeFacts: readNodeFacts(body['nodeFacts'], options),
   });
 }
 
 /** Returns the saved services by name, or an error message if one of them is incomplete. */
 export function readServices(
   value: Readonly<Record<string, unknown>>,
-  clocks: BothClocks,
+  options: ReadOptions,
 ): Result<Map<ServiceName, ServiceFacts>, string> {
   const services = new Map<ServiceName, ServiceFacts>();
   for (const [name, one] of Object.entries(value)) {
-    const read = readOrNull(serviceFacts, one);
+    const entry = isObject(one) ? (options.convert?.(serviceName(name), one) ?? one) : one;
+    const read = readOrNull(serviceFacts, entry);
     if (read === null) return err(`the saved state of ${name} is incomplete`);
-    services.set(serviceName(name), {...read, freeze: timed(read.freeze, clocks)});
+    services.set(serviceName(name), {...read, freeze: timed(read.freeze, options)});
   }
   return ok(services);
 }

@@ -15,7 +15,7 @@ import type {NodeFacts, ServiceFacts} from '../../state/saved-state.ts';
 import {sha256Text} from '../../journal/io/journal-directory.ts';
 import type {ServiceName} from '../../base/common/ids.ts';
 import {err, ok, type Result} from '../../base/common/result.ts';
-import {readNodeFacts, readServices, type BothClocks, type StoredFacts} from './facts-format.ts';
+import {readNodeFacts, readServices, type ReadOptions, type StoredFacts} from './facts-format.ts';
 import {applyOrdersChange, type OrdersChange} from './saved-orders.ts';
 
 /** The changes of one write. `nodeFacts` is null if the facts of the node itself did not change. */
@@ -52,7 +52,7 @@ export function formatChange(before: string, change: FactsChange): ChangeLine {
 export function applyLog(
   snapshot: {readonly facts: StoredFacts; readonly checksum: string},
   text: string,
-  clocks: BothClocks,
+  options: ReadOptions,
 ): Result<StoredFacts, string> {
   const lines = text.split('\n');
   // Drop the text after the last line feed. It is either empty, or a line cut short by a crash.
@@ -65,12 +65,12 @@ export function applyLog(
     // After a crash, some file systems leave zero bytes where the last write should be. So ignore
     // the last line if it contains a zero byte.
     if (index === lines.length - 1 && line.includes('\0')) break;
-    const read = readLine(line, hash, clocks);
+    const read = readLine(line, hash, options);
     if (!read.ok) return err(`line ${index + 1} of its change log ${read.error}`);
     hash = read.value.hash;
     for (const [name, facts] of read.value.services) services.set(name, facts);
     nodeFacts = read.value.nodeFacts ?? nodeFacts;
-    if (isObject(read.value.orders)) applyOrdersChange(rows, read.value.orders, clocks);
+    if (isObject(read.value.orders)) applyOrdersChange(rows, read.value.orders, options);
   }
   if (rows.size > 0) nodeFacts = {...nodeFacts, orders: [...rows.values()]};
   return ok({...snapshot.facts, services, nodeFacts});
@@ -83,19 +83,19 @@ interface ReadLine {
   readonly nodeFacts: NodeFacts | null;
 }
 
-function readLine(line: string, before: string, clocks: BothClocks): Result<ReadLine, string> {
+function readLine(line: string, before: string, options: ReadOptions): Result<ReadLine, string> {
   const [, hash = '', body = ''] = linePattern.exec(line) ?? [];
   if (hash === '' || hash !== sha256Text(before + body)) return err('has a wrong checksum');
   const change = parseObject(body);
   if (change === null || !isObject(change['services'])) return err('has no services');
-  const services = readServices(change['services'], clocks);
+  const services = readServices(change['services'], options);
   if (!services.ok) return err(`is incomplete: ${services.error}`);
   const {nodeFacts} = change;
   return ok({
     hash,
     services: services.value,
     orders: change['orders'],
-    nodeFacts: isObject(nodeFacts) ? readNodeFacts(nodeFacts, clocks) : null,
+    nodeFacts: isObject(nodeFacts) ? readNodeFacts(nodeFacts, options) : null,
   });
 }
 

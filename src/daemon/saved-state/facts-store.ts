@@ -18,7 +18,7 @@ import type {NodeFacts, ServiceFacts} from '../../state/saved-state.ts';
 import type {ServiceName} from '../../base/common/ids.ts';
 import {openNew, syncDirectory} from '../../base/host/durable-file.ts';
 import {formatFacts, parseFacts} from './facts-format.ts';
-import type {BothClocks, FactsSnapshot, StoredFacts} from './facts-format.ts';
+import type {BothClocks, FactsSnapshot, ReadOptions, StoredFacts} from './facts-format.ts';
 import {applyLog, formatChange, type FactsChange} from './facts-log.ts';
 import {changeOfOrders} from './saved-orders.ts';
 import {replaceFile} from '../../base/host/replace-file.ts';
@@ -61,7 +61,7 @@ export type FactsReading =
  */
 export async function readFacts(
   directory: string,
-  expected: {readonly cluster: string; readonly node: string} & BothClocks,
+  expected: {readonly cluster: string; readonly node: string} & ReadOptions,
 ): Promise<FactsReading> {
   const path = join(directory, factsFileName);
   const file = await readWhole(path);
@@ -83,17 +83,16 @@ export async function readFacts(
 async function withLog(
   directory: string,
   snapshot: FactsSnapshot,
-  clocks: BothClocks,
+  options: ReadOptions,
 ): Promise<FactsReading> {
   const {generation, facts} = snapshot;
-  if (generation === null) return {kind: 'read', facts, generation: 0};
   const path = join(directory, factsFileName);
   const logPath = join(directory, logFileName(generation));
   const log = await readWhole(logPath);
-  const origin = {generation, ...clocks};
+  const origin = {generation, ...options};
   if (log === null) return corrupt([path], `its log ${logPath} is missing`, origin);
   if ('code' in log) return {kind: 'refused', error: log};
-  const applied = log.ok ? applyLog(snapshot, log.value, clocks) : log;
+  const applied = log.ok ? applyLog(snapshot, log.value, options) : log;
   if (!applied.ok) return corrupt([path, logPath], applied.error, origin);
   return {kind: 'read', facts: applied.value, generation};
 }

@@ -24,8 +24,8 @@ import {nextIncarnation} from '../../heartbeat/next-incarnation.ts';
 import {dropNext} from '../files/history-file.ts';
 import {isMissing} from '../../base/host/bounded.ts';
 import type {BothClocks, StoredFacts} from '../saved-state/facts-format.ts';
-import {markedOf03} from '../saved-state/of-release-03.ts';
-import {FactsStore, factsFileName, readFacts, unfreezeHint} from '../saved-state/facts-store.ts';
+import {migrateConf, migrateState, type Migration} from '../migration/migrate.ts';
+import {FactsStore, factsFileName, unfreezeHint} from '../saved-state/facts-store.ts';
 import {useFormer, type StartConf, withAccepted} from '../files/former-files.ts';
 import {lockState, pidFilePath, type InstanceLock} from './instance-lock.ts';
 import type {DaemonOptions} from '../process/options.ts';
@@ -57,6 +57,8 @@ export interface Prepared extends StartConf {
   readonly foundActions: readonly FoundAction[];
   /** Alarms about damaged files. They are written to the journal and to the log. */
   readonly alarms: readonly RecordEntry[];
+  /** Warnings of the migration for the log. They are already in the journal. */
+  readonly warnings: Migration['warnings'];
 }
 
 export async function prepare(
@@ -140,6 +142,7 @@ async function finishSync(options: DaemonOptions): Promise<HaError | null> {
     // Without a staging folder nothing has begun, and the code that completes it is not needed.
     if (names.some((name) => /^\.(?:sync|apply)-/.test(name))) {
       const {finishStage, stageOf} = await import('../files/stage.ts');
+      await migrateConf(options.conf);
       await (await import('../files/install.ts')).finishInstalls(options.conf);
       await finishStage(stageOf(options));
     } else await dropNext(options.state);
@@ -156,17 +159,19 @@ interface Life {
   readonly clocks: () => BothClocks;
 }
 
-type Memory = Pick<Prepared, 'facts' | 'store' | 'spare' | 'journal' | 'alarms'>;
+type Memory = Pick<Prepared, 'facts' | 'store' | 'spare' | 'journal' | 'alarms' | 'warnings'>;
 
 /**
  * Reads the stored facts and determines the number of this daemon start (incarnation). The number
  * is on disk BEFORE the first heartbeat is sent.
  */
 async function remember(options: DaemonOptions, life: Life): Promise<Result<Memory, StartFailure>> {
-  const {config, node} = life;
+  const {config} = life;
   const now = life.clocks();
   const journalDirectory = join(options.state, 'journal');
-  const reading = await readFacts(options.state, {cluster: config.name, node, ...now});
+  const migration = await migrateState(options.state, life, now);
+  if (!migration.ok) return err(failure(exitCodes.failed, migration.error));
+  const {reading, warnings} = migration.value;
   if (reading.kind === 'refused') {
     const foreign = reading.error.code === 'HA_STATE_FOREIGN';
     return err(failure(foreign ? exitCodes.configuration : exitCodes.failed, reading.error));
@@ -185,11 +190,15 @@ async function remember(options: DaemonOptions, life: Life): Promise<Result<Memo
   let facts: StoredFacts;
   const error = lossOf(reading, journal, options.state);
   if (error === null) {
-    const services = await markedOf03(options.state, pruned(stored, config));
-    facts = {...(stored ?? noFacts(life)), incarnation, services};
+    facts = {...(stored ?? noFacts(life)), incarnation, services: pruned(stored, config)};
   } else {
     alarms.push(alarm(life, `${error.message}. ${unfreezeHint}`));
     facts = {...noFacts(life), incarnation, services: await recovered(journal, life, error)};
+  }
+  if (warnings.length > 0) {
+    const common = {kind: 'config', node: life.node, atMs: now.nowMs, data: {}};
+    const recorded = await journal.append(warnings.map((one) => ({...common, ...one})));
+    if (!recorded.ok) return err(failure(exitCodes.failed, recorded.error));
   }
   const spare = new SpareInventory(options.run);
   facts = {...facts, services: await spare.restore(facts.services, life.bootId)};
@@ -201,7 +210,8 @@ async function remember(options: DaemonOptions, life: Life): Promise<Result<Memo
   const store = new FactsStore(options.state, facts, {generation});
   const written = await store.flush();
   if (!written.ok) return err(failure(exitCodes.failed, written.error));
-  return ok({facts, store, spare, journal, alarms});
+  await migration.value.finish();
+  return ok({facts, store, spare, journal, alarms, warnings});
 }
 
 /**
@@ -209,7 +219,7 @@ async function remember(options: DaemonOptions, life: Life): Promise<Result<Memo
  * or if the file is missing although the journal shows that the daemon has run before.
  */
 function lossOf(
-  reading: Awaited<ReturnType<typeof readFacts>>,
+  reading: Migration['reading'],
   journal: JournalFile,
   state: string,
 ): HaError | null {

@@ -134,7 +134,6 @@ export class Copies {
   async load(): Promise<void> {
     await inTurn({
       'reading the checksums of the copied files': () => this.#records.load(),
-      'reading where services ran last': () => this.#ports.runs.load(),
       'reading the history of transfers': () => this.#readReplicas(),
     });
   }
@@ -142,7 +141,6 @@ export class Copies {
   rename(names: NewNames): void {
     this.#replicas?.timetable.history.rename(names);
     this.#replicas?.data.rename(names);
-    this.#ports.runs.rename(names);
   }
 
   /** Call this after the daemon has loaded a new configuration. */
@@ -234,7 +232,7 @@ export class Copies {
   }
 
   lastRun(service: ServiceName): LastRun | null {
-    return this.#ports.runs.of(service);
+    return this.#ports.lastRun(service);
   }
 
   hostIds(): KnownHostIds {
@@ -259,7 +257,7 @@ export class Copies {
   async close(): Promise<void> {
     this.#closing.abort();
     const {data = null, timetable = null} = this.#replicas ?? {};
-    await closeInTurn([data, timetable, this.#compare, this.#news, this.#ports.runs]);
+    await closeInTurn([data, timetable, this.#compare, this.#news]);
   }
 
   async #answer(

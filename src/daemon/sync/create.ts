@@ -25,7 +25,6 @@ import type {DaemonOptions} from '../process/options.ts';
 import type {ArrayPorts} from './replicas.ts';
 import {Copies, type CopiesPorts} from './copies.ts';
 import {hider} from './entries.ts';
-import {LastRuns} from './last-runs.ts';
 
 export interface CopiesSetup extends Pick<
   CopiesPorts,
@@ -92,7 +91,7 @@ export function createCopies(setup: CopiesSetup): Copies {
     copierOf: registry.copierOf,
     directory: options.conf,
     state: options.state,
-    runs: new LastRuns({state: options.state, runOf: (name) => lastPrimaryOf(engine(), name)}),
+    lastRun: (name: ServiceName) => lastPrimaryOf(engine(), name),
     saysReady: (name: ServiceName) => saysReady(engine(), name),
     epochOf: (name: ServiceName) => runningEpoch(engine(), name) ?? 0,
     ownerOf: (name: ServiceName) => runningNode(engine(), name),

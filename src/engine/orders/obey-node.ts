@@ -11,7 +11,7 @@ import {noteFreezeEnded} from '../service/probe-freshness.ts';
 import {longestOf, nodeOrders, ordersAbout} from '../../state/order-record.ts';
 import type {StandingOrder} from '../../state/saved-state.ts';
 import type {Engine} from '../../state/state.ts';
-import {giveOrder, liftOf, writeRows, type Subject} from './write.ts';
+import {liftOf, writeRows, type Subject} from './write.ts';
 
 const fields = ['frozen', 'drained', 'clusterFrozen'] as const;
 
@@ -25,18 +25,6 @@ function subjectOf({node}: Engine, field: keyof NodeFreezes): Subject {
 function orderFor(engine: Engine, field: keyof NodeFreezes): StandingOrder | null {
   const {kind, node} = subjectOf(engine, field);
   return longestOf(nodeOrders(engine.standing.record, kind, node));
-}
-
-/**
- * Creates orders for the freezes and the drain that an earlier release saved without one. Called
- * when the daemon starts.
- */
-export function addOrdersForSavedFreezes(engine: Engine): void {
-  for (const field of fields) {
-    const info = engine.facts[field];
-    if (info === null || orderFor(engine, field) !== null) continue;
-    giveOrder(engine, {...subjectOf(engine, field), info});
-  }
 }
 
 /**

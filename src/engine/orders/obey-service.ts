@@ -50,8 +50,8 @@ export function obeyOrders(engine: Engine, service: ServiceRuntime, unfreezeCaus
   const pendingStops = orders.filter(({isOwed}) => isOwed);
   const wasStopping = pendingStops.length === 0 && stopsMs.delete(name);
   // No order applies. If an order caused the current freeze, that order has been cancelled, so
-  // unfreeze. Any other freeze was imposed by the daemon itself or saved by release 0.2, and still
-  // needs an order so that the other nodes learn of it.
+  // unfreeze. Any other freeze, such as one that the daemon has imposed itself, still needs an
+  // order so that the other nodes learn of it.
   if (order === null) {
     if (applied.has(name)) unfreezeHere(engine, service, unfreezeCause ?? unfrozenElsewhere);
     else if (service.freeze !== null) addOrderForLocalFreeze(engine, service, service.freeze);

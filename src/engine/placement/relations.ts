@@ -308,11 +308,7 @@ export function placementSummary(engine: Engine, service: ServiceRuntime): strin
   const usesDefaultParentsDown =
     placement.parents.length > 0 && service.config.parentsDown === undefined;
   const order = placementText(engine, placement, placedNodes(engine, service));
-  return [
-    order,
-    ...constraints,
-    ...(usesDefaultParentsDown ? [unwrittenText(service.isOf03)] : []),
-  ].join('; ');
+  return [order, ...constraints, ...(usesDefaultParentsDown ? [unwrittenText] : [])].join('; ');
 }
 
 /**

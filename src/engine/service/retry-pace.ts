@@ -55,7 +55,7 @@ export function afterFailure(
  */
 export function afterRestart(known: Failures | null, nowMs: number, pace: Pace): Failures {
   if (known?.nextMs === null) return known;
-  // Older versions did not save the number of failures. Assume one failure then.
+  // If the number of failures was not saved, assume one failure.
   const {count, pauses} = known ?? {count: 1, pauses: 1};
   return {count, pauses, nextMs: nextAfter(Math.max(0, pauses - 1), nowMs, pace)};
 }

@@ -21,7 +21,6 @@ import {lastOwner} from '../../ownership/epoch.ts';
 import {ordersAbout} from '../../state/order-record.ts';
 import {countInstances} from '../../state/instances.ts';
 import {roleView} from './role-view.ts';
-import {parentsDownOf} from '../placement/parents-down.ts';
 import {preferredTo} from '../placement/preferred.ts';
 import {isUnwell} from '../service/failing.ts';
 import {isOut, mayHaveReturned} from './unheard.ts';
@@ -48,7 +47,9 @@ export function serviceView(engine: Engine, service: ServiceRuntime, inFull = fa
   return {
     name: service.config.name,
     ...(placement === null ? {} : {placement}),
-    ...(service.config.placement.parents.length > 0 && {parentsDown: parentsDownOf(service)}),
+    ...(service.config.placement.parents.length > 0 && {
+      parentsDown: service.config.parentsDown ?? 'keep',
+    }),
     ...(needs.length > 0 && {needs}),
     ...heldByView(engine, service),
     ...failbackView(engine, service, running?.node),

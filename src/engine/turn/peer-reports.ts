@@ -36,7 +36,6 @@ import type {PeerRuntime} from '../../state/peer.ts';
 import type {Report} from '../../state/holders.ts';
 import type {ServiceRuntime} from '../../state/service.ts';
 import {unguardedOn} from '../../state/guard.ts';
-import {hearKeeps} from '../placement/parents-down.ts';
 import {markDirty, type Engine} from '../../state/state.ts';
 import {cedeOwnership} from '../../ownership/epoch.ts';
 import {noteCleanShutdown} from '../../ownership/endings.ts';
@@ -173,7 +172,6 @@ function passOnOptionalParts(
   const {peer, claim, heard, isCurrent} = arrived;
   hearProbeRequests(engine, service, {peer, claim, heard});
   onPeerReplicaReport(engine, service, {peer, claim, isCurrent});
-  if (isCurrent) hearKeeps(engine, service, {peer, claim});
   storePeerReach(engine, service, {peer, word: claim.reach});
   hearReady(engine, service, {node: peer.name, claim: claim.ready});
   if (claim.bid !== undefined) storePeerBid(engine, service, peer.name, claim.bid);

@@ -9,7 +9,6 @@ import {backoff} from '../../base/common/backoff.ts';
 import {limits} from '../../base/common/limit-table.ts';
 import {absences, isOfAbsence} from '../../base/common/outage.ts';
 import type {Cause} from './causes.ts';
-import {currentCause, isHeir} from './former-keys.ts';
 
 export interface Telling {
   /**
@@ -45,12 +44,10 @@ export interface Entry {
   readonly sinceMs: number;
   /** The time since then that does not count: the fault was gone, or the clock has stepped. */
   readonly absentMs?: number;
-  /** Since when this node does not see the fault, although it may last. Absent in release 0.2. */
+  /** Since when this node does not see the fault, although it may last. */
   readonly hiddenMs?: number | null;
   /** The node that has told of the fault, if this node has never seen it. */
   readonly seenBy?: string | undefined;
-  /** Set if release 0.2 made the entry, until this release has seen its fault. */
-  readonly isInherited?: true | undefined;
   /** The time when the fault disappeared. Null while it lasts. */
   readonly goneMs: number | null;
   /**
@@ -115,14 +112,7 @@ export interface Sight {
  * exists, the next check records it as a new fault.
  */
 export function resume(book: readonly Entry[]): readonly Entry[] {
-  return book
-    .filter((entry) => entry.overMs !== null || isTried(entry))
-    .map(withoutRefusals)
-    .map((entry) =>
-      entry.hiddenMs === undefined
-        ? {...entry, cause: currentCause(entry.cause), hiddenMs: null, isInherited: true}
-        : entry,
-    );
+  return book.filter((entry) => entry.overMs !== null || isTried(entry)).map(withoutRefusals);
 }
 
 export function withoutRefusals(entry: Entry): Entry {
@@ -172,10 +162,8 @@ export function withEvents(
 export function observe(book: readonly Entry[], sight: Sight): readonly Entry[] {
   const {causes, nowMs, newId} = sight;
   const seen = new Map(causes.map((cause) => [cause.key, cause]));
-  const causeOf = ({cause, isInherited}: Entry): Cause | undefined =>
-    seen.get(cause.key) ?? (isInherited && causes.find((one) => isHeir(cause, one)));
   const kept = book
-    .map((entry) => updated(entry, causeOf(entry), sight))
+    .map((entry) => updated(entry, seen.get(entry.cause.key), sight))
     .filter((entry) => !isPast(entry, sight));
   for (const {cause, overMs} of kept) if (overMs === null) seen.delete(cause.key);
   const fresh = [...seen.values()].map((cause): Entry => {
@@ -210,7 +198,7 @@ function updated(entry: Entry, cause: Cause | undefined, sight: Sight): Entry {
   if (cause !== undefined) {
     // The time in which it was planned does not count, for example while a copy catches up.
     const isAnew = entry.cause.isPlanned && !cause.isPlanned && !isTried(entry);
-    const seen = {cause, hiddenMs: null, seenBy: undefined, isInherited: undefined};
+    const seen = {cause, hiddenMs: null, seenBy: undefined};
     return {...lasting, ...seen, ...(isAnew && {sinceMs: nowMs, absentMs: 0})};
   }
   const isHidden = (isTried(entry) || ofStarts.has(entry.cause.kind)) && mayLast?.(entry) === true;

@@ -16,7 +16,6 @@ import {limits} from '../../base/common/limit-table.ts';
 import {printable} from '../status/text.ts';
 import {keptMs, type Entry} from './book.ts';
 import type {Cause} from './causes.ts';
-import {currentKey} from './former-keys.ts';
 
 /** Which alert was sent about a fault, and how long ago. */
 export interface Note {
@@ -113,7 +112,7 @@ export function reportIn(lines: readonly string[]): Report {
       ageMs: Number(age),
       id,
       alert,
-      key: currentKey(key),
+      key,
       ...detailsIn(faults.get(id), key),
     })),
     sees: all(/^sees (.+)$/).flatMap(([, keys = '']) => keys.split('|')),

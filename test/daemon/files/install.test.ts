@@ -16,6 +16,7 @@ import {join} from 'node:path';
 import {afterEach, beforeEach, describe, expect, test} from 'vitest';
 import type {Bundle} from '../../../src/config/edit/bundle.ts';
 import {finishInstalls, installBundle} from '../../../src/daemon/files/install.ts';
+import {migrateConf} from '../../../src/daemon/migration/migrate.ts';
 import {readBundle, sumOf} from '../../../src/config/io/service-bundle.ts';
 import {canMount, smallDisk} from '../small-disk.ts';
 import {naming} from '../../naming.ts';
@@ -217,6 +218,7 @@ describe('an installation that release 0.3 has left', () => {
     const intent = JSON.stringify({service: 'web', direction, entries, surplus, held});
     make(conf, {...now, '.sync-web/': '', '.sync-web/intent.json': intent});
     make(join(conf, '.sync-web', direction === 'forth' ? 'new' : 'old'), waiting);
+    await migrateConf(conf);
     await finishInstalls(conf);
     return tree(conf);
   }
@@ -227,6 +229,21 @@ describe('an installation that release 0.3 has left', () => {
 
   test.each(cases)('%s: is taken back, if that had begun', async (_name, before, after) => {
     expect(await finished('back', [before, after], [after, before])).toEqual(before);
+  });
+
+  test('is dropped if its intent was cut short before anything was replaced', async () => {
+    make(conf, {...folder, '.sync-web/': '', '.sync-web/intent.json': '{"serv'});
+    await migrateConf(conf);
+    await finishInstalls(conf);
+    expect(tree(conf)).toEqual(folder);
+  });
+
+  test('is refused if its intent is damaged and it holds the replaced files', async () => {
+    const stage = {'.sync-web/': '', '.sync-web/intent.json': '{"serv', '.sync-web/old/': ''};
+    make(conf, {...folder, ...stage, '.sync-web/old/web.conf': 'the only copy'});
+    const before = tree(conf);
+    await expect(migrateConf(conf)).rejects.toThrow('intent.json is damaged');
+    expect(tree(conf)).toEqual(before);
   });
 
   test('removes nothing behind a link that has replaced a folder', async () => {

@@ -110,7 +110,6 @@ describe('the facts of a node', () => {
       ...web,
       freeze: null,
       frozen: null,
-      ahead: node2,
       holder: node2,
       outlives: 'frozen',
       copies: {
@@ -319,12 +318,6 @@ describe('the log behind the snapshot', () => {
     expect(await epochOfWeb()).toBe('corrupt');
   });
 
-  test('is not asked for behind a file of the version without one', async () => {
-    const body = JSON.stringify({...facts, services: Object.fromEntries(facts.services)});
-    const head = `{"format":"understudy-facts","version":1,"checksum":"${sha256Text(body)}",`;
-    writeFileSync(path(), `${head}\n"facts":${body}}\n`);
-    expect(await epochOfWeb()).toBe(3);
-  });
 });
 
 describe.runIf(canMount)('facts on a full disk', () => {

@@ -10,7 +10,6 @@ import type {PeerClient} from '../../../src/operator/control/io/peer-client.ts';
 import type {Reply} from '../../../src/operator/control/io/session.ts';
 import type {Request} from '../../../src/operator/control/types.ts';
 import {DataCopies} from '../../../src/drivers/copy/daemon/data-copies.ts';
-import {LastRuns} from '../../../src/daemon/sync/last-runs.ts';
 import {lateCopies} from '../../../src/daemon/sync/late-copies.ts';
 import type {End} from '../../../src/daemon/sync/ports.ts';
 import {createRegistry, type DriverRegistry} from '../../drivers/all-drivers.ts';
@@ -40,10 +39,7 @@ export class FolderRig {
   /** What the record of each node says. */
   readonly #runs = new Map<string, {node: NodeName; epoch: number}>();
   #reason: ReasonCode | null = null;
-  readonly #nodes = new Map<
-    string,
-    {copies: DataCopies; registry: DriverRegistry; runs: LastRuns}
-  >();
+  readonly #nodes = new Map<string, {copies: DataCopies; registry: DriverRegistry}>();
 
   constructor() {
     for (const name of names) {
@@ -114,7 +110,6 @@ export class FolderRig {
   /** The next daemon knows only what is in the state directory, without the file `lost`. */
   async reboot(node: string, lost?: string): Promise<void> {
     await this.#nodes.get(node)?.copies.close();
-    await this.#nodes.get(node)?.runs.close();
     this.#nodes.delete(node);
     if (lost !== undefined) rmSync(join(this.base, 'state', node, lost));
   }
@@ -180,20 +175,19 @@ export class FolderRig {
     const registry = createRegistry({node, folders: () => copies});
     const state = join(this.base, 'state', name);
     const recheck = (): void => void this.rechecks.push(name);
-    const runOf = () => {
+    const lastRun = () => {
       const owner = this.#owner === null ? undefined : this.#runs.get(this.#owner);
       const run = owner ?? this.#runs.get(name);
       return run === undefined
         ? null
         : {...run, upMs: owner === undefined ? null : 0, isAhead: false};
     };
-    const runs = new LastRuns({state, runOf});
     const copies: DataCopies = new DataCopies({
       ...registry,
       node,
       directory: this.base,
       state,
-      runs,
+      lastRun,
       recheck,
       saysReady: () => false,
       give: () => undefined,
@@ -212,8 +206,7 @@ export class FolderRig {
       news: {take: () => undefined},
       look: async () => ({state: 'up', partial: false, verifiable: true, resources: []}),
     });
-    this.#nodes.set(name, {copies, registry, runs});
-    await runs.load();
+    this.#nodes.set(name, {copies, registry});
     await copies.load();
     return copies;
   }

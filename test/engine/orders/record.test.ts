@@ -4,7 +4,8 @@ import {describe, expect, it} from 'vitest';
 import {view} from '../../../src/engine/index.ts';
 import type {Command} from '../../../src/engine/index.ts';
 import {createRecord, mergeRows, rowsSince} from '../../../src/state/order-record.ts';
-import type {OrderRow} from '../../../src/state/saved-state.ts';
+import {noNodeFacts, type NodeFacts, type OrderRow} from '../../../src/state/saved-state.ts';
+import {withFreezeOrders} from '../../../src/daemon/migration/freeze-orders.ts';
 import {serviceName} from '../../../src/base/common/ids.ts';
 import {
   clusterConfig,
@@ -18,6 +19,12 @@ import {
   startedHere,
   web,
 } from '../rig.ts';
+
+/** Returns what the engine of node1 is given for freezes that were saved without an order. */
+function migrated(saved: Partial<NodeFacts>): NodeFacts {
+  const author = {cluster: 'blue', node: node1, incarnation: 1};
+  return withFreezeOrders({...author, services: new Map(), nodeFacts: {...noNodeFacts, ...saved}});
+}
 
 const config = clusterConfig({serviceClass: 'data'});
 const scope = {kind: 'service', service: web} as const;
@@ -114,7 +121,7 @@ describe('an order', () => {
   });
 
   it('is lifted by a node that was just installed', () => {
-    const one = new Desk(config, {nodeFacts: {clusterFrozen: freeze}});
+    const one = new Desk(config, {nodeFacts: migrated({clusterFrozen: freeze})});
     const two = new Desk(config, {node: node2});
     two.command({verb: 'unfreeze', scope: {kind: 'cluster'}, on: '*'});
     run([one, two], 1_000);
@@ -147,7 +154,10 @@ describe('an order', () => {
 
   it('is made of each freeze that release 0.2 has saved', () => {
     const facts = new Map([[web, {...startedHere, frozen: 'start', freeze} as const]]);
-    const one = new Desk(config, {facts, nodeFacts: {clusterFrozen: freeze, drained: freeze}});
+    const one = new Desk(config, {
+      facts,
+      nodeFacts: migrated({clusterFrozen: freeze, drained: freeze}),
+    });
     const two = new Desk(config, {node: node2});
     run([one, two], 2_000);
     expect(ordersOf(two)).toMatchObject([{kind: 'freeze', node: node1}]);

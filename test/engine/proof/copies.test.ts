@@ -105,7 +105,7 @@ describe('a copy of the data', () => {
     for (const effect of two.effects) {
       if (effect.type === 'persist-service') facts.set(effect.service, effect.facts);
     }
-    expect(facts.get(web)?.ahead).toBe(node1);
+    expect(facts.get(web)?.copies?.record).toMatchObject({writer: node1, copies: []});
   });
 
   it('refuses a start if the peer was never heard', () => {

@@ -1,4 +1,4 @@
-/** Whether a child stops without its parent: by its key, or else by the past of the service. */
+/** Whether a child stops without its parent is decided by its key `parents_down`. */
 
 import {describe, expect, it} from 'vitest';
 import {serviceName} from '../../../src/base/common/ids.ts';
@@ -39,37 +39,15 @@ describe('without the key', () => {
     ['node1', 'node2'].map(
       (node) => stage.view(node)!.services.find(({name}) => name === web)!.parentsDown,
     );
-  /** Its claims are then those of a node of 0.3. */
-  const givePast = (stage: Stage): void => {
-    stage.engine('node1').byName.get(web)!.isOf03 = true;
-    stage.run(3_000);
-  };
 
-  it('a new service keeps running', () => {
+  it('a child keeps running', () => {
     const stage = stageOf('db', far);
     expect(after(stage, 'ha node1 switch db', 15)).toBe('-db@1 +db@2');
     expect(meanings(stage)).toEqual(['keep', 'keep']);
   });
 
-  it('it stops on each node if one knows that 0.3 has run it', () => {
-    const stage = stageOf('db', far);
-    givePast(stage);
-    expect(after(stage, 'ha node1 switch db', 15)).toBe('-web@2 -db@1 +db@2 +web@2');
-  });
-
-  it('a node saves what it has heard, and tells it to one that was reinstalled', () => {
-    const stage = stageOf('db', far);
-    givePast(stage);
-    after(stage, 'crash node1', 'kill-daemon node2', 'reinstall node1', 'start-daemon node2', 5);
-    after(stage, 'boot node1', 15);
-    expect(meanings(stage)).toEqual(['stop', 'stop']);
-  });
-
-  it('the past goes with a service to its new name', () => {
-    const stage = stageOf('web');
-    givePast(stage);
-    after(stage, 'write node1 rename web shop', 'apply node1', 10);
-    after(stage, 'kill-daemon node1', 'start-daemon node1', 5);
-    expect(stage.engine('node1').byName.get(serviceName('shop'))?.isOf03).toBe(true);
+  it('a child reports the flag without which release 0.6 would stop it', () => {
+    const {lastReport} = stageOf('db', far).engine('node1').byName.get(web)!;
+    expect(lastReport).toMatchObject({keeps: true});
   });
 });

@@ -39,7 +39,7 @@ import {Folders, type Sync} from './folders/folders.ts';
 import type {MovePorts} from './folders/moves.ts';
 import {isFolderCopy, keyOf, type FolderAnswer} from './folders/ports.ts';
 import type {Hindrance} from './folders/sender.ts';
-import type {LastRuns} from '../../../daemon/sync/last-runs.ts';
+import type {LastRun} from '../../../base/common/copy-readiness.ts';
 import type {End, SyncPorts} from '../../../daemon/sync/ports.ts';
 import {ReplicaStatus} from './replica-status.ts';
 import {isDataCopy} from '../../traits.ts';
@@ -51,7 +51,8 @@ export interface DataPorts extends SyncPorts, WorkPorts, MovePorts {
   readonly copierOf: (resource: DataCopyResource) => Copier;
   readonly epochOf: (service: ServiceConfig['name']) => number;
   readonly news: Pick<CopyFeed, 'take'>;
-  readonly runs: LastRuns;
+  /** Returns null if the service is not known to have run anywhere. */
+  readonly lastRun: (service: ServiceConfig['name']) => LastRun | null;
   readonly give: (input: Input) => void;
   /** Has the readiness of a service measured anew. */
   readonly recheck: (service: ServiceConfig['name']) => void;

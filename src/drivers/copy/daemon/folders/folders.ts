@@ -15,7 +15,6 @@ import {err, ok, type Result} from '../../../../base/common/result.ts';
 import type {NewNames} from '../../../../base/common/new-names.ts';
 import type {DataCopy} from '../copy-targets.ts';
 import {type SyncPorts} from '../../../../daemon/sync/ports.ts';
-import type {LastRuns} from '../../../../daemon/sync/last-runs.ts';
 import type {ReplicaStatus} from '../replica-status.ts';
 import {FolderMoves, type MovePorts} from './moves.ts';
 import {isFolderCopy, type FolderAnswer, type FolderCopy, type FolderPorts} from './ports.ts';
@@ -26,8 +25,7 @@ import {FolderStanding} from './standing.ts';
 import {askPeer} from '../../../../daemon/peers/ask-peer.ts';
 import {Deadline} from '../../../../base/os/deadline.ts';
 
-interface Ports extends SyncPorts, MovePorts, Pick<FolderPorts, 'recheck'> {
-  readonly runs: Pick<LastRuns, 'of'>;
+interface Ports extends SyncPorts, MovePorts, Pick<FolderPorts, 'recheck' | 'lastRun'> {
   readonly copierOf: (resource: DataCopyResource) => Copier;
 }
 
@@ -69,8 +67,7 @@ export class Folders {
     this.#ports = ports;
     this.#records = new FolderRecords(ports.state);
     const tell: FolderPorts['tell'] = (...words) => this.#tell(...words);
-    const lastRun: FolderPorts['lastRun'] = (service) => ports.runs.of(service);
-    const shared = {...ports, records: this.#records, status, closing, tell, lastRun};
+    const shared = {...ports, records: this.#records, status, closing, tell};
     this.standing = new FolderStanding(shared);
     this.receiver = new FolderReceiver(shared);
     this.moves = new FolderMoves(shared, this.standing);
