@@ -27,7 +27,7 @@ import type {Place} from './findings/place.ts';
 import {readQuorum} from './cluster/quorum.ts';
 import {readSection, type Section} from './section/section.ts';
 import {readServiceList} from './service/service-list.ts';
-import {defaultDeadMs, defaultIoMs, defaultTtlMs, readTiming} from './cluster/timing.ts';
+import {readTiming, timingDefaults} from './cluster/timing.ts';
 import type {ClusterConfig} from './types.ts';
 import {readTrackDefaults} from './options/track.ts';
 import {readWatchdogs} from './options/watchdog.ts';
@@ -104,7 +104,11 @@ export function draftCluster(files: ConfigFiles, told: Report): ClusterDraft {
     arrays: arraySection.read(sections.arrays, {report, nodes, node: files.facts.nodeName}),
     watchdogs: readWatchdogs(sections.watchdog, nodes, report),
     pings: readPings({section: sections.ping, nodes, timing, deadMs: linkDeadMs}, report),
-    arbiter: readArbitrator(sections.arbitrators, {nodes, report, ttlMs: defaultTtlMs(cluster)}),
+    arbiter: readArbitrator(sections.arbitrators, {
+      nodes,
+      report,
+      ttlMs: timingDefaults(cluster).ttlMs,
+    }),
     ...settings,
     ...(sections.web === null ? {} : {web: readWeb(sections.web, nodes, report)}),
     ...(sections.alerts.length === 0 ? {} : {alerts: readAlerts(sections.alerts, nodes, report)}),
@@ -145,11 +149,11 @@ interface MediaSources {
 function readMedia(sources: MediaSources): MediaDraft {
   const {files, sections, cluster, nodes, report} = sources;
   const {clockErrorRatio} = readTiming(cluster, []);
-  const ioMs = defaultIoMs(cluster);
+  const {ioMs, deadMs} = timingDefaults(cluster);
   const own = hbSections(sections.heartbeats, {
     nodes,
     report,
-    deadMs: defaultDeadMs(cluster),
+    deadMs,
     ioMs,
     clockErrorRatio,
   });

@@ -91,7 +91,7 @@ export const diskKeys = {
     'The longest time that one read or write may take (D). Set it higher than the duration ' +
       'of a path failover in your storage. The dead time, the lease and the takeover time all ' +
       'grow with it.',
-    {range: ['50ms', '1m'], otherwise: '1s; 250ms with `profile = fast`', agree: true},
+    {range: ['50ms', '1m'], otherwise: '1s', agree: true},
   ),
   renew: key.duration(
     "The interval between two lease renewals (R). Each renewal is a write to the node's slot.",
@@ -110,22 +110,20 @@ export const diskKeys = {
   ),
 } as const;
 
-/**
- * The keys that control retries of a failed start. If `failure_memory` is set, it is the delay
- * before a retry, and the other three keys are ignored.
- */
+/** The keys that control retries of a failed start. */
 export const retryKeys = {
   start_retries: key.integer(
     'How many times a failed start is ' +
       '[retried](reference/states.md#retries-after-a-failed-start) immediately, before other ' +
       'nodes try. This corresponds to `max_restart` in Proxmox, and to `migration-threshold` ' +
-      'minus 1 in Pacemaker.',
-    {range: [0, 100], default: retryDefaults.startRetries},
+      'minus 1 in Pacemaker. With `never`, a failed start is not retried at all until you run ' +
+      '`ha clear SVC`.',
+    {range: [0, 100], orNever: true, default: retryDefaults.startRetries},
   ),
   retry_delay: key.duration(
     'The delay before the first retry that is not immediate, like `RestartSec` in systemd. ' +
       'The delay doubles with each further retry.',
-    {range: ['1s', '1d'], default: retryDefaults.retryDelayMs},
+    {range: ['1s', '7d'], default: retryDefaults.retryDelayMs},
   ),
   retry_delay_max: key.duration(
     'The upper limit of the retry delay. After this much time without a failure, the delay ' +
@@ -133,9 +131,9 @@ export const retryKeys = {
     {range: ['1s', '7d'], default: retryDefaults.retryDelayMaxMs},
   ),
   failure_memory: key.duration(
-    'A fixed time after which a failed start is retried. It replaces `start_retries`, ' +
-      '`retry_delay` and `retry_delay_max`. With 0, the start is retried only after `ha clear ' +
-      'SVC`.',
+    'An older way to set the three keys above, which it overrides. A time stands for ' +
+      '`start_retries = 0` with that time as both delays of a failed start, and 0 stands for ' +
+      '`start_retries = never`.',
     {range: [0, '7d']},
   ),
 } as const;

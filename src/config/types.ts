@@ -51,8 +51,6 @@ export interface Timing {
    * of the same node.
    */
   readonly dampingMs: number;
-  /** Set if `damping` is written. It then also delays a takeover after an expired lease. */
-  readonly dampsLeases?: true;
   /**
    * How long a newly started daemon waits for a node that it has not heard from at all. After that,
    * the missing node is fenced, provided that the other nodes form a majority. The value must be
@@ -248,14 +246,20 @@ export type MonitorAction = (typeof monitorActionWords)[number];
  * The retry policy for a failed start on this node: up to `startRetries` immediate retries, then an
  * unlimited number of retries with a delay before each.
  */
-export interface StartRetries {
-  /** The number of immediate retries. When they are used up, other nodes may start the service. */
-  readonly startRetries: number;
+export interface RetryDelays {
   /**
    * The delay before the first delayed retry. It doubles with each retry, up to `retryDelayMaxMs`.
    */
   readonly retryDelayMs: number;
   readonly retryDelayMaxMs: number;
+}
+
+export interface StartRetries extends RetryDelays {
+  /**
+   * The number of immediate retries. When they are used up, other nodes may start the service. With
+   * `never`, a failed start is not retried at all until an operator clears the failure.
+   */
+  readonly startRetries: number | 'never';
 }
 
 export interface ServiceConfig {
@@ -293,16 +297,13 @@ export interface ServiceConfig {
    * How many times a failed resource is restarted on this node before the service leaves the node.
    */
   readonly restarts: number;
+  /** The retry policy for a failed start. */
+  readonly retry: StartRetries;
   /**
-   * How long this node remembers a failure. The value is used for two things:
-   * - If `retry` is absent, a failed start is retried after this time. With 0, it is not retried
-   *   until an operator clears the failure.
-   * - The restart counter of a resource is reset after this time without a restart. With 0, the
-   *   counter is reset at the next start of the service.
+   * The delays for retrying anything else, such as a failed stop or the start of a standby
+   * resource. Absent if they are those of `retry`. Read them with `repairDelaysOf`.
    */
-  readonly failureMemoryMs: number;
-  /** The retry policy for a failed start. If absent, `failureMemoryMs` sets the retry delay. */
-  readonly retry?: StartRetries;
+  readonly repairDelays?: RetryDelays;
   /**
    * What this node does when a resource is down and has used up its restarts. An empty list means
    * `switch`. A second action is a fallback: it runs if the first one is `switch` or `freezestop`

@@ -4,7 +4,7 @@
  */
 
 import {asText} from '../config/as-text.ts';
-import type {ServiceConfig} from '../config/types.ts';
+import {isUntilCleared} from '../config/service/repair-policy.ts';
 import {failbackFacts} from './failback.ts';
 import type {ServiceRuntime} from './service.ts';
 import type {ServiceFacts} from './saved-state.ts';
@@ -93,22 +93,13 @@ export function frozenOf(service: ServiceRuntime): 'stop' | 'start' | null {
   return service.state === 'STARTED' || service.state === 'STARTING' ? 'start' : 'stop';
 }
 
-/** The settings that determine when a failed start is retried. */
-export type Pace = Pick<ServiceConfig, 'retry' | 'failureMemoryMs'>;
-
-/** Returns true if the configuration says that an operator must clear each failure. */
-export function isUntilCleared({retry, failureMemoryMs}: Pace): boolean {
-  return retry === undefined && failureMemoryMs === 0;
-}
-
 /** Returns the count of failed starts to save, or an empty object if there are none. */
 export function triesOf({retry, config}: ServiceRuntime): Pick<ServiceFacts, 'tries'> {
   if (retry.failures === null) return {};
   const {count, pauses, nextMs} = retry.failures;
   // `latched` means: no retry until an operator clears the failure. A null `nextMs` blocks retries,
-  // and is caused either by the kind of failure or by `failure_memory = 0`. With `failure_memory =
-  // 0`, do not save `latched`: the daemon might be restarted with a configuration that allows
-  // retries.
+  // and is caused either by the kind of failure or by `start_retries = never`. In the second case,
+  // do not save `latched`: the daemon might be restarted with a configuration that allows retries.
   return {
     tries: {count, pauses, ...(nextMs === null && !isUntilCleared(config) ? {latched: true} : {})},
   };

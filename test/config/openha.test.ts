@@ -131,7 +131,6 @@ describe("OpenHA's own files", () => {
           {
             "digest": "6102c2ab14b5cc31",
             "drpnodes": [],
-            "failureMemoryMs": 0,
             "filesCopy": null,
             "monitorActions": [],
             "monitorMs": 0,
@@ -365,7 +364,6 @@ failure_memory = 1h
       {
         "digest": "4e19c8017e9c6bbd",
         "drpnodes": [],
-        "failureMemoryMs": 3600000,
         "filesCopy": null,
         "monitorActions": [],
         "monitorMs": 5000,
@@ -387,6 +385,10 @@ failure_memory = 1h
           "policy": "last start",
           "softAffinity": [],
           "softAntiAffinity": [],
+        },
+        "repairDelays": {
+          "retryDelayMaxMs": 300000,
+          "retryDelayMs": 10000,
         },
         "resources": [
           {
@@ -422,6 +424,11 @@ failure_memory = 1h
           },
         ],
         "restarts": 3,
+        "retry": {
+          "retryDelayMaxMs": 3600000,
+          "retryDelayMs": 3600000,
+          "startRetries": 0,
+        },
         "serviceClass": "address",
       }
     `);

@@ -30,7 +30,6 @@ describe('the policy of a resource', () => {
       actions: ['switch'],
       idleBy: null,
       forgetMs: 300_000,
-      expireMs: 0,
       follows: false,
       yields: false,
     });
@@ -52,9 +51,10 @@ describe('the policy of a resource', () => {
     ['monitor_action = none\nrestarts = 4', '', {restarts: 4, actions: ['none']}],
     ['', 'optional = yes\non_fail = restart', {restarts: 1, actions: ['none']}],
     ['retry_delay_max = 1m', '', {forgetMs: 60_000}],
-    ['failure_memory = 0', '', {forgetMs: 0, expireMs: 0}],
-    ['failure_memory = 30s', '', {forgetMs: 30_000, expireMs: 30_000}],
-    ['failure_memory = 30s', 'failure_timeout = 0', {forgetMs: 0, expireMs: 0}],
+    ['start_retries = never', '', {forgetMs: 0}],
+    ['failure_memory = 0', '', {forgetMs: 0}],
+    ['failure_memory = 30s', '', {forgetMs: 30_000}],
+    ['failure_memory = 30s', 'failure_timeout = 0', {forgetMs: 0}],
   ])('follows from %j in [DEFAULT] and %j in its section', (defaults, own, expected) => {
     expect(policy(files(defaults, own))).toMatchObject(expected);
   });

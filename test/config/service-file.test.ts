@@ -31,7 +31,6 @@ describe('a service file', () => {
       {
         "digest": "d3d04d879c6d673a",
         "drpnodes": [],
-        "failureMemoryMs": 0,
         "filesCopy": {
           "disabled": false,
           "optional": false,
@@ -166,7 +165,6 @@ stop = 20
       {
         "digest": "778851f179c99622",
         "drpnodes": [],
-        "failureMemoryMs": 600000,
         "filesCopy": {
           "disabled": false,
           "optional": false,
@@ -196,6 +194,10 @@ stop = 20
           "policy": "last start",
           "softAffinity": [],
           "softAntiAffinity": [],
+        },
+        "repairDelays": {
+          "retryDelayMaxMs": 300000,
+          "retryDelayMs": 10000,
         },
         "resources": [
           {
@@ -262,6 +264,11 @@ stop = 20
           },
         ],
         "restarts": 2,
+        "retry": {
+          "retryDelayMaxMs": 600000,
+          "retryDelayMs": 600000,
+          "startRetries": 0,
+        },
         "serviceClass": "address",
       }
     `);

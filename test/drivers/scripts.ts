@@ -1,5 +1,6 @@
 /** Real scripts in a folder of their own, and the configuration records that name them. */
 
+import {retriesOfMemory} from '../../src/config/older-keys.ts';
 import {plainPlacement} from '../../src/config/options/placement.ts';
 import {chmod, mkdtemp, readFile, rm, writeFile} from 'node:fs/promises';
 import {tmpdir} from 'node:os';
@@ -111,7 +112,7 @@ export function serviceOf(
     resources,
     monitorMs: 0,
     restarts: 0,
-    failureMemoryMs: 0,
+    ...retriesOfMemory(0),
     monitorActions: [],
     origin: 'service',
     placement: plainPlacement,

@@ -2,6 +2,7 @@
  * One engine on a desk: inputs by hand, effects as readable lines, a peer that speaks when told to.
  */
 
+import {retriesOfMemory} from '../../src/config/older-keys.ts';
 import {plainPlacement} from '../../src/config/options/placement.ts';
 import {baseDefaults} from '../../src/config/declare/base.ts';
 import type {ClusterConfig, ServiceClass, ServiceConfig} from '../../src/config/types.ts';
@@ -61,7 +62,7 @@ export function serviceConfig(change: Partial<ServiceConfig> = {}): ServiceConfi
     ],
     monitorMs: 0,
     restarts: 0,
-    failureMemoryMs: 0,
+    ...retriesOfMemory(0),
     monitorActions: [],
     origin: 'service',
     placement: plainPlacement,

@@ -1,4 +1,5 @@
 import {describe, expect, it} from 'vitest';
+import {retriesOfMemory} from '../../src/config/older-keys.ts';
 import type {ArbiterConfig} from '../../src/config/types.ts';
 import {nextDueMs} from '../../src/engine/index.ts';
 import {serviceName} from '../../src/base/common/ids.ts';
@@ -157,7 +158,7 @@ describe('a turn of the engine', () => {
   });
 
   it('lets a person end the memory of a failure', () => {
-    const desk = new Desk(clusterConfig({service: {failureMemoryMs: 60_000}}));
+    const desk = new Desk(clusterConfig({service: retriesOfMemory(60_000)}));
     desk.probe('down');
     desk.runUntil(5_000);
     desk.finish('failed');

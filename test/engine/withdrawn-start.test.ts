@@ -1,6 +1,7 @@
 /** A start that was ordered and came to nothing does not strike later, nor its freeze. */
 
 import {describe, expect, it} from 'vitest';
+import {retriesOfMemory} from '../../src/config/older-keys.ts';
 import {view} from '../../src/engine/index.ts';
 import {naming} from '../naming.ts';
 import {clusterConfig, Desk, freeze, node2, web} from './rig.ts';
@@ -68,11 +69,11 @@ describe('a freeze-start', () => {
 });
 
 describe('a start that was ordered and failed', () => {
-  it('is not made again when the memory of the failure has run out', () => {
-    const desk = ready({failureMemoryMs: 1_000});
+  it('is not made again when the retry delay has passed', () => {
+    const desk = ready(retriesOfMemory(1_000));
     desk.command({verb: 'start', service: web});
     desk.finish('failed');
     desk.runUntil(60_000);
-    expect([desk.state(), desk.waiting()]).toEqual(['STOPPED', 'not-orchestrated']);
+    expect([desk.state(), desk.waiting()]).toEqual(['START_FAILED', 'nothing']);
   });
 });

@@ -65,15 +65,12 @@ it('the mark of a failed start ends after five minutes', () => {
   expect(level(stage)).toBe('OK');
 });
 
-it.each([
-  ['by default does not delay', '', 'node2'],
-  ['delays, if it is written,', 'damping=4m', null],
-])('damping %s a takeover after an expired lease', (_, cluster, owner) => {
+it.each(['', 'damping=4m'])('with %j, no takeover after an expired lease is damped', (cluster) => {
   const taken = 'crash node1; run 20s; boot node1; run 20s';
   const back = 'script node2 web start refuse; die node2 web; run 15s; script node2 web start ok';
   const lines = `${taken}; ${back}; run 20s; crash node1; run 30s`;
   const stage = play(cluster, 'restarts=0', lines);
-  expect(seen(stage, 'node2').services[0]!.owner).toBe(owner);
+  expect(seen(stage, 'node2').services[0]!.owner).toBe('node2');
 });
 
 describe('a service that does not run', () => {

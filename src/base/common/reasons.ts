@@ -235,7 +235,6 @@ export const reasons = {
   'only-watching': 'another cluster manager still runs the service, so ha only watches it',
   'left-running': 'a start or stop begun by the previous daemon might still be running',
   'cleared': 'an operator cleared the failure',
-  'failure-forgotten': 'the failure is older than failure_memory, so it was cleared automatically',
   'declared':
     "an operator set the service's recorded state by hand; nothing was started or stopped",
   'frozen-by-operator': 'an operator froze the service',

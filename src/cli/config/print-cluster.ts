@@ -169,7 +169,15 @@ function sectionText(title: string, section: object): string {
  * Internal fields that are not printed. For example, `place` is only needed for error messages, and
  * `id` is already the section title.
  */
-const hiddenKeys = new Set(['place', 'id', 'rid', 'neutral', 'starts', 'hasDefaultTimeout']);
+const hiddenKeys = new Set([
+  'place',
+  'id',
+  'rid',
+  'neutral',
+  'starts',
+  'hasDefaultTimeout',
+  'repairDelays',
+]);
 
 /** Fields whose name in the code differs from their key in the files. */
 const words: Readonly<Record<string, string>> = {
@@ -196,9 +204,7 @@ const words: Readonly<Record<string, string>> = {
  */
 function lines(section: object, node: string): readonly string[] {
   return Object.entries(section).flatMap(([key, value]: [string, unknown]) => {
-    // `failureMemoryMs` is not printed if the section has `retry`, which replaces it.
-    const isReplaced = key === 'failureMemoryMs' && 'retry' in section;
-    if (hiddenKeys.has(key) || isReplaced) return [];
+    if (hiddenKeys.has(key)) return [];
     if (value instanceof Map) {
       const each = [...(value as ReadonlyMap<string, unknown>)];
       return each.flatMap(([name, item]) =>

@@ -30,7 +30,7 @@ export const arbitratorKeys = {
     'The length of the lease (TTL), that is, how long a node may run its services after its ' +
       'last renewal if no other node acknowledges its heartbeats. etcd uses whole seconds, and ' +
       'grants at least 1.5 times its election timeout.',
-    {range: ['2s', '10m'], otherwise: '10s; 5s with `profile = fast`', agree: true},
+    {range: ['2s', '10m'], otherwise: '10s', agree: true},
   ),
   timeout: key.duration(
     'The timeout of one request, including the attempts on all endpoints. It must not exceed ' +
@@ -67,7 +67,7 @@ const endpointsMax = limits.cluster.endpoints.most;
 export interface ArbitratorScope {
   readonly nodes: readonly string[];
   readonly report: Report;
-  /** The default lease time in ms. It depends on `profile`. */
+  /** The default lease time in ms. */
   readonly ttlMs: number;
 }
 

@@ -22,7 +22,7 @@ export interface HbOptions {
   readonly report: Report;
   /** The dead time of links without the key `dead`. */
   readonly deadMs: number;
-  /** The default timeout for one disk access, ms. It depends on the option `profile`. */
+  /** The default timeout for one disk access, ms. */
   readonly ioMs: number;
   readonly clockErrorRatio: number;
 }

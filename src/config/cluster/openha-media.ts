@@ -22,7 +22,7 @@ export interface OpenhaMediaOptions {
   readonly nodes: readonly string[];
   readonly report: Report;
   /**
-   * The timeout for one disk access, ms. Its value depends on the key `profile`. A disk gets a
+   * The timeout for one disk access, ms. A disk gets a
    * shorter timeout if this one does not fit `ioPerDead` times into the disk's dead time (TIMEOUT
    * in the monitor file). The timeout is never shortened below `ioMsMin`.
    */

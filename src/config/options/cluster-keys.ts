@@ -53,8 +53,9 @@ export const clusterKeys = {
     },
   ),
   profile: key.choice(
-    '`fast` lowers the defaults of `beat`, `dead` and the `io` of disks. Do not use it on ' +
-      'machines that may stall, or with slow storage.',
+    'An older way to shorten the timing. `fast` changes four defaults: `dead` to 1s, `beat` to ' +
+      "200ms, the `io` of disks to 250ms, and the witness's `ttl` to 5s. Do not use such times " +
+      'on machines that may stall, or with slow storage.',
     {choices: ['default', 'fast'], default: 'default', agree: true, feeds: 'timing'},
   ),
   beat: key.duration(
@@ -62,7 +63,7 @@ export const clusterKeys = {
       'default is a fifth of the shortest dead time.',
     {
       range: ['50ms', '1m'],
-      otherwise: '1s; 200ms with `profile = fast`',
+      otherwise: '1s',
       agree: true,
       feeds: 'timing',
     },
@@ -73,7 +74,7 @@ export const clusterKeys = {
       'failures sooner, but may mistake a busy node for an unreachable one.',
     {
       range: ['200ms', '1h'],
-      otherwise: '5s; 1s with `profile = fast`',
+      otherwise: '5s',
       agree: true,
       feeds: 'timing',
     },
@@ -108,12 +109,11 @@ export const clusterKeys = {
   damping: key.duration(
     'Limits repeated takeovers and fencing. If a node has taken a service over, and ' +
       'another node has run the service since, the first node waits this long before it ' +
-      'takes the service over again. If the proof for the takeover is an expired lease, the ' +
-      'wait applies only if you set this key explicitly. `ha clear` ends the wait, and ' +
-      'retries of a failed start skip it. In addition, a node is fenced automatically at ' +
-      'most once in this time. If its `[fence#NODE]` section has `action = reboot`, that ' +
-      'limit applies only if you set this key explicitly. The command `ha fence` is never ' +
-      'limited. 0 disables damping.',
+      "takes the service over again. It does not wait if the other node's lease has expired, " +
+      'or if that node is known to be powered off. `ha clear` ends the wait, and retries of a ' +
+      'failed start skip it. In addition, a node is fenced automatically at most once in this ' +
+      'time, unless its `[fence#NODE]` section has `action = reboot`. The command `ha fence` ' +
+      'is never limited. 0 disables damping.',
     {range: [0, '1d'], default: '5m', agree: true, feeds: 'timing'},
   ),
   startup_fencing: key.duration(

@@ -76,6 +76,8 @@ export interface IntegerKey extends KeyBase {
   readonly unit?: 'many' | 'seconds';
   /** True if yes and no are read as 0, with a warning. */
   readonly booleanIsZero?: true;
+  /** True if the word `never` may be written instead of a number. */
+  readonly orNever?: true;
 }
 export interface ChoiceKey extends KeyBase {
   readonly type: 'choice';
@@ -223,7 +225,7 @@ export interface Condition {
 export type KeyValue<Spec> = Spec extends {
   readonly type: 'duration' | 'integer' | 'period';
 }
-  ? number
+  ? number | (Spec extends {readonly orNever: true} ? 'never' : never)
   : Spec extends {readonly type: 'schedule'}
     ? Schedule
     : Spec extends {readonly type: 'boolean'}
@@ -255,7 +257,7 @@ export function rangeOf(spec: KeySpec): string {
       return `${low} to ${formatDuration(spec.maxMs)}`;
     }
     case 'integer':
-      return `${spec.min} to ${spec.max}`;
+      return `${spec.min} to ${spec.max}${spec.orNever === true ? ', or `never`' : ''}`;
     case 'choice':
     case 'choices':
       return spec.choices.map((choice) => `\`${choice}\``).join(', ');

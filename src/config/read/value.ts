@@ -39,6 +39,7 @@ export function checkValue(entry: IniEntry, spec: KeySpec, report: Report): Chec
     case 'schedule':
       return checkSchedule(entry, report);
     case 'integer':
+      if (spec.orNever === true && text.toLowerCase() === 'never') return 'never';
       return checkInteger({...entry, raw: text}, spec, report);
     case 'boolean':
       return readBoolean(text) ?? bad(entry, 'yes or no', report);

@@ -4,9 +4,8 @@
  */
 
 import {traitsOf} from '../../drivers/traits.ts';
-import {retryDefaults} from '../declare/deadlines.ts';
 import type {WrittenRepair} from '../section/repair-keys.ts';
-import type {MonitorAction, ResourceConfig, ServiceConfig} from '../types.ts';
+import type {MonitorAction, ResourceConfig, RetryDelays, ServiceConfig} from '../types.ts';
 
 export interface RepairPolicy {
   /** Between two checks while it runs. 0: none. */
@@ -23,8 +22,6 @@ export interface RepairPolicy {
   readonly idleBy: 'on_fail' | 'optional' | 'monitor' | 'monitor_action' | null;
   /** Restarts are forgotten after this time without a failure. 0: never. */
   readonly forgetMs: number;
-  /** They are forgotten this long after the last one, even if it stays down. 0: never. */
-  readonly expireMs: number;
   /** True if it restarts with each resource that starts before it. */
   readonly follows: boolean;
   /** True if it is not restarted after a hang, where a standby is ready. A promotion is faster. */
@@ -48,8 +45,7 @@ const standbyForgetMs = 60_000;
 export function policyOf(service: Service, resource?: ResourceConfig): RepairPolicy {
   const written = {...service.repair, ...resource?.repair};
   const {standby = false} = resource ?? {};
-  const usualMs = standby ? standbyForgetMs : (service.retry ?? retryDefaults).retryDelayMaxMs;
-  const memoryMs = service.retry === undefined && !standby ? service.failureMemoryMs : usualMs;
+  const usualMs = isUntilCleared(service) ? 0 : service.retry.retryDelayMaxMs;
   const answer = answerOf(service, resource);
   const isUsual =
     resource?.restart === null && written.onFail === undefined && service.restarts <= 1;
@@ -60,10 +56,22 @@ export function policyOf(service: Service, resource?: ResourceConfig): RepairPol
     ...answer,
     yields: isUsual && resource.part !== undefined && answer.actions[0] === 'switch',
     delayMs: resource?.restartDelayMs ?? 0,
-    forgetMs: written.failureTimeoutMs ?? memoryMs,
-    expireMs: written.failureTimeoutMs === undefined ? service.failureMemoryMs : 0,
+    forgetMs: written.failureTimeoutMs ?? (standby ? standbyForgetMs : usualMs),
     follows: written.restartAfter ?? false,
   };
+}
+
+/** The settings that determine when a failed start is retried. */
+export type Pace = Pick<ServiceConfig, 'retry'>;
+
+/** Returns true if the configuration says that an operator must clear each failure. */
+export function isUntilCleared({retry}: Pace): boolean {
+  return retry.startRetries === 'never';
+}
+
+/** Returns the delays for retrying anything but a failed start of the service. */
+export function repairDelaysOf({repairDelays, retry}: Service): RetryDelays {
+  return repairDelays ?? retry;
 }
 
 function failsLate(resource: ResourceConfig): boolean {

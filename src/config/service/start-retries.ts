@@ -6,6 +6,7 @@
 
 import type {Report} from '../findings/findings.ts';
 import type {defaultKeys, retryKeys} from '../keys.ts';
+import {retriesOfMemory} from '../older-keys.ts';
 import {checkAgreement, checkInterval, checkTimesOf, readRepair} from '../section/repair-keys.ts';
 import type {Section} from '../section/section.ts';
 import type {ServiceConfig} from '../types.ts';
@@ -24,7 +25,7 @@ export function readServiceRepair(
 export function readRetries(
   section: Pick<Section<typeof retryKeys>, 'get' | 'has' | 'placeOf'>,
   report: Report,
-): Pick<ServiceConfig, 'failureMemoryMs' | 'retry'> {
+): Pick<ServiceConfig, 'retry' | 'repairDelays'> {
   const memoryMs = section.get('failure_memory');
   if (memoryMs !== null) {
     for (const key of ['start_retries', 'retry_delay', 'retry_delay_max'] as const) {
@@ -32,13 +33,12 @@ export function readRetries(
       const message = `${key} has no effect, because failure_memory is set`;
       report('HA_CONF_NOT_USED', section.placeOf(key), message, 'Remove failure_memory.');
     }
-    return {failureMemoryMs: memoryMs};
+    return retriesOfMemory(memoryMs);
   }
   const retryDelayMs = section.get('retry_delay');
   const retryDelayMaxMs = section.get('retry_delay_max');
   const startRetries = section.get('start_retries');
   return {
-    failureMemoryMs: 0,
     retry: {startRetries, retryDelayMs, retryDelayMaxMs: Math.max(retryDelayMs, retryDelayMaxMs)},
   };
 }

@@ -85,7 +85,7 @@ async function withLog(
   snapshot: FactsSnapshot,
   options: ReadOptions,
 ): Promise<FactsReading> {
-  const {generation, facts} = snapshot;
+  const {generation} = snapshot;
   const path = join(directory, factsFileName);
   const logPath = join(directory, logFileName(generation));
   const log = await readWhole(logPath);

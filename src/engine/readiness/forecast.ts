@@ -109,7 +109,7 @@ export function ownForecast(
   const noFence = {...conditions, means: {...means, hasFence: false}};
   const lease = forecastTakeover(engine, service.config, noFence);
   if (lease === null) return byFence;
-  const takenOverAtMs = isDamped(engine, lease.proof) ? service.takenOverAtMs : null;
+  const takenOverAtMs = isDamped(lease.proof) ? service.takenOverAtMs : null;
   const leftMs = (takenOverAtMs ?? -Infinity) + config.timing.dampingMs - nowMs;
   const byLease = delayed(undamped(lease), leftMs, lease.usualMs ?? 0);
   if (best.source === 'fencing' && byFence.worstMs <= byLease.worstMs) return byFence;

@@ -20,7 +20,7 @@ import {requestProbe} from '../service/plans.ts';
 import {onObstacleChecked} from '../service/retry.ts';
 import {claimsToRun, isDown} from '../../state/claims.ts';
 import {persistChanged} from '../../state/emit.ts';
-import {isUntilCleared} from '../../state/facts.ts';
+import {isUntilCleared} from '../../config/service/repair-policy.ts';
 import {isAlive} from '../../state/peer.ts';
 import {isFlapping, withCheckResult, type Question} from '../../state/readiness.ts';
 import type {ServiceRuntime} from '../../state/service.ts';
@@ -181,10 +181,7 @@ export const failureMarkLifetimeMs = 300_000;
  */
 function failureMarkExpiresMs({retry: {failureMark}, config}: ServiceRuntime): number {
   if (failureMark === null || isUntilCleared(config)) return Infinity;
-  return (
-    failureMark.sinceMs +
-    (config.retry === undefined ? config.failureMemoryMs : failureMarkLifetimeMs)
-  );
+  return failureMark.sinceMs + failureMarkLifetimeMs;
 }
 
 /**

@@ -8,6 +8,7 @@
  * may depend on it.
  */
 
+import {repairDelaysOf} from '../../config/service/repair-policy.ts';
 import {isRetired, meet, stopsAlone} from '../../config/service/as-started.ts';
 import {isPort} from '../../drivers/things.ts';
 import {cause, notice, persistChanged} from '../../state/emit.ts';
@@ -93,7 +94,10 @@ function stopForSuccessor(engine: Engine, holder: ServiceRuntime, hold: Hold): v
   const canDaemonAct = engine.leaving === 'no' && engine.storageFault === null;
   if (holder.state !== 'STARTED' || isUnderFreeze(engine, holder) || !canDaemonAct) return;
   const count = stops?.count ?? 0;
-  const next = {count: count + 1, nextMs: engine.nowMs + pauseAfter(count, holder.config.retry)};
+  const next = {
+    count: count + 1,
+    nextMs: engine.nowMs + pauseAfter(count, repairDelaysOf(holder.config)),
+  };
   engine.holds = engine.holds.map((one) =>
     one.holder === hold.holder && one.rid === rid ? {...one, stops: next} : one,
   );

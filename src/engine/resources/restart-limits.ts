@@ -2,8 +2,7 @@
  * Counts the restarts of each resource on this node against the limit in its repair policy.
  *
  * For example, a program that is allowed three restarts has been restarted once on node1, so it has
- * two `left`. The next restart is due `policy.delayMs` after the last one. The count is forgotten
- * `policy.expireMs` after the last restart, unless that setting is 0.
+ * two `left`. The next restart is due `policy.delayMs` after the last one.
  *
  * `policy.idleBy` names the configuration key, such as `optional`, because of which nothing happens
  * when no restarts are left. A `rid` is the id of a resource. A *standby* resource is one that also
@@ -59,8 +58,7 @@ export function repairStateOf(
 ): FailedResource {
   const policy = policyFor(service, rid);
   const known = service.restarts.get(rid);
-  const hasExpired = policy.expireMs > 0 && nowMs - (known?.atMs ?? 0) >= policy.expireMs;
-  const count = known === undefined || hasExpired ? 0 : known.count;
+  const count = known?.count ?? 0;
   const dueMs = count === 0 ? nowMs : known!.atMs + policy.delayMs;
   const least = isRequired(policy) && isNew(service, rid) ? 1 : 0;
   return {rid, policy, count, left: Math.max(least, policy.restarts - count), dueMs};

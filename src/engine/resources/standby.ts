@@ -16,10 +16,10 @@
  * `--force`.
  */
 
+import {repairDelaysOf} from '../../config/service/repair-policy.ts';
 import type {PlanOutcome} from '../../failover/types.ts';
 import {exitCodes} from '../../base/common/exit-codes.ts';
 import {hasRoles} from '../../base/common/roles.ts';
-import {retryDefaults} from '../../config/declare/deadlines.ts';
 import type {ResourceId} from '../../base/common/ids.ts';
 import {answer, cause, notice} from '../../state/emit.ts';
 import {peerRunningService} from '../service/whereabouts.ts';
@@ -89,13 +89,13 @@ function nextTryMs(engine: Engine, service: ServiceRuntime, rid: ResourceId): nu
   // exempt from this.
   const wouldFailAgain = service.checks.get(rid)?.isAiling === true && !wasUp(service, rid);
   if (wouldFailAgain && known !== undefined && !hasRoles(service.config)) {
-    return known.atMs + (service.config.retry ?? retryDefaults).retryDelayMaxMs;
+    return known.atMs + repairDelaysOf(service.config).retryDelayMaxMs;
   }
   if (left > 0 || known === undefined) return dueMs;
   // No restarts are left, so back off. The first two attempts do not lengthen the pause.
   return Math.max(
     dueMs,
-    known.atMs + pauseAfter(Math.max(0, known.count - 2), service.config.retry),
+    known.atMs + pauseAfter(Math.max(0, known.count - 2), repairDelaysOf(service.config)),
   );
 }
 

@@ -12,14 +12,13 @@
  * - `stop` describes a failed stop, for as long as the service is in STOP_FAILED.
  */
 
-import {retryDefaults} from '../../config/declare/deadlines.ts';
 import type {ReasonCode} from '../../base/common/reasons.ts';
 import {hasRoles} from '../../base/common/roles.ts';
 import type {ServiceState} from '../../base/common/words.ts';
 import type {FailedStop, RetryRuntime} from '../../state/retries.ts';
 import type {ServiceRuntime} from '../../state/service.ts';
 import {afterFailure, afterRestart} from './retry-pace.ts';
-import {isUntilCleared, type Pace} from '../../state/facts.ts';
+import {isUntilCleared, repairDelaysOf, type Pace} from '../../config/service/repair-policy.ts';
 import {isOff} from '../../state/peer.ts';
 import {writable, type Engine} from '../../state/state.ts';
 import type {ServiceFacts} from '../../state/saved-state.ts';
@@ -29,11 +28,7 @@ import {handedBy} from '../../ownership/epoch.ts';
  * The reason codes of an automatic retry. If a service leaves START_FAILED with any other reason,
  * an operator or a probe has cleared the failure.
  */
-const automaticRetryReasons: readonly ReasonCode[] = [
-  'failure-forgotten',
-  'start-again',
-  'possible-again',
-];
+const automaticRetryReasons: readonly ReasonCode[] = ['start-again', 'possible-again'];
 
 /**
  * Counts the service's nodes that are known to be off. When the count grows, a failed start is
@@ -62,7 +57,6 @@ export function noteRetry(
   }
   retry.stop = to === 'STOP_FAILED' ? failedStop(service) : null;
   if (to === 'STARTED') retry.obstacle = retry.failureMark = null;
-  if (cause.reason === 'failure-forgotten') retry.failureMark = null;
   // The result of the last action (see `noteActionResult`) has now been used.
   if (to !== 'STARTING') retry.lastActionResult = null;
   else retry.offCount = countNodesOff(engine, service);
@@ -126,7 +120,7 @@ function noteObstacle(
   refusedBy: NonNullable<RetryRuntime['obstacle']>['refusedBy'],
 ): void {
   const {obstacle} = service.retry;
-  const longestMs = (service.config.retry ?? retryDefaults).retryDelayMaxMs;
+  const longestMs = repairDelaysOf(service.config).retryDelayMaxMs;
   const isRepeated = obstacle !== null && nowMs - obstacle.sinceMs < longestMs;
   const refusals = isRepeated ? obstacle.refusals + 1 : 1;
   const {detail} = service.cause;

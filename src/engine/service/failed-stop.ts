@@ -7,6 +7,7 @@
  * process that enforces the lease) might have to reset the node to make that true.
  */
 
+import {repairDelaysOf} from '../../config/service/repair-policy.ts';
 import type {Cause} from '../../base/common/words.ts';
 import {isUnproven} from '../../failover/merge-probes.ts';
 import type {ServiceProbe} from '../../failover/types.ts';
@@ -48,7 +49,7 @@ export function tendFailedStop(engine: Engine, service: ServiceRuntime, probe: S
   // may have been what kept the others from stopping.
   if (left < (stop.left ?? 0)) stop.isDue = true;
   stop.left = Math.min(left, stop.left ?? left);
-  stop.nextMs ??= nowMs + pauseAfter(stop.tries, service.config.retry);
+  stop.nextMs ??= nowMs + pauseAfter(stop.tries, repairDelaysOf(service.config));
   if ((!stop.isDue && nowMs < stop.nextMs) || !mayRepeat(engine, service, probe)) return;
   Object.assign(stop, {tries: stop.tries + 1, nextMs: null, isDue: false});
   const why = cause('stop-failed', `repeating the stop (try ${stop.tries + 1})`);

@@ -143,12 +143,11 @@ function awaitNewConfig({change: {proposal}, config, nowMs}: Engine): Refusal | 
  * Returns true if damping, the rate limit on takeovers, applies to a takeover with this proof. The
  * proof classes P0 to P4 rank the evidence that the previous node has stopped the service.
  *
- * By default, P2 (an expired lease) and better are exempt, because the service is then known to run
- * nowhere, and a delay would only prolong the outage. With `dampsLeases`, only P4 (the node is
- * powered off) is exempt.
+ * P2 (an expired lease) and better are exempt, because the service is then known to run nowhere,
+ * and a delay would only prolong the outage.
  */
-export function isDamped({config}: Engine, proof: ProofClass): boolean {
-  return proofRank(proof) < proofRank(config.timing.dampsLeases ? 'P4' : 'P2');
+export function isDamped(proof: ProofClass): boolean {
+  return proofRank(proof) < proofRank('P2');
 }
 
 /**
@@ -165,7 +164,7 @@ function refuseIfDamped(
     return null;
   // This node was the last to start the service, so starting it again is not a takeover.
   if (service.owner) return null;
-  if (!verdicts.some(({verdict}) => isDamped(engine, verdict.proof))) return null;
+  if (!verdicts.some(({verdict}) => isDamped(verdict.proof))) return null;
   const agoMs = engine.nowMs - service.takenOverAtMs;
   if (agoMs >= windowMs) return null;
   const ago = `${Math.round(agoMs / 1_000)} s ago`;

@@ -4,15 +4,12 @@
  * limit. So the service is soon up again after a temporary fault, and a permanent fault causes only
  * a few retries per hour.
  *
- * A service without `retry` settings uses the older option `failure_memory` instead, which is one
- * fixed pause. In `Failures`, `nextMs` is the time of the next retry, or null if an operator must
- * act.
+ * In `Failures`, `nextMs` is the time of the next retry, or null if an operator must act.
  */
 
 import {backoff} from '../../base/common/backoff.ts';
-import {retryDefaults} from '../../config/declare/deadlines.ts';
-import type {StartRetries} from '../../config/types.ts';
-import type {Pace} from '../../state/facts.ts';
+import type {RetryDelays} from '../../config/types.ts';
+import {isUntilCleared, type Pace} from '../../config/service/repair-policy.ts';
 import type {Failures} from '../../state/retries.ts';
 
 /** The facts about one failure that determine when the start is retried. */
@@ -42,7 +39,7 @@ export function afterFailure(
 ): Failures {
   const {count, pauses} = known === null || isForgotten(known, sinceMs, pace) ? none : known;
   const failed = count + 1;
-  const startRetries = pace.retry?.startRetries ?? 0;
+  const startRetries = pace.retry.startRetries === 'never' ? 0 : pace.retry.startRetries;
   if (mayStay && failed <= startRetries && nowMs - sinceMs <= quickMs) {
     return {count: failed, pauses, nextMs: nowMs};
   }
@@ -61,19 +58,12 @@ export function afterRestart(known: Failures | null, nowMs: number, pace: Pace):
 }
 
 /** Returns the time of the next retry, or null if the configuration allows no automatic retry. */
-function nextAfter(pauses: number, nowMs: number, {retry, failureMemoryMs}: Pace): number | null {
-  if (retry !== undefined) return nowMs + pauseAfter(pauses, retry);
-  return failureMemoryMs === 0 ? null : nowMs + failureMemoryMs;
+function nextAfter(pauses: number, nowMs: number, pace: Pace): number | null {
+  return isUntilCleared(pace) ? null : nowMs + pauseAfter(pauses, pace.retry);
 }
 
 /** Returns the pause before the next attempt, in ms. `pauses` is the number of earlier pauses. */
-export function pauseAfter(
-  pauses: number,
-  {
-    retryDelayMs,
-    retryDelayMaxMs,
-  }: Pick<StartRetries, 'retryDelayMs' | 'retryDelayMaxMs'> = retryDefaults,
-): number {
+export function pauseAfter(pauses: number, {retryDelayMs, retryDelayMaxMs}: RetryDelays): number {
   return backoff(retryDelayMs, pauses, retryDelayMaxMs);
 }
 
@@ -83,6 +73,5 @@ export function pauseAfter(
  * which the last retry was due.
  */
 function isForgotten({nextMs}: Failures, sinceMs: number, {retry}: Pace): boolean {
-  const quietMs = retry?.retryDelayMaxMs ?? retryDefaults.retryDelayMaxMs;
-  return nextMs !== null && sinceMs - nextMs >= quietMs;
+  return nextMs !== null && sinceMs - nextMs >= retry.retryDelayMaxMs;
 }

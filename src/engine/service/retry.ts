@@ -25,7 +25,7 @@ import {countNodesOff} from './failed-start.ts';
 import {sendEvent} from './machine.ts';
 import {peerRunningService} from './whereabouts.ts';
 import {pauseAfter} from './retry-pace.ts';
-import {isUntilCleared} from '../../state/facts.ts';
+import {isUntilCleared, repairDelaysOf} from '../../config/service/repair-policy.ts';
 import {countInstances} from '../../state/instances.ts';
 import {writable, type Engine} from '../../state/state.ts';
 import {forbidden} from '../../ownership/own-conditions.ts';
@@ -100,7 +100,7 @@ function awaitObstacleGone(
     // before the start is retried. Skip the pause only if the check has proven reliable: it
     // detected this obstacle earlier (`wasDetected`), and the start has been refused only once.
     const isCertain = wasDetected && refusals === 1;
-    const pauseMs = isCertain ? 0 : pauseAfter(refusals - 1, config.retry);
+    const pauseMs = isCertain ? 0 : pauseAfter(refusals - 1, repairDelaysOf(config));
     if (hasNews || nowMs >= sinceMs + pauseMs) {
       clear(
         engine,
@@ -125,15 +125,7 @@ function awaitObstacleGone(
 /** Clears START_FAILED because the pause before the retry has ended. */
 function tryAgain(engine: Engine, service: ServiceRuntime): void {
   const count = service.retry.failures?.count ?? 1;
-  const why =
-    service.config.retry === undefined
-      ? cause(
-          'failure-forgotten',
-          'failure_memory has expired, so the failed start is forgotten and the service may ' +
-            'start here again',
-        )
-      : cause('start-again', `it failed here ${timesText(count)}`);
-  clear(engine, service, why);
+  clear(engine, service, cause('start-again', `it failed here ${timesText(count)}`));
 }
 
 /** Takes the service from START_FAILED to STOPPED. */
@@ -143,13 +135,12 @@ function clear(engine: Engine, service: ServiceRuntime, why: Cause): void {
 
 /**
  * True if the daemon may clear START_FAILED automatically, so that the start is retried. This
- * applies to a service that starts automatically. It also applies to any service that uses the
- * older option `failure_memory`, in which case `retry` is undefined. Other services are cleared
- * only while they run on another node.
+ * applies to a service that starts automatically. Other services are cleared only while they run on
+ * another node.
  */
 function isClearedAutomatically({config, autostarted}: ServiceRuntime): boolean {
-  const {orchestrate, retry} = config;
-  return orchestrate === 'ha' || retry === undefined || (orchestrate === 'start' && !autostarted);
+  const {orchestrate} = config;
+  return orchestrate === 'ha' || (orchestrate === 'start' && !autostarted);
 }
 
 /**

@@ -7,6 +7,7 @@
  * for a result.
  */
 
+import {isUntilCleared} from '../../config/service/repair-policy.ts';
 import {mergeProbes} from '../../failover/merge-probes.ts';
 import type {PlanOutcome, PlanProgress, ResourceProbe} from '../../failover/types.ts';
 import type {ServiceEvent} from '../../fsm/types.ts';
@@ -160,14 +161,14 @@ function onRepaired(
 /**
  * Returns the resources that refused the start because of an obstacle, such as a missing device.
  * Such a start does not count as failed, and is retried when the obstacle is gone. Exception: if
- * the configuration uses the older option `failure_memory` and the start had already changed
- * something, no resources are returned, and the start counts as failed.
+ * the service has `start_retries = never` and the start had already changed something, no resources
+ * are returned, and the start counts as failed.
  */
 function refusedIn(
   {config}: ServiceRuntime,
   {refusedBy = [], untouched}: PlanOutcome,
 ): readonly ResourceId[] {
-  return untouched === true || config.retry !== undefined ? refusedBy : [];
+  return untouched === true || !isUntilCleared(config) ? refusedBy : [];
 }
 
 /**

@@ -59,7 +59,7 @@ export function forecastHung(
       : [...(served === one ? [] : [served]), ...followersOf(service, [served.rid])];
     // With one node the whole service stops, and is started there again.
     const isLone = service.nodes.length === 1;
-    const againMs = isLone ? (service.retry?.retryDelayMs ?? service.failureMemoryMs) : 0;
+    const againMs = isLone ? service.retry.retryDelayMs : 0;
     const handOverMs = moves ? 2 * config.timing.deadMs + againMs : 0;
     const beginsMs = Math.ceil(
       foundMs(service, one, policy) +

@@ -4,6 +4,7 @@
  */
 
 import {retryDefaults} from '../../config/declare/deadlines.ts';
+import {retriesOfMemory} from '../../config/older-keys.ts';
 import {diskConfig} from '../../config/cluster/disk-lease.ts';
 import type {Place} from '../../config/findings/place.ts';
 import {baseDefaults} from '../../config/declare/base.ts';
@@ -273,7 +274,6 @@ function timingOf(shape: ClusterShape): Timing {
     stallMs: beatMs,
     graceMs: 2 * beatMs + delayMs + beatMs,
     dampingMs: shape.dampingMs,
-    dampsLeases: shape.dampingMs === defaultShape.dampingMs ? undefined : true,
     startupFencingMs: clusterKeys.startup_fencing.default,
     holdDownMsMax: clusterKeys.hold_down.default,
     clockErrorRatio,
@@ -408,8 +408,9 @@ function serviceOf(shape: ServiceShape, nodes: readonly NodeName[]): ServiceConf
     resources: shape.copies ? resourcesWith(shape.copies, nodes, resources[0]!) : resources,
     monitorMs,
     restarts,
-    failureMemoryMs: failureMemoryMs ?? 0,
-    retry: failureMemoryMs === null ? {...retryDefaults, retryDelayMaxMs} : undefined,
+    ...(failureMemoryMs === null
+      ? {retry: {...retryDefaults, retryDelayMaxMs}}
+      : retriesOfMemory(failureMemoryMs)),
     monitorActions: [],
     origin,
     placement: placementOf(shape),

@@ -106,6 +106,15 @@ describe('the last primary', () => {
   });
 });
 
+test('the settings of a removed service get the keys that replace failure_memory', async () => {
+  const kept = {name: 'files', startMs: {$number: 'Infinity'}};
+  writeSnapshot(state, {files: {removed: JSON.stringify({...kept, failureMemoryMs: 30_000})}});
+  expect(JSON.parse((await filesNow())!.removed!)).toMatchObject({
+    ...kept,
+    retry: {startRetries: 0, retryDelayMs: 30_000, retryDelayMaxMs: 30_000},
+  });
+});
+
 describe('version 1 of facts.json', () => {
   beforeEach(() => writeSnapshot(state, {files: {epoch: 3, underWay: undefined}}, 1));
 

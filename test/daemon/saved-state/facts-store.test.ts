@@ -5,7 +5,6 @@ import {afterEach, beforeEach, describe, expect, test} from 'vitest';
 import {formatFacts, parseFacts} from '../../../src/daemon/saved-state/facts-format.ts';
 import {FactsStore, readFacts} from '../../../src/daemon/saved-state/facts-store.ts';
 import {nextIncarnation} from '../../../src/heartbeat/next-incarnation.ts';
-import {sha256Text} from '../../../src/journal/io/journal-directory.ts';
 import {nodeName, serviceName} from '../../../src/base/common/ids.ts';
 import type {StoredFacts} from '../../../src/daemon/saved-state/facts-format.ts';
 import {noNodeFacts, type FreezeInfo, type ServiceFacts} from '../../../src/state/saved-state.ts';
@@ -317,7 +316,6 @@ describe('the log behind the snapshot', () => {
     writeFileSync(log, text);
     expect(await epochOfWeb()).toBe('corrupt');
   });
-
 });
 
 describe.runIf(canMount)('facts on a full disk', () => {

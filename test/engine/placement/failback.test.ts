@@ -1,10 +1,12 @@
 /** A service that returns to the node that it prefers, on engines that hear each other. */
 
 import {describe, expect, it} from 'vitest';
+import {retriesOfMemory} from '../../../src/config/older-keys.ts';
 import {retryDefaults} from '../../../src/config/declare/deadlines.ts';
 import {plainPlacement} from '../../../src/config/options/placement.ts';
 import type {ClusterConfig, ServiceConfig} from '../../../src/config/types.ts';
 import {view, type Command, type RecordEntry} from '../../../src/engine/index.ts';
+import {failureMarkLifetimeMs} from '../../../src/engine/readiness/rounds.ts';
 import {nodeName, serviceName, type NodeName} from '../../../src/base/common/ids.ts';
 import {parseSchedule} from '../../../src/base/common/schedule/parse.ts';
 import {naming} from '../../naming.ts';
@@ -219,10 +221,10 @@ describe('a failback that does not last', () => {
   });
 
   it('is given up if the start fails each time, and the service runs on', () => {
-    const nodes = takenOver({failureMemoryMs: 10_000});
+    const nodes = takenOver(retriesOfMemory(10_000));
     nodes.broken.add(node1);
     nodes.boot(node1);
-    nodes.live(3 * longMs);
+    nodes.live(3 * (longMs + failureMarkLifetimeMs));
     expect([nodes.runner(), nodes.said()?.cause?.reason]).toEqual([node2, 'failback-given-up']);
     expect(nodes.records.filter(({kind}) => kind === 'command')).toHaveLength(3);
   });

@@ -61,8 +61,8 @@ it.each([
 it('the node that has taken a service over says how long damping delays the next time', () => {
   const taken = 'crash node1\nrun 20s\nboot node1\nrun 20s';
   const back = 'script node2 web start refuse\ndie node2 web\nrun 5s\nscript node2 web start ok';
-  const service = 'class=exclusive monitor=5s restarts=0';
-  const stage = after(`${disk} damping=2m`, `${taken}\n${back}`, service);
+  const service = 'class=address monitor=5s restarts=0';
+  const stage = after('disks=0 ping=yes damping=2m', `${taken}\n${back}`, service);
   const {services, takeover} = stage.view('node2')!;
   expect([services[0]!.owner, takeover.damping?.delays]).toEqual(['node1', 'takeover']);
   const {leftMs} = takeover.damping!;

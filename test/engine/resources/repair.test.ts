@@ -1,6 +1,7 @@
 /** A resource of a running service dies: restarts in place, and what follows beyond them. */
 
 import {describe, expect, it} from 'vitest';
+import {retriesOfMemory} from '../../../src/config/older-keys.ts';
 import {baseDefaults} from '../../../src/config/declare/base.ts';
 import type {MonitorAction, ResourceConfig, ServiceConfig} from '../../../src/config/types.ts';
 import {lastProbe} from '../../../src/engine/index.ts';
@@ -173,10 +174,12 @@ describe('a dead resource', () => {
   });
 
   it('is forgiven when the memory of failures has run out', () => {
-    const desk = running({restarts: 1, failureMemoryMs: 60_000});
+    const desk = running({restarts: 1, ...retriesOfMemory(60_000)});
     probe(desk, {a: down});
     desk.finish('done');
+    probe(desk, {});
     desk.runUntil(60_000);
+    probe(desk, {});
     desk.take();
     probe(desk, {a: down});
     expect(restarted(desk)).toBe(true);

@@ -1,9 +1,10 @@
 import {describe, expect, it} from 'vitest';
+import {retriesOfMemory} from '../../../src/config/older-keys.ts';
 import {afterFailure, afterRestart, pauseAfter} from '../../../src/engine/service/retry-pace.ts';
 import type {Failures} from '../../../src/state/retries.ts';
 
 const retry = {startRetries: 1, retryDelayMs: 10_000, retryDelayMaxMs: 60_000};
-const pace = {retry, failureMemoryMs: 0};
+const pace = {retry};
 
 /** Fails again as soon as it is allowed to, each time after `tookMs`. */
 function failOften(times: number, tookMs = 1_000, of: typeof pace = pace): readonly number[] {
@@ -40,8 +41,8 @@ describe('a start that fails', () => {
 
   it('waits for a person, or for the time that was written, where failure_memory is', () => {
     const failure = {nowMs: 7, sinceMs: 0, mayStay: true};
-    expect(afterFailure(null, failure, {failureMemoryMs: 0}).nextMs).toBeNull();
-    const written = {failureMemoryMs: 30_000};
+    expect(afterFailure(null, failure, retriesOfMemory(0)).nextMs).toBeNull();
+    const written = retriesOfMemory(30_000);
     const first = afterFailure(null, failure, written);
     expect(first.nextMs).toBe(30_007);
     const second = afterFailure(first, {...failure, nowMs: 30_010, sinceMs: 30_007}, written);
@@ -53,7 +54,7 @@ describe('a start that fails', () => {
     expect(afterRestart(known, 1_000, pace)).toEqual({count: 4, pauses: 3, nextMs: 41_000});
     // As the first version has left it.
     expect(afterRestart(null, 1_000, pace)).toEqual({count: 1, pauses: 1, nextMs: 11_000});
-    expect(afterRestart(null, 1_000, {failureMemoryMs: 0}).nextMs).toBeNull();
+    expect(afterRestart(null, 1_000, retriesOfMemory(0)).nextMs).toBeNull();
   });
 
   it('has a longest pause however often it failed', () => {

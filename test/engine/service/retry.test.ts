@@ -1,6 +1,7 @@
 /** One node, beside one that was never there: what follows a start that did not succeed. */
 
 import {describe, expect, it} from 'vitest';
+import {retriesOfMemory} from '../../../src/config/older-keys.ts';
 import type {ClusterConfig, ServiceConfig} from '../../../src/config/types.ts';
 import type {ServiceFacts} from '../../../src/engine/index.ts';
 import {resourceId} from '../../../src/base/common/ids.ts';
@@ -71,7 +72,7 @@ describe('a start that failed and was undone', () => {
   });
 
   it('is left alone where a person has to clear it', () => {
-    const desk = starting({failureMemoryMs: 0});
+    const desk = starting(retriesOfMemory(0));
     desk.finish('failed');
     desk.runUntil(3_600_000);
     expect(desk.state()).toBe('START_FAILED');
@@ -116,9 +117,9 @@ describe('a start that failed and was undone', () => {
   });
 
   it('is made at once when its configuration has changed, and not for another reload', () => {
-    const desk = starting({failureMemoryMs: 0});
+    const desk = starting(retriesOfMemory(0));
     desk.finish('failed');
-    desk.give({type: 'reload', config: clusterConfig({service: {failureMemoryMs: 0}})});
+    desk.give({type: 'reload', config: clusterConfig({service: retriesOfMemory(0)})});
     desk.runUntil(60_000);
     expect(desk.state()).toBe('START_FAILED');
     desk.give({type: 'reload', config: clusterConfig({service: {retry}})});
@@ -235,7 +236,7 @@ describe('a start that was refused before anything was touched', () => {
   });
 
   it('is no failure that a restart of the daemon remembers', () => {
-    const desk = starting({failureMemoryMs: 0});
+    const desk = starting(retriesOfMemory(0));
     desk.finish('failed', true, refused);
     expect(desk.state()).toBe('START_FAILED');
     expect(lastFacts(desk).failed).toBeNull();

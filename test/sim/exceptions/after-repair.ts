@@ -37,7 +37,7 @@ export const afterRepair: readonly Need[] = [
     scenario: `${small}; service db nodes=1; service web nodes=1 anti=db; ${up}; settled 20s`,
   },
   {
-    exception: 'START_FAILED with `failure_memory = 0`',
+    exception: 'START_FAILED with `start_retries = never`',
     scenario:
       `${small}; service web memory=0; script node1 web start fail; ${up}; repair-all; ` +
       'run 10s; settled 10s',

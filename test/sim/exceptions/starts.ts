@@ -18,7 +18,7 @@ export const starts: readonly Need[] = [
       'ha node1 switch web --to node2; run 10s; die node2 web; run 10s',
   },
   {
-    exception: 'The takeover is based on P4, or it is based on P2 or P3',
+    exception: 'The takeover is based on P2, P3 or P4',
     scenario:
       `cluster; service web; ${up}; crash node1; run 20s; boot node1; run 20s; ` +
       'script node2 web start refuse; die node2 web; run 15s; script node2 web start ok; ' +
@@ -27,8 +27,8 @@ export const starts: readonly Need[] = [
   {
     exception: 'The node has not learned that another node has run',
     scenario:
-      `cluster disks=0 etcd=yes damping=4m; service web suspend=0; ${up}; crash node1; ` +
-      'run 30s; etcd node2 hang; run 30s; etcd node2 ok; run 30s',
+      `cluster disks=0 ping=yes; service web class=address restarts=0; ${up}; crash node1; ` +
+      'run 30s; die node2 web; run 1m',
   },
   {
     exception: 'Packet loss alone can make such a service move',

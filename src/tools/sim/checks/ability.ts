@@ -55,7 +55,7 @@ export function isAble({ledger, node, service}: Candidate): boolean {
   const state = ledger.state(node, service.name)?.state ?? 'UNKNOWN';
   const isLatched =
     ledger.facts(node, service.name)?.tries?.latched === true ||
-    (service.retry === undefined && service.failureMemoryMs === 0);
+    service.retry.startRetries === 'never';
   const isAtRest = ['UNKNOWN', 'STOPPED', 'START_READY', 'STARTING'].includes(state);
   const isSuspended =
     state === 'STARTED' && machine.resourcesOf(service.name).some(({isFrozen}) => isFrozen);

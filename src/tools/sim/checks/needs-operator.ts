@@ -7,7 +7,7 @@ import type {NodeName} from '../../../base/common/ids.ts';
 import type {ReasonCode} from '../../../base/common/reasons.ts';
 import type {ServiceConfig} from '../../../config/types.ts';
 import {sectionOf} from '../../../engine/proof/fence-test.ts';
-import {isUntilCleared} from '../../../state/facts.ts';
+import {isUntilCleared} from '../../../config/service/repair-policy.ts';
 import type {InstanceView, OrderView} from '../../../state/view-services.ts';
 import type {Problem} from '../../../operator/status/problems.ts';
 import type {World} from '../world.ts';
@@ -102,7 +102,7 @@ export const holds: readonly Hold[] = [
   },
   {
     what:
-      'START_FAILED with `failure_memory = 0`, a failed stop with `stop_failed = latch`, or a ' +
+      'START_FAILED with `start_retries = never`, a failed stop with `stop_failed = latch`, or a ' +
       'dead resource with `monitor_action = none` or `optional`',
     why: 'These settings turn automatic recovery off.',
     covers: (lasting) =>

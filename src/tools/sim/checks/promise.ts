@@ -80,9 +80,9 @@ function waitAfterBootMs(
 
 /** After a failed start, the node may wait for the longest retry delay. */
 function retryMs({ledger, node, service}: Candidate): number {
-  const {name, retry, failureMemoryMs} = service;
+  const {name, retry} = service;
   const hasFailed =
     ledger.state(node, name)?.state === 'START_FAILED' ||
     ledger.facts(node, name)?.tries !== undefined;
-  return hasFailed ? (retry?.retryDelayMaxMs ?? failureMemoryMs) : 0;
+  return hasFailed && retry.startRetries !== 'never' ? retry.retryDelayMaxMs : 0;
 }

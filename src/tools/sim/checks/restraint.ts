@@ -34,12 +34,8 @@ interface Retaken {
 export const undamped: readonly Excuse<Retaken>[] = [
   flexService,
   {
-    when:
-      'The takeover is based on P4, or it is based on P2 or P3 and the configuration does not ' +
-      'set `damping` explicitly.',
-    covers: ({ledger, proof}) =>
-      proof === 'P4' ||
-      (ledger.world.config.timing.dampsLeases !== true && (proof === 'P2' || proof === 'P3')),
+    when: 'The takeover is based on P2, P3 or P4.',
+    covers: ({proof}) => ['P2', 'P3', 'P4'].includes(proof),
   },
   {
     when:

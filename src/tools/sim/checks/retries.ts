@@ -6,7 +6,7 @@
 
 import {retryDefaults} from '../../../config/declare/deadlines.ts';
 import type {NodeName, ServiceName} from '../../../base/common/ids.ts';
-import type {StartRetries} from '../../../config/types.ts';
+import type {RetryDelays} from '../../../config/types.ts';
 import type {DaemonEvent, Observer, Turn} from '../observer.ts';
 import type {World} from '../world.ts';
 import {noteJudged} from './coverage.ts';
@@ -23,13 +23,17 @@ export class Retries implements Observer {
   constructor(world: World, report: Report) {
     this.#world = world;
     this.#report = report;
-    for (const {name, retry, failureMemoryMs} of world.firstConfig.services) {
+    for (const {name, retry, repairDelays} of world.firstConfig.services) {
       // `most` is how often the service is allowed to reach START_FAILED within `windowMs`. Both
-      // failed and refused starts lead to that state. If `retry` is configured, its delays apply to
-      // both. Otherwise the two counts are added: a failed start is retried after
-      // `failureMemoryMs`, and a refused start with the default delays.
-      const failures = retry === undefined ? triesWithin(failureMemoryMs) : 0;
-      const most = failures + pausesWithin(retry ?? retryDefaults);
+      // failed and refused starts lead to that state, and usually the delays of `retry` apply to
+      // both. Otherwise the two counts are added: a failed start is retried after a fixed delay or
+      // never, and a refused start with growing delays.
+      const {startRetries, retryDelayMs} = retry;
+      const failures = startRetries === 'never' ? 1 : 1 + Math.ceil(windowMs / retryDelayMs);
+      const most =
+        startRetries === 'never' || repairDelays !== undefined
+          ? failures + pausesWithin(repairDelays ?? retry, retryDefaults.startRetries)
+          : pausesWithin(retry, startRetries);
       this.#mostOf.set(name, most);
     }
   }
@@ -71,17 +75,13 @@ export class Retries implements Observer {
   }
 }
 
-function triesWithin(memoryMs: number): number {
-  return memoryMs === 0 ? 1 : 1 + Math.ceil(windowMs / memoryMs);
-}
-
 /**
  * Returns the limit for failed starts within ten minutes. It first counts the attempts that fit
  * into that time when the retry delay doubles after each failure. The limit is twice this count,
  * because a correct daemon can try more often: it resets the delay after a period without failures,
  * and it keeps a separate delay for refused starts.
  */
-function pausesWithin({startRetries, retryDelayMs, retryDelayMaxMs}: StartRetries): number {
+function pausesWithin({retryDelayMs, retryDelayMaxMs}: RetryDelays, startRetries: number): number {
   let pauses = 0;
   for (let [sumMs, nextMs] = [0, retryDelayMs]; sumMs < windowMs; pauses += 1) {
     sumMs += nextMs;
