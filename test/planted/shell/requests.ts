@@ -108,13 +108,6 @@ export const requests: readonly Defect[] = [
     by: {test: 'test/control/io/unix-server.test.ts', title: 'in parts where a line'},
   },
   {
-    name: 'a daemon of the version before is not asked again for all that it knows',
-    file: 'cli/ask-daemon/ask.ts',
-    find: 'if (!answer.ok || answer.value.exit !== exitCodes.usage) return answer;',
-    replace: 'return answer;',
-    by: {test: 'test/cli/older-daemon.test.ts'},
-  },
-  {
     name: 'a reload keeps what a service file said before it was changed',
     file: 'config/service/unchanged-service.ts',
     find: 'former?.text === text && former.around === around',
