@@ -11,6 +11,7 @@ export const copies: readonly Defect[] = [
     find: 'if (record !== undefined) adoptIfNewer(engine, service, record, {});',
     replace: '',
     by: {seeds: 600, from: 5_000_000},
+    knownSeed: 5_000_021,
   },
   {
     name: 'a primary drops a fenced standby before the medium has the new record',
@@ -81,6 +82,7 @@ export const copies: readonly Defect[] = [
     find: 'if (removed !== undefined)',
     replace: 'if (removed === null)',
     by: {seeds: 40, from: 6_000_000},
+    knownSeed: 6_000_000,
   },
   {
     name: 'a witness or a disk that was replaced is asked for the last record',

@@ -11,6 +11,7 @@ export const media: readonly Defect[] = [
     find: 'if (position < receipt.position)',
     replace: 'if (position < 0)',
     by,
+    knownSeed: 7_000_004,
   },
   {
     name: 'medium: a replaced or restored medium is taken for the original',
@@ -18,6 +19,7 @@ export const media: readonly Defect[] = [
     find: 'trust.replaced = why;',
     replace: "if (why !== '') return;",
     by,
+    knownSeed: 7_000_055,
   },
   {
     name: 'medium: a restarted peer testifies about the time before its restart',
@@ -25,6 +27,7 @@ export const media: readonly Defect[] = [
     find: 'const isRestarted = peer.incarnation > 0',
     replace: 'const isRestarted = peer.incarnation < 0',
     by,
+    knownSeed: 7_000_005,
   },
   {
     name: 'medium: a daemon that restarts with its guard presumes a whole lease',
@@ -32,6 +35,7 @@ export const media: readonly Defect[] = [
     find: 'if (savedMs === undefined) return Infinity;',
     replace: 'if (savedMs === undefined || nowMs >= 0) return Infinity;',
     by,
+    knownSeed: 7_000_071,
   },
   {
     name: 'medium: a write counts before it has been read back',
@@ -39,6 +43,7 @@ export const media: readonly Defect[] = [
     find: 'this.#history.noteAcknowledged(bytes);',
     replace: "this.#history.noteAcknowledged(bytes); report({type: 'wrote', isAsked: false});",
     by,
+    knownSeed: 7_000_057,
   },
   {
     name: 'medium: the late write of a dead node is a sign of life',
@@ -46,5 +51,6 @@ export const media: readonly Defect[] = [
     find: 'if (outSinceMs === undefined ||',
     replace: 'if (outSinceMs === undefined || nowMs >= 0 ||',
     by,
+    knownSeed: 7_000_024,
   },
 ];

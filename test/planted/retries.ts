@@ -77,5 +77,6 @@ export const retries: readonly Defect[] = [
     find: 'nextMs: nextAfter(pauses, nowMs, pace)};',
     replace: 'nextMs: nowMs + 86_400_000};',
     by: {seeds: 200},
+    knownSeed: 3,
   },
 ];

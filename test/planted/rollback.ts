@@ -9,6 +9,7 @@ export const rollback: readonly Defect[] = [
     find: 'stage.filter(({step}) => isUndone(step))',
     replace: 'stage.filter(({step}) => isUndone(step) && !step.optional)',
     by: {seeds: 200, from: 14},
+    knownSeed: 14,
   },
   {
     name: 'a rollback stops only one of the resources that started side by side',
@@ -16,5 +17,6 @@ export const rollback: readonly Defect[] = [
     find: 'isUndone(step)).toReversed()',
     replace: 'isUndone(step)).slice(-1)',
     by: {seeds: 200},
+    knownSeed: 34,
   },
 ];

@@ -9,6 +9,7 @@ export const things: readonly Defect[] = [
     find: 'thingsFree: refuseIfResourceHeld,',
     replace: 'thingsFree: () => null,',
     by: {seeds: 300, from: 4_000_000},
+    knownSeed: 4_000_007,
   },
   {
     name: 'a resource that is disabled while it is up is left behind by the stop',
@@ -16,6 +17,7 @@ export const things: readonly Defect[] = [
     find: 'return older.includes(own) ? effectiveResource(own) : one;',
     replace: 'return older.includes(own) && !one.disabled ? effectiveResource(own) : one;',
     by: {seeds: 300, from: 4_000_000},
+    knownSeed: 4_000_022,
   },
   {
     name: 'a daemon that starts with files which lack a node needs no proof about that node',
@@ -23,5 +25,6 @@ export const things: readonly Defect[] = [
     find: 'mayRunHere(known) || dropsMetNode(files, known)',
     replace: 'mayRunHere(known)',
     by: {seeds: 300, from: 4_000_000},
+    knownSeed: 4_000_087,
   },
 ];

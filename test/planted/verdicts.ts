@@ -65,6 +65,7 @@ export const verdicts: readonly Defect[] = [
     find: 'const key = `${peer.name}/${serviceClass}/${takeover}/${unguarded}/${frozen}`;',
     replace: 'const key = peer.name;',
     by: {seeds: 60},
+    knownSeed: 16,
   },
   {
     name: 'silence counts from before we listened',
