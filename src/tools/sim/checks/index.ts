@@ -187,16 +187,20 @@ export function createChecks(world: World, {hasAlerts = false} = {}): Checks {
     violations,
     report,
     checkEnd: (quietMs) => {
-      const repairedMs = world.clock.nowMs() - quietMs;
       orders.checkEnd(quietMs);
-      checkLiveness(world, (found) => {
-        const nowMs = world.clock.nowMs();
-        if (found.rule !== 'L4' || !failbacks.isMoving(found.service, nowMs)) report(found);
-      });
-      if (violations.length === 0) checkHoldDown(world, repairedMs, report);
+      checkLiveness(world, exceptFailbacks(world, failbacks, report));
+      if (violations.length === 0) checkHoldDown(world, world.clock.nowMs() - quietMs, report);
       if (violations.length === 0 && quietMs > 0) checkRecovery(world, report);
       if (violations.length === 0) alerts?.checkEnd();
     },
+  };
+}
+
+/** Returns a report that drops a violation of L4 while a failback is moving its service. */
+function exceptFailbacks(world: World, failbacks: Failbacks, report: Report): Report {
+  return (found) => {
+    const nowMs = world.clock.nowMs();
+    if (found.rule !== 'L4' || !failbacks.isMoving(found.service, nowMs)) report(found);
   };
 }
 
