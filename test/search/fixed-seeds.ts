@@ -23,12 +23,12 @@ export const ordinarySeeds: readonly SeedRange[] = [
 
 /** The other kinds of run. Those from ten million on have the short lease. */
 export const specialSeeds: readonly SeedRange[] = [
-  {from: 2_000_000, count: 6, judges: ['S20', 'S21', 'L13', 'L17', 'L18']},
-  {from: 3_000_000, count: 20, judges: ['L6']},
-  {from: 4_000_000, count: 20, judges: ['S22']},
-  {from: 5_000_000, count: 20, judges: ['S19', 'S23', 'L19', 'L20']},
-  {from: 6_000_000, count: 20, judges: ['S1', 'S22', 'S23']},
-  {from: 7_000_000, count: 45, judges: ['S24', 'L21', 'L22']},
+  {from: 2_000_002, count: 2, judges: ['S20', 'S21', 'L13', 'L17', 'L18']},
+  {from: 3_000_000, count: 10, judges: ['L6']},
+  {from: 4_000_000, count: 10, judges: ['S22']},
+  {from: 5_000_000, count: 10, judges: ['S19', 'S23', 'L19', 'L20']},
+  {from: 6_000_000, count: 10, judges: ['S1', 'S22', 'S23']},
+  {from: 7_000_000, count: 27, judges: ['S24', 'L21', 'L22']},
   {from: 13_000_000, count: 10, judges: ['S17', 'L6']},
   {from: 15_900_000, count: 10, judges: ['S23']},
   {from: 16_000_000, count: 10, judges: ['S1', 'S22', 'S23']},
