@@ -147,10 +147,7 @@ export interface PendingDeadline {
   readonly endMs: number;
   /** True if the guard has begun to stop, suspend or kill the service. */
   readonly isDoomed: boolean;
-  /**
-   * Set if the guard has only suspended the service. Release 0.3 ignores this field, and stops the
-   * service.
-   */
+  /** Set if the guard has only suspended the service. */
   readonly isSuspended?: true;
 }
 

@@ -33,8 +33,6 @@ interface Scenario {
   /** The seed for small random deviations of clocks and timers. Null if everything is exact. */
   readonly noise: number | null;
   readonly lines: readonly Line[];
-  /** Says what is played otherwise than it is written. */
-  readonly remarks: readonly string[];
 }
 
 /** The maximum duration in a `run` line. A longer duration is probably a typo. */
@@ -46,13 +44,10 @@ export function parseScenario(text: string): Result<Scenario, string> {
   let shape: ClusterShape = parseCluster('', faults);
   let noise: number | null = null;
   const lines: Line[] = [];
-  const remarks = new Set<string>();
   text.split('\n').forEach((raw, index) => {
     const line = raw.trim();
     if (line === '' || line.startsWith('#')) return;
     const [word = '', ...rest] = line.split(/\s+/);
-    for (const node of olderNodes(word, rest))
-      remarks.add(`# ${node} runs this release: an older one is no longer simulated`);
     if (word === 'cluster') shape = {...parseCluster(rest.join(' '), faults), services: []};
     else if (word === 'service') {
       shape = {...shape, services: [...shape.services, parseService(rest.join(' '), faults)]};
@@ -65,9 +60,7 @@ export function parseScenario(text: string): Result<Scenario, string> {
   });
   if (shape.services.length === 0)
     faults.push('the scenario does not define a service: add a line such as "service web"');
-  return faults.length > 0
-    ? err(faults.join('\n'))
-    : ok({shape, noise, lines, remarks: [...remarks]});
+  return faults.length > 0 ? err(faults.join('\n')) : ok({shape, noise, lines});
 }
 
 /** Returns a message for each node, link, disk or service that an action names but is absent. */
@@ -78,22 +71,13 @@ export function unknownNamesIn({shape, lines}: Scenario): readonly string[] {
   return unknownNames(shape, actions);
 }
 
-/** In the scenarios of release 0.3, these words give a node an older release. */
-function olderNodes(word: string, rest: readonly string[]): readonly string[] {
-  if (word === 'speaks') return rest[1] === 'older' ? [rest[0]!] : [];
-  const old = word === 'cluster' ? rest.find((one) => one.startsWith('old=')) : undefined;
-  return (old?.match(/\d+/g) ?? []).map((number) => `node${number}`);
-}
-
 function parseStep(line: string): Step | null {
   const [word = '', time = ''] = line.split(/\s+/);
   if (word === 'run' || word === 'settled') {
     const ms = parseDuration(time);
     return ms === null || ms > runMsMax ? null : {kind: word, ms};
   }
-  // Each node has this release already.
-  if (word === 'upgrade') return {kind: 'run', ms: 0};
-  const action = parseAction(line.replace(/^(speaks\s+\S+\s+)older\b/, '$1same'));
+  const action = parseAction(line);
   return action === null ? null : {kind: 'do', action};
 }
 
@@ -103,7 +87,6 @@ function parseStep(line: string): Step | null {
  */
 export function playScenario(scenario: Scenario, wording?: Wording): string {
   const transcript = new Transcript(0, wording);
-  for (const remark of scenario.remarks) transcript.command(remark);
   let checks: ReturnType<typeof createChecks> | null = null;
   const world: World = new World({
     shape: scenario.shape,

@@ -117,7 +117,6 @@ export function parseCluster(text: string, faults: string[]): ClusterShape {
     'ping',
     'stopfailed',
     'reset',
-    'old', // Without effect: see `olderNodes`.
   ]);
   const {fence, lease = 'long'} = given;
   if (lease !== 'short' && lease !== 'long')
