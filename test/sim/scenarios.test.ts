@@ -1,10 +1,5 @@
-/**
- * Golden texts: each scenario is played, and its whole transcript must be what the file says.
- * It has codes and values (in-codes.ts), so a reworded message changes no transcript.
- * `UPDATE=1` rewrites them; commit such a change only if you understand what caused it.
- */
+/** The syntax of scenarios. transcripts.ts plays those in test/scenarios. */
 
-import {readFileSync, readdirSync, writeFileSync} from 'node:fs';
 import {describe, expect, it} from 'vitest';
 import {formatAction} from '../../src/tools/sim/actions.ts';
 import {moments} from '../../src/tools/sim/copies/copy.ts';
@@ -16,25 +11,9 @@ import {parseAction} from '../../src/tools/sim/parse-action.ts';
 import {parseScenario, playScenario} from '../../src/tools/sim/scenario.ts';
 import {drawSchedule} from '../../src/tools/sim/swarm.ts';
 import {drawWorkday} from '../../src/tools/sim/workday.ts';
-import {inCodes} from './in-codes.ts';
 import {naming} from '../naming.ts';
 
-const directory = new URL('../scenarios/', import.meta.url);
-const files = readdirSync(directory).filter((name) => name.endsWith('.txt'));
-const rule = '----\n';
-
 describe('the scenario', () => {
-  it.each(files)('%s', (name) => {
-    const path = new URL(name, directory);
-    const [source = '', golden = ''] = readFileSync(path, 'utf8').split(rule);
-    const scenario = parseScenario(source);
-    if (!scenario.ok) throw new Error(scenario.error);
-    const played = playScenario(scenario.value, inCodes);
-    expect(played).not.toMatch(/BROKEN [A-Z]\d/);
-    if (process.env['UPDATE'] === '1') writeFileSync(path, source + rule + played);
-    else expect(played).toBe(golden);
-  });
-
   it('that says something else is refused with its line', () => {
     const refused = parseScenario('cluster colour=red\nservice web\nfly node1\n');
     expect(refused.ok ? '' : refused.error).toMatchSnapshot();

@@ -25,7 +25,7 @@ export const alsoFast: readonly string[] = ['demo/demo'];
 /** Pure files that take too long for `npm test`, and run in the gate instead. */
 export const slowPure: readonly string[] = [
   'search/*',
-  'sim/!(scenarios)',
+  'sim/!(scenarios*)',
   'sim/exceptions/*',
   'engine/{placement/{placement,reach},service/affinity}',
   'forecast/simulated',
@@ -36,8 +36,7 @@ export const slowPure: readonly string[] = [
 
 /** Long files start first, in this order, so that a run does not end by waiting for one of them. */
 export const long: readonly string[] = [
-  'sim/scenarios',
-  'demo/demo',
+  'sim/scenarios-*',
   'documents/play',
   'replicas/postgresql/{patroni,poolers,standby,strict}',
   'replicas/**/*',

@@ -1,0 +1,3 @@
+import {testScenarios} from './transcripts.ts';
+
+testScenarios(0);
