@@ -10,7 +10,7 @@
  */
 
 import {constants} from 'node:fs';
-import {copyFile, readFile, unlink, type FileHandle} from 'node:fs/promises';
+import {copyFile, readdir, readFile, unlink, type FileHandle} from 'node:fs/promises';
 import {join} from 'node:path';
 import {err, messageOf, ok, type HaError, type Result} from '../../base/common/result.ts';
 import {storageError} from '../../journal/io/storage-error.ts';
@@ -56,8 +56,8 @@ export type FactsReading =
   | {readonly kind: 'refused'; readonly error: HaError};
 
 /**
- * Reads the snapshot and its log. If a file is damaged, makes a copy of it, because the next write
- * may replace the file.
+ * Reads the snapshot and its log. If either is damaged, makes a copy of both, because the next
+ * write may replace them.
  */
 export async function readFacts(
   directory: string,
@@ -68,7 +68,11 @@ export async function readFacts(
   if (file === null) return {kind: 'missing'};
   if ('code' in file) return {kind: 'refused', error: file};
   const parsed = file.ok ? parseFacts(file.value, expected) : file;
-  if (!parsed.ok) return corrupt([path], parsed.error, {generation: 0, ...expected});
+  if (!parsed.ok) {
+    // The numbering begins again, so a later snapshot would replace these logs.
+    const paths = [path, ...(await logsIn(directory))];
+    return corrupt(paths, parsed.error, {generation: 0, ...expected});
+  }
   const {cluster, node} = parsed.value.facts;
   if (cluster === expected.cluster && node === expected.node) {
     return withLog(directory, parsed.value, expected);
@@ -78,6 +82,11 @@ export async function readFacts(
     `${expected.node} of cluster ${expected.cluster}`;
   const hint = `Give this daemon its own directory with --state, or remove ${path} if it is stale.`;
   return {kind: 'refused', error: {code: 'HA_STATE_FOREIGN', message, hint}};
+}
+
+async function logsIn(directory: string): Promise<readonly string[]> {
+  const names = await readdir(directory).catch(() => []);
+  return names.filter((name) => /^facts-\d+\.log$/.test(name)).map((name) => join(directory, name));
 }
 
 async function withLog(

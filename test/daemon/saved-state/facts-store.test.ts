@@ -302,6 +302,14 @@ describe('the log behind the snapshot', () => {
     expect(readdirSync(directory)).toContain('facts.json.corrupt-1795176000');
   });
 
+  test('of a damaged snapshot is kept aside before a new snapshot replaces it', async () => {
+    const {log, text} = await snapshotAndLog();
+    writeFileSync(path(), readFileSync(path(), 'utf8').slice(0, 60));
+    expect(await readFacts(directory, here)).toMatchObject({kind: 'corrupt', generation: 0});
+    await openStore(directory, facts).flush();
+    expect(readFileSync(`${log}.corrupt-1795176000`, 'utf8')).toBe(text);
+  });
+
   test('that was taken away is damage', async () => {
     const {log} = await snapshotAndLog();
     rmSync(log);
