@@ -227,3 +227,10 @@ test('a scheduled copy has one age on each screen, that of now', () => {
     expect(text).not.toContain('10 min');
   }
 });
+
+test('no takeover is announced beside a node whose release is too old', () => {
+  const codesOf = (view: DaemonView) => abnormal(view).map(({code}) => code);
+  expect(codesOf(pair([unasked]))).toContain('NOT_READY');
+  expect(codesOf(pair([unasked], {takesNoOrders: true}))).not.toContain('NOT_READY');
+  expect(codesOf(pair([missing], {takesNoOrders: true}))).toContain('NOT_READY');
+});

@@ -14,6 +14,7 @@ import {
   unreadyText,
   type Unready,
 } from './readiness.ts';
+import {tooOldNodes} from './skew.ts';
 
 /** An item lists so many checks besides the weakest one. */
 const othersMax = 3;
@@ -21,10 +22,14 @@ const othersMax = 3;
 const freshMs = 10_000;
 const programRid = /^(?:app|script|container)#/;
 
-/** A failed start or stop has an item of its own. */
+/**
+ * A failed start or stop has an item of its own. So has a node whose release is too old: no takeover
+ * is tried beside it, and the checks that need its cooperation remain unknown.
+ */
 export function readinessItems(view: DaemonView): readonly Item[] {
+  const hasOldNode = tooOldNodes(view).length > 0;
   return unreadyNodes(view)
-    .filter(({instance}) => !isFailed(instance))
+    .filter(({instance, word}) => !isFailed(instance) && !(hasOldNode && word === 'unknown'))
     .map((unready) => itemOf(unready, view.node));
 }
 
