@@ -30,7 +30,7 @@ const driverRun = (major) => ({
  * single one with the part's files.
  */
 const parts = {
-  guides: {debian: packages.guidePackages},
+  network: {debian: packages.networkPackages},
   recipes: {runs: [{args: ['test/recipes/'], env: {BARE: '1', LONG: '1'}}]},
   platforms: {},
   cloud: {debian: packages.providerPackages, conda: {gcloud: 'google-cloud-sdk'}},

@@ -98,8 +98,8 @@ export const machinePackages = {
   'python3-rtslib-fb': 'what targetcli would save of the disks that the kernel serves',
 };
 
-/** For the extended part `guides`. */
-export const guidePackages = {
+/** For the extended part `network`. */
+export const networkPackages = {
   'bird2': 'speaks BGP and BFD on the nodes and on their router',
   'qemu-system-x86': 'a guest that is migrated',
   'libvirt-daemon-driver-qemu': 'how libvirtd runs it',

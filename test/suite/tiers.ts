@@ -12,7 +12,7 @@ import {needOf} from './needs.ts';
 export const extended = {
   cloud: ['providers/*', 'documents/cloud-*'],
   platforms: ['documents/{freebsd-*,hast-carp,zfs-iscsi}'],
-  guides: ['documents/{bgp,live-migration}'],
+  network: ['documents/{bgp,live-migration}'],
   recipes: ['recipes/!(bare|haproxy|nginx|nfs|postgresql-replication)'],
   versions: ['versions/*'],
   packages: ['packages/!(install)'],

@@ -22,7 +22,6 @@
 import type {ResourceId} from '../../base/common/ids.ts';
 import type {ReadyClaim} from '../../base/common/readiness.ts';
 import {hasRoles} from '../../base/common/roles.ts';
-import {retryDefaults} from '../../config/declare/deadlines.ts';
 import {handedBy} from '../../ownership/epoch.ts';
 import type {Ailing} from '../../state/resource-health.ts';
 import type {ServiceRuntime} from '../../state/service.ts';
@@ -144,7 +143,7 @@ export function decideToStay(
  * the last restart did not help, the program may need another one after the cause has gone.
  */
 export function nextRestartMs(service: ServiceRuntime, rid: ResourceId): number {
-  const {retry = retryDefaults} = service.config;
+  const {retry} = service.config;
   const {triedMs} = service.ailing.get(rid)!;
   // If a start or restart has already left it ailing (at `triedMs`), use the longest retry delay.
   // Otherwise use the normal backoff between restarts.

@@ -66,7 +66,7 @@ describe.skipIf(process.getuid?.() !== 0)('a packet socket of Linux', () => {
   it('takes the long address of everybody on InfiniBand', async () => {
     // The loopback takes any address, and gives each packet back.
     const socket = await openArp(1, hardwareBytes(group)!);
-    if (socket === null || typeof socket === 'string') throw new Error(String(socket));
+    if (typeof socket === 'string') throw new Error(socket);
     const [packet] = arpAnnouncements(hardwareBytes(port)!, [127, 0, 0, 1]);
     try {
       expect(socket.send(packet!)).toBeNull();
