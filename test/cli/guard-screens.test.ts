@@ -77,7 +77,7 @@ describe('the forecasts', () => {
     await serve(place, guarded({nodes: [node({guard: 'whole'}), peerNode({takesNoOrders: true})]}));
     const {findings} = await told(place, 'check');
     expect(findings.map(({code}) => code)).toContain('HA_CONF_GUARD_OLDER_NODE');
-    expect((await told(place, 'timeline')).caveats).toEqual([naming('node2', '0.4')]);
+    expect((await told(place, 'timeline')).caveats).toEqual([naming('node2', 'to 0.6')]);
   });
 
   test('fill the row of a service with one node', async () => {
