@@ -19,6 +19,8 @@ import {importsOf} from '../tidy/imports.ts';
 export type Need = 'pure' | 'processes' | 'root' | 'cluster' | 'machines';
 
 const onClusters = /^test\/(?:cluster|documents|providers|recipes|replicas|upgrade|versions)\//;
+/** These run PostgreSQL on the host, where they must not see the Patroni of another test's node. */
+const withoutNodes = /^test\/replicas\/.*-driver\.test\.ts$/;
 const pureLibraries = /^(?:vitest|fast-check|xstate|zod|@exodus\/bytes|@rgrove\/parse-xml)(?:\/|$)/;
 const pureBuiltIns = /^node:(?:assert|buffer|crypto|fs|os|path|url|util|zlib)\b/;
 const isHarmless = (specifier: string): boolean =>
@@ -54,8 +56,7 @@ function moduleAt(path: string): Module {
 /** `path` is relative to the root of the project. */
 export function needOf(path: string): Need {
   if (/^test\/(?:packages|vm)\//.test(path)) return 'machines';
-  // The tests of a driver have no nodes, and must not see the processes of another test's nodes.
-  if (onClusters.test(path) && !path.endsWith('-driver.test.ts')) return 'cluster';
+  if (onClusters.test(path) && !withoutNodes.test(path)) return 'cluster';
   const text = textOf(path);
   if (skips.test(text) && skips.test(codeOnly(text))) return 'root';
   const reached = new Set([path]);
