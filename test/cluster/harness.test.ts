@@ -63,15 +63,11 @@ async function writeToken(node: ClusterNode, token: string): Promise<void> {
   await node.must([...argv, 'status=none'], {input: token});
 }
 
-test.skipIf(clusterObstacle() !== null)(
-  'a client that misses its node reaches nothing',
-  async () => {
-    for (const family of ['-4', '-6']) {
-      const routes = JSON.parse(
-        await must(['ip', family, '-json', 'route', 'show', 'table', 'all']),
-      );
-      expect((routes as {dev: string}[]).filter(({dev}) => dev !== 'lo')).toEqual([]);
-    }
+// `ip route get` only consults the routing table, and sends nothing.
+test.skipIf(clusterObstacle() !== null).each(['10.50.0.100', '192.0.2.1', '2001:db8::1'])(
+  'a client that misses its node has no route to %s',
+  async (address) => {
+    await expect(must(['ip', 'route', 'get', address])).rejects.toThrow('unreachable');
   },
 );
 
