@@ -226,9 +226,13 @@ export class Replica {
     socket.on('error', () => socket.destroy());
     socket.on('close', () => this.#lost(socket));
     this.#listen(socket, '');
-    const {localcnt, remotecnt, resuid} = this.metadata!;
-    const hello = {resource: name, localcnt, remotecnt, resuid, virgin: this.#isVirgin};
-    socket.write(`${JSON.stringify(hello)}\n`);
+    // A connection to a node that is off can take long. Writes in that time must count, or the
+    // other node would miss a split brain.
+    socket.once('connect', () => {
+      const {localcnt, remotecnt, resuid} = this.metadata!;
+      const hello = {resource: name, localcnt, remotecnt, resuid, virgin: this.#isVirgin};
+      socket.write(`${JSON.stringify(hello)}\n`);
+    });
   }
 
   /** A primary at the door of a secondary. sbin/hastd/secondary.c: init_remote() */
