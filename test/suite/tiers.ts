@@ -27,11 +27,13 @@ export const slowPure: readonly string[] = [
   'search/*',
   'sim/!(scenarios*)',
   'sim/exceptions/*',
-  'engine/{placement/{placement,reach},service/affinity}',
+  'engine/{placement/{placement,reach},service/{affinity,order}}',
   'forecast/simulated',
   'config/{things,opensvc/generated}',
   'fuzz/core',
-  'status/history/incidents',
+  'heartbeat/fuzz',
+  'promises/configuration',
+  'status/{instances,history/incidents}',
 ];
 
 /** Long files start first, in this order, so that a run does not end by waiting for one of them. */
