@@ -111,12 +111,13 @@ describe('the control socket', () => {
   });
 
   test('ends a line that comes byte by byte and never ends', async () => {
-    await serve(echo, {lineMs: 60});
+    // The limit is far above the pauses of a busy machine, so no single pause can end the line.
+    await serve(echo, {lineMs: 1_000});
     const client = raw();
     const drip = setInterval(() => client.socket.write('{'), 5);
     await eventually(() => expect(client.closed).toBe(true));
     clearInterval(drip);
-    expect(client.text).toEqual(naming('"exit":2', '60 ms'));
+    expect(client.text).toEqual(naming('"exit":2', '1000 ms'));
   });
 
   test('closes a connection that asks nothing, but not one that waits for its answer', async () => {
