@@ -4,6 +4,8 @@
  * a success.
  */
 
+import type {DataPosition} from '../base/common/confirmed-position.ts';
+import type {KeptCopy} from '../base/common/overwrite.ts';
 import type {CopyRecord, Quorum} from '../base/common/copy-record.ts';
 import type {ResourceConfig, ServiceConfig} from '../config/types.ts';
 import type {ProbeState, ResourceState} from '../base/common/words.ts';
@@ -280,6 +282,13 @@ export interface ProbeOutcome {
   readonly shared?: true;
   /** In place of these two, from a writer that can name its copies: see copy-record.ts. */
   readonly quorum?: Quorum;
+  /**
+   * From a primary: how far its confirmed writes reach. With synchronous replication, every replica
+   * that could be promoted without `--force` has the data up to here on its disk.
+   */
+  readonly confirmed?: DataPosition;
+  /** The old data that this resource has set aside on this node instead of overwriting it. */
+  readonly kept?: readonly KeptCopy[];
   /** What it would use after a restart, such as a new program. */
   readonly pendingRestart?: string;
   /** The role in which a promotable instance runs. */

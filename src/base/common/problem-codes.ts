@@ -55,6 +55,7 @@ export const alarms = {
   HOST_ID: {severity: 'critical'},
   IMPAIRED: {severity: 'warning', reason: 'resource-impaired', ends: 'run'},
   JEOPARDY: {severity: 'critical', reason: 'links-degraded', level: 'JEOPARDY', about: 'pair'},
+  KEPT_DATA: {severity: 'warning', level: 'OK', reason: 'data-kept'},
   NOT_CONFIGURED: {severity: 'warning', reason: 'service-removed', ends: 'run'},
   NOT_KNOWN: {severity: 'critical', reason: 'peer-not-proven-dead', level: 'DEGRADED'},
   NOT_SERVING: {severity: 'critical', reason: 'not-serving', ends: 'run'},

@@ -191,6 +191,7 @@ export const reasons = {
   'not-serving': 'the service runs, but a new client is not served',
   'resource-impaired': 'a resource of a running service has lost redundancy',
   'commits-waiting': 'the primary confirms no writes, because it waits for a standby',
+  'data-kept': 'old data was set aside, because it may hold writes that exist nowhere else',
   'restart-pending': 'a new program or setting takes effect only with a restart',
   'stray-address': "a service's address is configured on a node where the service does not run",
   'address-removed': 'another program has removed an address, which is added again',

@@ -3,6 +3,7 @@
  * every node, and its `primary`, whose start promotes that instance and whose stop demotes it.
  */
 
+import type {ConfirmedPosition} from './confirmed-position.ts';
 import type {CopyRecord} from './copy-record.ts';
 import {resourceId, type NodeName, type ResourceId} from './ids.ts';
 
@@ -19,6 +20,13 @@ export interface Roles {
   readonly out: readonly NodeName[];
   /** The newest record that this node knows. A writer confirms by `Grounds.record` instead. */
   readonly record?: CopyRecord;
+  /** The newest confirmed position that this node knows. Data that lacks it is not the newest. */
+  readonly confirmed?: ConfirmedPosition;
+  /**
+   * The newest confirmed position from a time when the record named this node, as the primary or
+   * as a replica. Local data that has it is not overwritten from a source that lacks it.
+   */
+  readonly held?: ConfirmedPosition;
 
   /** The node to which this one hands the service over. Only actions and probes are told. */
   readonly heir?: NodeName;

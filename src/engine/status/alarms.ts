@@ -20,7 +20,7 @@
 
 import {alarmOf, alarms, type Alarm} from '../../base/common/problem-codes.ts';
 import {removalAlarms} from '../resources/removed-addresses.ts';
-import {healthAlarms, roleAlarms} from './health-alarms.ts';
+import {healthAlarms, keptAlarms, roleAlarms} from './health-alarms.ts';
 import {hasQuorum, majorityOf} from '../../ownership/quorum.ts';
 import {cause, notice, record} from '../../state/emit.ts';
 import {pingText} from '../proof/ping.ts';
@@ -36,7 +36,7 @@ import {arbiterAlarm, addWitnessWarnings} from './alarms-witness.ts';
 import {addServiceAlarms, addSharedResourceAlarm, reachAlarm} from './alarms-services.ts';
 import {downAlarm, isMissing, absenceCodeOf, downKey, whyDown} from './alarms-outage.ts';
 
-const resourceAlarmSources = [healthAlarms, roleAlarms, removalAlarms];
+const resourceAlarmSources = [healthAlarms, roleAlarms, keptAlarms, removalAlarms];
 
 /** Recomputes all alarms, and records those that have begun or ended. */
 export function refreshAlarms(engine: Engine): void {

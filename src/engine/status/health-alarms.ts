@@ -1,5 +1,6 @@
 /** Converts the faults that probes have found to alarms, one for each type of fault. */
 
+import {keptAlarm} from '../../base/common/kept-alarm.ts';
 import {alarmOf, type Alarm, type RecordedCode} from '../../base/common/problem-codes.ts';
 import {promotedBy} from '../../base/common/roles.ts';
 import {atRest} from '../resources/health.ts';
@@ -125,6 +126,12 @@ export function roleAlarms(engine: Engine, runtime: ServiceRuntime): readonly Al
     alarms.push({...alarmOf('IMPAIRED', text, [`ha explain ${service}`]), service});
   }
   return alarms;
+}
+
+/** Returns an alarm if the service's resources have set old data aside on this node. */
+export function keptAlarms({node}: Engine, {probe, config}: ServiceRuntime): readonly Alarm[] {
+  const kept = probe?.resources.flatMap((one) => one.kept ?? []) ?? [];
+  return kept.length === 0 ? [] : [keptAlarm(config.name, node, kept)];
 }
 
 /**
