@@ -12,6 +12,7 @@
  * as done only if it has read it back.
  */
 
+import type {ConfirmedPosition} from '../base/common/confirmed-position.ts';
 import type {CopyRecord} from '../base/common/copy-record.ts';
 import type {NodeName, ServiceName} from '../base/common/ids.ts';
 
@@ -58,6 +59,8 @@ export interface MemberEntry {
   readonly left?: true;
   /** By the name of each service with copies. */
   readonly copies?: Readonly<Record<string, StoredCopies>>;
+  /** The newest confirmed positions, by the name of the service and the id of its instance. */
+  readonly confirmed?: Readonly<Record<string, Readonly<Record<string, ConfirmedPosition>>>>;
   /** Set by the reader if a release before 0.6 has written the entry. It is never stored. */
   readonly isTooOld?: true;
 }

@@ -4,7 +4,7 @@
  * whole response is invalid.
  */
 
-import {copyRecordField} from '../base/common/copy-record-field.ts';
+import {confirmedPositionField, copyRecordField} from '../base/common/copy-record-field.ts';
 import {choice, entries, object, optional, parseJson, readOrNull} from '../base/common/fields.ts';
 import type {NodeName, ServiceName} from '../base/common/ids.ts';
 import type {ArbiterQuestion, ArbiterRow, MarkEntry, MemberEntry} from './arbiter.ts';
@@ -355,6 +355,7 @@ function memberEntry(value: Json): MemberEntry {
   const {held, keeping, config, left} = value;
   const extraMs = numberIn(value, 'extraMs');
   const copies = readOrNull(storedCopies, value['copies']);
+  const confirmed = readOrNull(entries(entries(confirmedPositionField)), value['confirmed']);
   const isList = Array.isArray(held) && held.every((name) => typeof name === 'string');
   return {
     life: numberIn(value, 'life') ?? 0,
@@ -367,6 +368,7 @@ function memberEntry(value: Json): MemberEntry {
     ...(extraMs !== null && {extraMs}),
     ...(left === true && {left}),
     ...(copies !== null && {copies}),
+    ...(confirmed !== null && {confirmed}),
     // Release 0.6 was the first to add a stamp to each entry (see `put`).
     ...(textIn(value, 'stamp') === null && {isTooOld: true}),
   };

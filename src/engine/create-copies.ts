@@ -11,6 +11,7 @@ import type {NodeName} from '../base/common/ids.ts';
 import type {ResourceConfig, ServiceConfig} from '../config/types.ts';
 import {traitsOf} from '../drivers/traits.ts';
 import {losesInCrash, type Copying, type Feed} from '../state/copies.ts';
+import {Positions} from '../state/positions.ts';
 import {Replica} from '../state/replica.ts';
 import type {ServiceFacts} from '../state/saved-state.ts';
 import type {ServiceRuntime} from '../state/service.ts';
@@ -119,6 +120,7 @@ export function savedCopies(
         releasedBy: new Set(),
         excluded: {nodes: [], version: 0},
       },
+      positions: new Positions(config, saved?.positions),
       reports: new Map(),
       // The replica sets of earlier records on which another node may still base a promotion. Only
       // the nodes that they name are saved, so assume that each of those could be promoted alone.

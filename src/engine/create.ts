@@ -116,6 +116,7 @@ function emptyEngine(options: EngineOptions): Engine {
     intents: [],
     internal: [],
     dirty: [],
+    unsavedPositions: [],
     marking: createMarking(nowMs),
     commandsInProgress: new Map(),
     moves: [],

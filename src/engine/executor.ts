@@ -121,7 +121,14 @@ export class WriteAheadExecutor {
    */
   submit(effects: readonly Effect[], done?: () => void): void {
     for (const effect of effects) if (isUrgent(effect)) this.#perform(effect);
-    const left = this.#passDirectly(effects.filter((effect) => !isUrgent(effect)));
+    const awaited = effects.filter((effect) => !isUrgent(effect) && !isUnawaited(effect));
+    this.#enqueue(this.#passDirectly(awaited), done);
+    // A batch of its own keeps this write from delaying the step's heartbeats.
+    this.#enqueue(effects.filter(isUnawaited));
+  }
+
+  /** Queues a batch, and carries out as much of the queue as possible. */
+  #enqueue(left: readonly Effect[], done?: () => void): void {
     if (left.length === 0) {
       done?.();
       return;
@@ -200,7 +207,7 @@ export class WriteAheadExecutor {
       // A replication record must be on disk BEFORE it is passed to the driver, which may then
       // confirm commits without waiting for a replica.
       const saves = (one: Effect): boolean =>
-        one.type === 'persist-service' && one.service === effect.service;
+        one.type === 'persist-service' && one.service === effect.service && !isUnawaited(one);
       return !this.#waiting.some((batch) => batch.effects.some(saves));
     }
     if (effect.type !== 'abort-plan') return true;
@@ -387,6 +394,11 @@ function laterInParts(timers: Timers, ms: number, then: () => void): () => void 
  */
 function isUrgent({type}: Effect): boolean {
   return type === 'guard' || type === 'fence-word';
+}
+
+/** Returns true for a write on which no decision depends. */
+function isUnawaited(effect: Effect): boolean {
+  return effect.type === 'persist-service' && effect.isUnawaited === true;
 }
 
 /** Returns true for an effect that is a write to the journal or to the saved state. */

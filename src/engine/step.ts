@@ -86,6 +86,7 @@ import {onPoolersPaused, releasePauses} from './commands/pause-poolers.ts';
 import {tendPlannedMoves} from './commands/planned-moves.ts';
 import {checkInvariants} from '../ownership/invariants.ts';
 import {doubtRecordsIfLeaseLost} from './proof/adopt-records.ts';
+import {savePositions} from './proof/confirmed-positions.ts';
 import {onCopied} from './service/replication-quorum.ts';
 import {refreshForecasts} from './readiness/forecast.ts';
 
@@ -108,6 +109,7 @@ export function takeStep(engine: Engine, input: Input, nowMs: number): readonly 
   // prevent the reset.
   if (engine.selfFenceCause === null) checkInvariants(engine, touched);
   if (mayAct) markForChanges(engine);
+  savePositions(engine);
   const effects = takeEffects(engine);
   if (isLast) engine.dueMs = nextStepMs(engine);
   return effects;

@@ -27,6 +27,7 @@ import {readBids} from './bids.ts';
 import {readHeld} from './held-report.ts';
 import {readReceipts} from './receipts.ts';
 import {readCopies} from './copy-reports.ts';
+import {readPositions} from './position-reports.ts';
 import {readForecasts} from './forecasts.ts';
 import {readStarts} from './start-times.ts';
 
@@ -159,6 +160,7 @@ export function parseFrame(header: FrameHeader): Frame | DropReason {
   if (claims === null) return 'malformed';
   if (extensions.bidsAt !== null) readBids(view, extensions.bidsAt, claims);
   if (extensions.copiesAt !== null) readCopies(view, extensions.copiesAt, claims);
+  if (extensions.confirmedAt !== null) readPositions(view, extensions.confirmedAt, claims);
   return {
     sender: header.sender,
     medium: header.medium,
@@ -229,6 +231,7 @@ interface Extensions {
   readonly readyAt: number | null;
   readonly bidsAt: number | null;
   readonly copiesAt: number | null;
+  readonly confirmedAt: number | null;
   readonly looksAt: readonly number[];
 }
 
@@ -321,6 +324,7 @@ function readExtensions(
   let readyAt: number | null = null;
   let bidsAt: number | null = null;
   let copiesAt: number | null = null;
+  let confirmedAt: number | null = null;
   let looksAt: readonly number[] = noRows;
   const ofNode: OfNode = {load: null};
   let mandatory = false;
@@ -340,6 +344,7 @@ function readExtensions(
     else if (type === layout.extensionReady && bytes >= claimsCount) readyAt = valueAt;
     else if (type === layout.extensionBids) bidsAt = valueAt;
     else if (type === layout.extensionCopies) copiesAt = valueAt;
+    else if (type === layout.extensionConfirmed) confirmedAt = valueAt;
     else if (type === layout.extensionOff) ofNode.off = readOff(view, valueAt, bytes);
     else if (type === layout.extensionForecasts)
       ofNode.forecasts = readForecasts(view, valueAt, bytes);
@@ -362,7 +367,7 @@ function readExtensions(
   }
   if (mandatory) return 'unknown-mandatory-field';
   const bitmaps = {unableAt, unguardedAt, keepsAt, unseenAt};
-  return Object.assign(bitmaps, {reachAt, readyAt, bidsAt, copiesAt, looksAt, ofNode});
+  return Object.assign(bitmaps, {reachAt, readyAt, bidsAt, copiesAt, confirmedAt, looksAt, ofNode});
 }
 
 /**

@@ -155,6 +155,15 @@ export const extensionStarts = 0x8015;
 export const startBytes = 8;
 export const startsMax = 4;
 
+/**
+ * Extension `confirmed`: for each `PositionReport` the place of its claim (1 byte), the instance,
+ * the epoch, the database and the era (4 each), and the offset (8).
+ */
+export const extensionConfirmed = 0x8016;
+export const positionBytes = 25;
+/** A claim has at most this many positions, so that it always fits into a network packet. */
+export const positionsMax = 8;
+
 /** Maximum number of entries in the list of heard nodes: every other node on every link or disk. */
 export const heardMax = nodesMax * mediaMax;
 

@@ -34,8 +34,18 @@ export interface EncodedSlot {
   readonly pieceWritten: number;
 }
 
-/** Encodes a heartbeat as the content of a slot. */
+/**
+ * Encodes a heartbeat as the content of a slot. The confirmed positions are left out if they would
+ * take the room of a service's state or replication record.
+ */
 export function encodeSlot(frame: Frame, options: SlotOptions): EncodedSlot {
+  const slot = encodeRecords(frame, options);
+  const {claims} = frame;
+  if (slot.claimsWritten === claims.length || !claims.some(({confirmed}) => confirmed)) return slot;
+  return encodeRecords({...frame, claims: claims.map(({confirmed: _, ...rest}) => rest)}, options);
+}
+
+function encodeRecords(frame: Frame, options: SlotOptions): EncodedSlot {
   const {slotBlocks, auth} = options;
   assert(slotBlocks >= 1, 'a slot without a record');
   const bytes = takePiece(slotBlocks * recordBytes);

@@ -4,6 +4,7 @@
  * followed by further pages.
  */
 
+import type {ConfirmedPosition} from '../base/common/confirmed-position.ts';
 import type {NodeLoad} from '../base/common/node-load.ts';
 import type {Reach} from '../base/common/reach.ts';
 import type {ServiceState} from '../base/common/words.ts';
@@ -102,6 +103,15 @@ export interface ServiceClaim {
   readonly bid?: Bid;
   /** Only for a service with copies. */
   readonly copy?: CopyReport;
+  /** The newest confirmed positions that the sender knows. Absent if it knows none. */
+  readonly confirmed?: readonly PositionReport[];
+}
+
+/** The confirmed position of one of a service's databases. */
+export interface PositionReport {
+  /** hashName of the id of the promotable instance, such as `app#1`. */
+  readonly instance: number;
+  readonly position: ConfirmedPosition;
 }
 
 /** What the sender knows about the copies of a service. */

@@ -58,6 +58,7 @@ export function ownClaim(engine: Engine, service: ServiceRuntime): ServiceClaim 
   // - `ready`: whether this node could take the service over.
   // - `bid`: this node's score for a promotion.
   // - `copy`: this node's replication report.
+  // - `confirmed`: the confirmed positions of the service's databases.
   // - `keeps`: the service has parents. Without this flag, a peer of release 0.6 would change
   //   its default of `parents_down` to `stop`, permanently.
   // - `unseen`: this node began without a saved state, and has not seen the service run since.
@@ -67,6 +68,7 @@ export function ownClaim(engine: Engine, service: ServiceRuntime): ServiceClaim 
   const ready = service.ready.sent;
   const bid = service.ready.election?.bids.get(engine.node);
   const copy = service.copies.sent?.word;
+  const confirmed = service.copies.positions.sent;
   const keeps = service.config.placement.parents.length > 0;
   const isSame =
     lastReport?.unable === unable &&
@@ -76,6 +78,7 @@ export function ownClaim(engine: Engine, service: ServiceRuntime): ServiceClaim 
     lastReport.reach === reach &&
     lastReport.ready === ready &&
     lastReport.copy === copy &&
+    lastReport.confirmed === confirmed &&
     lastReport.bid === bid;
   // A service is unguarded if it might keep running here after this node's lease has expired.
   const unguarded = engine.guard.unguarded.has(service.config.name);
@@ -97,6 +100,7 @@ export function ownClaim(engine: Engine, service: ServiceRuntime): ServiceClaim 
     ...(service.isUnseen && {unseen: true as const}),
     ...(bid && {bid}),
     ...(copy && {copy}),
+    ...(confirmed && {confirmed}),
   };
   return service.lastReport;
 }

@@ -19,6 +19,7 @@
 import type {CopyRecord, Quorum} from '../base/common/copy-record.ts';
 import type {NodeName, ResourceId} from '../base/common/ids.ts';
 import type {CopyReport} from '../heartbeat/types.ts';
+import type {Positions} from './positions.ts';
 
 /**
  * The kinds of replication:
@@ -159,6 +160,8 @@ export interface CopiesRuntime {
    */
   hasPromised: boolean;
   readonly storePromise: StorePromise;
+  /** The confirmed positions of the service's databases, by which restored data is recognized. */
+  positions: Positions;
   /**
    * The replicas that each feed has most recently reported as up to date, since the service
    * started.

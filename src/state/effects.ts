@@ -40,9 +40,15 @@ export type Effect =
   | {readonly type: 'record'; readonly entry: RecordEntry}
   /**
    * Saves what the daemon must know about a service after a restart. This must be on disk before
-   * the later decisions of the same turn are carried out.
+   * the later decisions of the same turn are carried out. `isUnawaited` marks a write at the end of
+   * a turn that only saves a newer confirmed position, on which no decision depends.
    */
-  | {readonly type: 'persist-service'; readonly service: ServiceName; readonly facts: ServiceFacts}
+  | {
+      readonly type: 'persist-service';
+      readonly service: ServiceName;
+      readonly facts: ServiceFacts;
+      readonly isUnawaited?: true;
+    }
   | {readonly type: 'persist-node'; readonly facts: NodeFacts}
   | {readonly type: 'send'; readonly link: LinkId; readonly bytes: Uint8Array}
   /**

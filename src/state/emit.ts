@@ -72,15 +72,19 @@ function isOnlyWarning(
 
 /**
  * Asks the daemon to save the service's state, if it has changed. Decisions that are added to the
- * output list after this call are carried out after the write.
+ * output list after this call are carried out after the write, unless `isUnawaited` is set.
  */
-export function persistChanged(engine: Engine, service: ServiceRuntime): void {
+export function persistChanged(
+  engine: Engine,
+  service: ServiceRuntime,
+  options: {readonly isUnawaited?: true} = {},
+): void {
   const facts = factsOf(service, engine.bootId);
   const text = JSON.stringify(facts);
   if (text === service.persisted) return;
   service.persisted = text;
   engine.storedFacts.set(service.config.name, facts);
-  engine.out.push({type: 'persist-service', service: service.config.name, facts});
+  engine.out.push({type: 'persist-service', service: service.config.name, facts, ...options});
 }
 
 /**

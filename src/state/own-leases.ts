@@ -65,6 +65,8 @@ export interface ArbiterRuntime {
   markedUs: {readonly revision: number; readonly seenMs: number} | null;
   /** The entry about this node that was last written to the witness. Null if it is not known. */
   written: MemberEntry | null;
+  /** When this node last tried to write that entry, and the confirmed positions in it. */
+  positionsSent: {readonly atMs: number; readonly positions: MemberEntry['confirmed']};
   /**
    * The progress of giving up our lease on the witness. Unless it is `no`, no new lease is
    * requested.

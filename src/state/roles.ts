@@ -32,7 +32,13 @@ export function rolesOf({node: own, peers}: Engine, service: ServiceRuntime): Ro
     living: config.nodes.filter((node) => node === own || heard.some(({name}) => name === node)),
     out: others.filter(({state}) => state === 'dead' || state === 'left').map(({name}) => name),
     ...(record && {record}),
+    ...positionsOf(service),
   };
+}
+
+/** Returns the confirmed positions that this node knows, as a field of the roles. */
+export function positionsOf({copies: {positions}}: ServiceRuntime): Pick<Roles, 'positions'> {
+  return positions.known === undefined ? {} : {positions: positions.known};
 }
 
 /**

@@ -10,6 +10,7 @@ import type {NodeName, ResourceId, ServiceName, DiskId} from '../base/common/ids
 import type {OwnLink} from '../config/cluster/own-link.ts';
 import type {HoldElsewhere} from './inventory.ts';
 import type {MediumFacts} from './medium-trust.ts';
+import type {KnownPositions} from '../base/common/confirmed-position.ts';
 import type {CopyRecord} from '../base/common/copy-record.ts';
 
 /** A freeze as it is stored and shown: who set it, why, since when and until when. */
@@ -71,6 +72,7 @@ export interface ServiceFacts {
    * - `openTo`: the replicas that those earlier records name. If it is absent, they may name any.
    * - `reloaded`: the local instance has crashed, and may have lost writes (see `CopiesRuntime`).
    * - `relies`: all peers are bound to store any newer record (see `StorePromise`).
+   * - `positions`: the confirmed positions of the service's databases (see `Positions`).
    */
   readonly copies?: {
     readonly record: CopyRecord;
@@ -79,6 +81,7 @@ export interface ServiceFacts {
     readonly openTo?: readonly NodeName[];
     readonly reloaded?: true;
     readonly relies?: true;
+    readonly positions?: Readonly<Record<string, KnownPositions>>;
   };
   /**
    * The peer that most recently reported the service as running or possibly running. Absent if

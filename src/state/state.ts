@@ -278,6 +278,8 @@ export interface Engine {
   readonly internal: {readonly service: ServiceRuntime; readonly event: ServiceEvent}[];
   /** The services that must be re-evaluated. */
   readonly dirty: ServiceRuntime[];
+  /** The services whose confirmed positions have changed in this step. */
+  readonly unsavedPositions: ServiceRuntime[];
   readonly marking: Marking;
   /** The operators' commands in progress, by their id. */
   readonly commandsInProgress: Map<number, CommandInProgress>;

@@ -117,6 +117,12 @@ describe('the entry of the last node', () => {
     });
   });
 
+  it('holds the confirmed positions', () => {
+    const confirmed = {db: {'app#1': {epoch: 3, database: 7, era: 2, offset: 2 ** 40}}};
+    const text = sent({...member, confirmed});
+    expect(rowOf(kv('member/node1', text))).toMatchObject({member: {confirmed}});
+  });
+
   it('does not hide that the node keeps its services', () => {
     const text = sent({...member, keeping: true, extraMs: 60_000});
     expect(rowOf(kv('member/node1', text))).toMatchObject({member: {keeping: true}});

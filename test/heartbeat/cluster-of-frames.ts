@@ -125,3 +125,15 @@ export function withExtension(type: number, value: readonly number[]): Uint8Arra
 }
 
 export const smallest = frameBytesMin;
+
+/** Claims of replicated services, each with the positions of so many `databases`. */
+export function replicatedClaimsOf(count: number, databases: number): ServiceClaim[] {
+  const copy = {record: null, isUnsure: false, follows: false};
+  return claimsOf(count).map((claim, epoch) => {
+    const confirmed = Array.from({length: databases}, (_, instance) => ({
+      instance,
+      position: {epoch, database: 0xffff_fffe, era: 3, offset: Number.MAX_SAFE_INTEGER - instance},
+    }));
+    return {...claim, copy, ...(databases > 0 && {confirmed})};
+  });
+}

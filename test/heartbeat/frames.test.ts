@@ -130,6 +130,11 @@ describe('a frame', () => {
     expect(Buffer.from(extension).toString('hex')).toBe('800100020080');
   });
 
+  test('carries the confirmed positions of each service in an extension', () => {
+    const claims = given.replicatedClaimsOf(3, 2);
+    expect((decoded(given.bytesOf({claims})) as Frame).claims).toEqual(claims);
+  });
+
   test('says in an extension which children release 0.3 has never had', () => {
     const plain = given.claimsOf(9);
     const claims = plain.with(8, {...plain[8]!, keeps: true});

@@ -52,6 +52,13 @@ describe('a slot', () => {
     expect(record(2).some((byte) => byte !== 0)).toBe(false);
   });
 
+  test('gives the confirmed positions only the room that the claims leave', () => {
+    const slot = (count: number, databases: number) =>
+      slotOf({claims: given.replicatedClaimsOf(count, databases)});
+    expect(slot(10, 1)).not.toEqual(slot(10, 0));
+    expect(slot(30, 1)).toEqual(slot(30, 0));
+  });
+
   test('says how many claims found room, so that the caller rotates', () => {
     const frame = given.frameOf({claims: given.claimsOf(300)});
     const options = {slotBlocks: 2, auth: given.auth};

@@ -22,3 +22,14 @@ export interface ConfirmedPosition extends DataPosition {
   /** The epoch of that primary's replication record. */
   readonly epoch: number;
 }
+
+/** What a node knows about the position of one database. `Roles` describes both fields. */
+export interface KnownPositions {
+  readonly confirmed: ConfirmedPosition;
+  readonly held?: ConfirmedPosition;
+}
+
+/** Returns true if `one` replaces `other`. */
+export function isLaterPosition(one: ConfirmedPosition, other?: ConfirmedPosition): boolean {
+  return other === undefined || (one.epoch - other.epoch || one.offset - other.offset) > 0;
+}

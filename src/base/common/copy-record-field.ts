@@ -1,5 +1,9 @@
-/** Reads a record of copies from the saved state, the arbiter or a heartbeat. */
+/**
+ * Reads a replication record or a confirmed position from the saved state, the witness or a
+ * heartbeat.
+ */
 
+import type {ConfirmedPosition} from './confirmed-position.ts';
 import type {CopyRecord} from './copy-record.ts';
 import {choice, count, list, node, object, only, optional, type Field} from './fields.ts';
 import {nodesMax} from './limits.ts';
@@ -21,3 +25,10 @@ export const copyRecordField: Field<CopyRecord> = only(
     acks >= Math.min(1, copies.length) &&
     new Set([writer, ...copies]).size === copies.length + 1,
 );
+
+export const confirmedPositionField: Field<ConfirmedPosition> = object({
+  epoch: number,
+  database: number,
+  era: number,
+  offset: count(),
+});

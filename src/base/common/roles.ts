@@ -3,7 +3,7 @@
  * every node, and its `primary`, whose start promotes that instance and whose stop demotes it.
  */
 
-import type {ConfirmedPosition} from './confirmed-position.ts';
+import type {ConfirmedPosition, KnownPositions} from './confirmed-position.ts';
 import type {CopyRecord} from './copy-record.ts';
 import {resourceId, type NodeName, type ResourceId} from './ids.ts';
 
@@ -27,6 +27,11 @@ export interface Roles {
    * as a replica. Local data that has it is not overwritten from a source that lacks it.
    */
   readonly held?: ConfirmedPosition;
+  /**
+   * The engine's form of `confirmed` and `held`, by the id of each instance, because a service can
+   * have several databases. `rolesFor` selects those of one resource before its driver is called.
+   */
+  readonly positions?: Readonly<Record<string, KnownPositions>>;
 
   /** The node to which this one hands the service over. Only actions and probes are told. */
   readonly heir?: NodeName;
@@ -70,6 +75,11 @@ export function primaryRid(instance: ResourceId): ResourceId {
 /** The instance that a resource such as `app#1.primary` promotes. Null for other resources. */
 export function promotedBy(rid: string): string | null {
   return /^(.+)\.primary$/.exec(rid)?.[1] ?? null;
+}
+
+/** Returns the roles with the `confirmed` and `held` positions of the resource's own database. */
+export function rolesFor({positions, ...roles}: Roles, rid: string): Roles {
+  return {...roles, ...positions?.[promotedBy(rid) ?? rid]};
 }
 
 /** A step as people say it: `promote app#1` for the start of `app#1.primary`. */

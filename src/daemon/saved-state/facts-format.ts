@@ -18,6 +18,7 @@ import {
   anyText,
   choice,
   count,
+  entries,
   expecting,
   fits,
   fitting,
@@ -32,7 +33,7 @@ import {
   orNull,
   readOrNull,
 } from '../../base/common/fields.ts';
-import {copyRecordField} from '../../base/common/copy-record-field.ts';
+import {confirmedPositionField, copyRecordField} from '../../base/common/copy-record-field.ts';
 
 /** The content of `facts.json`. */
 export interface StoredFacts {
@@ -152,6 +153,11 @@ const rids = fitting(
   ),
 );
 
+const knownPositions = object({
+  confirmed: confirmedPositionField,
+  held: ifFits(confirmedPositionField),
+});
+
 const serviceFacts = object({
   epoch: count(),
   owner: flag,
@@ -171,6 +177,7 @@ const serviceFacts = object({
       openTo: ifFits(list(node)),
       reloaded: isSet,
       relies: isSet,
+      positions: ifFits(entries(knownPositions)),
     }),
   ),
   holder: ifFits(node),

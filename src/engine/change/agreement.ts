@@ -22,7 +22,7 @@ import {hasMedium} from '../../ownership/alone.ts';
 import {isReportOnDisks} from '../../ownership/deadline.ts';
 import {isEndingOutdated} from '../../ownership/outdated-endings.ts';
 import {hasQuorum, isExcludedAsDead} from '../../ownership/quorum.ts';
-import {isMemberWritten} from '../proof/arbiter.ts';
+import {isMemberWritten} from '../proof/arbiter-member.ts';
 import type {Proposal} from '../../state/change.ts';
 import {isDown} from '../../state/claims.ts';
 import {isAlive, isOff, type PeerRuntime} from '../../state/peer.ts';

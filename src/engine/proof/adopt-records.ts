@@ -49,6 +49,7 @@ import {persistChanged} from '../../state/emit.ts';
 import type {PeerRuntime} from '../../state/peer.ts';
 import type {ServiceRuntime} from '../../state/service.ts';
 import {markDirty, type Engine} from '../../state/state.ts';
+import {adoptPositions, hearPositions} from './confirmed-positions.ts';
 import {runs, otherNodes, updateCopyReport, fromWire} from './copy-reports.ts';
 import {hearStorePromise} from './store-promises.ts';
 import {settleAllDoubts} from './stored-records.ts';
@@ -77,11 +78,12 @@ export function onPeerReplicaReport(
   // Step 1: remember the report.
   if (report === undefined) copies.heard.delete(peer.name);
   else copies.heard.set(peer.name, report);
-  // Step 2: adopt the peer's record if it is newer.
+  // Step 2: adopt the peer's record and confirmed positions if they are newer.
   const record = report?.record ?? null;
   const isWriter = isCurrent && record?.writer === peer.name;
   const isLive = isWriter && (runs(claim.state) || claim.state === 'STARTING');
   if (record !== null) adoptIfNewer(engine, service, record, {isLive});
+  if (record !== null && claim.confirmed) hearPositions(engine, service, record, claim.confirmed);
   // Step 3: update the doubt, unless the peer has forgotten which records it may have made.
   if (isNewHeartbeat && !hasLostSavedState(engine, service, peer.name))
     replica.hear(peer.name, doubtUpdate);
@@ -226,8 +228,8 @@ export function singleNodeQuorums(nodes: readonly NodeName[]): ReturnType<typeof
 }
 
 /**
- * Adopts newer records from the nodes' entries in the witness. Call this after each of its
- * responses.
+ * Adopts newer records and confirmed positions from the nodes' entries in the witness. Call this
+ * after each of its responses.
  */
 export function adoptWitnessRecords(engine: Engine): void {
   for (const {node, member} of engine.arbiter.rows.values()) {
@@ -235,6 +237,8 @@ export function adoptWitnessRecords(engine: Engine): void {
       const service = engine.byName.get(name as never) ?? engine.byOldName.get(name as never);
       if (service === undefined || service.copies.sent === null) continue;
       if (record !== undefined) adoptIfNewer(engine, service, record, {});
+      const positions = member!.confirmed?.[name];
+      if (record && positions) adoptPositions(engine, service, record, (rid) => positions[rid]);
       const hasNoHeartbeatYet = engine.peers.get(node)?.incarnation === 0;
       // For a peer from which no heartbeat has arrived yet, the entry stands in for its report.
       const word = {record: record ?? null, isUnsure: false, follows: false};

@@ -10,6 +10,7 @@ import {isDown} from '../../state/claims.ts';
 import type {Engine} from '../../state/state.ts';
 import {arbiterExtraMs} from './last-node.ts';
 import {announcedWatchdogMs} from './watchdog.ts';
+import {isPositionWriteDue, storedPositions} from './stored-positions.ts';
 import {storedCopies} from './stored-records.ts';
 
 /**
@@ -43,7 +44,9 @@ export function memberOf(engine: Engine, {ttlMs}: ArbiterConfig): MemberEntry {
   // `member`. In that case, keep the replication records that it already has.
   const {write, rows} = engine.arbiter;
   const isFull = write.fault?.isRefused === true;
-  const copies = isFull ? (rows.get(engine.node)?.member?.copies ?? {}) : storedCopies(engine);
+  const {copies = {}, confirmed = {}} = isFull
+    ? (rows.get(engine.node)?.member ?? {})
+    : {copies: storedCopies(engine), confirmed: storedPositions(engine)};
   return {
     life: engine.incarnation,
     ttlMs,
@@ -55,11 +58,15 @@ export function memberOf(engine: Engine, {ttlMs}: ArbiterConfig): MemberEntry {
     config: engine.change.proposal?.decidedMs == null ? engine.config.digest : '',
     ...(extraMs > 0 && {extraMs}),
     ...(Object.keys(copies).length > 0 && {copies}),
+    ...(Object.keys(confirmed).length > 0 && {confirmed}),
   };
 }
 
-/** Returns true if the two records have the same content, so that no new write is needed. */
-export function isSameMember(left: MemberEntry, right: MemberEntry): boolean {
+/**
+ * Returns true if the two records have the same content, so that no new write is needed. The
+ * confirmed positions are ignored, because nothing waits for them to be stored.
+ */
+function isSameMember(left: MemberEntry, right: MemberEntry): boolean {
   return (
     left.life === right.life &&
     left.ttlMs === right.ttlMs &&
@@ -71,4 +78,19 @@ export function isSameMember(left: MemberEntry, right: MemberEntry): boolean {
     left.held.length === right.held.length &&
     left.held.every((name, index) => name === right.held[index])
   );
+}
+
+/** Returns true if the witness has everything that other nodes must know about this node. */
+export function isMemberWritten(engine: Engine): boolean {
+  const {config, arbiter} = engine;
+  if (config.arbiter === null) return true;
+  return (
+    arbiter.written !== null && isSameMember(memberOf(engine, config.arbiter), arbiter.written)
+  );
+}
+
+/** Returns this node's `member` record if it must be written now, and otherwise null. */
+export function memberToWrite(engine: Engine): MemberEntry | null {
+  const isDue = !isMemberWritten(engine) || isPositionWriteDue(engine);
+  return isDue ? memberOf(engine, engine.config.arbiter!) : null;
 }

@@ -31,7 +31,7 @@ import type {
 import {heldMs, markEveryMs} from '../../config/times/inequalities.ts';
 import type {ArbiterConfig} from '../../config/types.ts';
 import type {NodeName} from '../../base/common/ids.ts';
-import {isSameMember, memberOf} from './arbiter-member.ts';
+import {isMemberWritten, memberOf, memberToWrite} from './arbiter-member.ts';
 import {noteLeaseHeld} from './last-node.ts';
 import {noteRequestStored, leaseLengthRequest} from './lease-request.ts';
 import {revisionsForEarlyClaim} from '../../ownership/short-lease.ts';
@@ -78,6 +78,7 @@ export function createArbiter(nowMs: number): ArbiterRuntime {
     lastSignMs: new Map(),
     markedUs: null,
     written: null,
+    positionsSent: {atMs: nowMs, positions: undefined},
     releasing: 'no',
   };
 }
@@ -134,8 +135,7 @@ export function sendDueWitnessRequest(engine: Engine, beat: boolean): void {
     engine.ownLease.nextWriteMs = nowMs + 2 * config.arbiter.timeoutMs;
     return sendRequest(engine, config.arbiter, leaseLengthWrite);
   }
-  const hasMemberChanged =
-    beat && arbiter.lease.id !== null && unwrittenMemberRecord(engine) !== null;
+  const hasMemberChanged = beat && arbiter.lease.id !== null && memberToWrite(engine) !== null;
   if (nowMs >= arbiter.nextMs || hasMemberChanged || (beat && isWitnessTestUnfinished(engine))) {
     arbiter.nextMs = nowMs + config.arbiter.renewMs;
     sendRequest(engine, config.arbiter, regularRequest(engine, config.arbiter));
@@ -195,8 +195,11 @@ function sendRelease(engine: Engine, config: ArbiterConfig): void {
 function sendRequest(engine: Engine, config: ArbiterConfig, question: ArbiterQuestion): void {
   const {arbiter, nowMs} = engine;
   // The stored `member` record is unknown from now on, because the write may succeed even if no
-  // response arrives.
-  if (question.kind === 'renew' && question.member !== null) arbiter.written = null;
+  // response arrives. That does not matter if the write changes only the confirmed positions.
+  if (question.kind === 'renew' && question.member !== null && !isMemberWritten(engine))
+    arbiter.written = null;
+  if ('member' in question && question.member)
+    arbiter.positionsSent = {atMs: nowMs, positions: question.member.confirmed};
   arbiter.questions += 1;
   const id = arbiter.questions;
   arbiter.asked = {id, question, untilMs: nowMs + config.timeoutMs + lateMs};
@@ -214,7 +217,7 @@ function regularRequest(engine: Engine, config: ArbiterConfig): ArbiterQuestion 
     return {
       kind: 'renew',
       leaseId: arbiter.lease.id,
-      member: unwrittenMemberRecord(engine),
+      member: memberToWrite(engine),
       ...test,
     };
   }
@@ -272,20 +275,6 @@ function isNameInUseElsewhere({arbiter, node, incarnation, nonce}: Engine): bool
   const present = arbiter.rows.get(node)?.present ?? null;
   if (present === null || present.life < incarnation) return false;
   return present.life > incarnation || present.nonce !== nonce;
-}
-
-/**
- * Returns this node's `member` record if it has changed since the last write, and otherwise null.
- */
-function unwrittenMemberRecord(engine: Engine): ReturnType<typeof memberOf> | null {
-  const member = memberOf(engine, engine.config.arbiter!);
-  const {written} = engine.arbiter;
-  return written !== null && isSameMember(member, written) ? null : member;
-}
-
-/** Returns true if the witness has everything that other nodes must know about this node. */
-export function isMemberWritten(engine: Engine): boolean {
-  return engine.config.arbiter === null || unwrittenMemberRecord(engine) === null;
 }
 
 /** Handles the response to the pending request. A response to any other request is ignored. */

@@ -17,7 +17,7 @@ import {isTooOld} from '../../state/peer-release.ts';
 import type {PeerRuntime} from '../../state/peer.ts';
 import type {ServiceRuntime} from '../../state/service.ts';
 import type {Engine} from '../../state/state.ts';
-import {isMemberWritten} from './arbiter.ts';
+import {isMemberWritten} from './arbiter-member.ts';
 
 /**
  * Notes when our heartbeats began to say that this node is frozen, or is shutting down with

@@ -21,10 +21,10 @@ import type {ServiceRuntime} from '../../state/service.ts';
 import type {Engine} from '../../state/state.ts';
 
 /**
- * The size limit for all records in our witness entry. A request to the witness is limited to 32 KB
- * after base64 encoding.
+ * The size limit for all records and confirmed positions in our witness entry. A request to the
+ * witness is limited to 32 KB after base64 encoding.
  */
-const entryCharsMax = 12_000;
+export const entryCharsMax = 12_000;
 
 /**
  * Ends the doubts about nodes that are off or shut down, while their stored reports can still be

@@ -128,7 +128,7 @@ function storeBid(engine: Engine, service: ServiceRuntime, node: NodeName, bid: 
 /** Returns the service's election state, and creates it at the first use. */
 function electionOf(engine: Engine, service: ServiceRuntime): Election {
   return (service.ready.election ??= {
-    roles: rolesOf(engine, service),
+    roles: electionRoles(engine, service),
     measured: null,
     bids: new Map(),
     bar: null,
@@ -137,9 +137,19 @@ function electionOf(engine: Engine, service: ServiceRuntime): Election {
   });
 }
 
+/**
+ * Returns the roles whose change makes a check outdated. They include the confirmed positions only
+ * while there is no primary, because a running primary advances them all the time.
+ */
+function electionRoles(engine: Engine, service: ServiceRuntime): Roles {
+  const roles = rolesOf(engine, service);
+  const {positions: _, ...others} = roles;
+  return isVacant(roles) ? roles : others;
+}
+
 /** Updates the election's roles, and schedules a new check and probe if they have changed. */
 function recheckIfRolesChanged(engine: Engine, service: ServiceRuntime, election: Election): void {
-  const roles = rolesOf(engine, service);
+  const roles = electionRoles(engine, service);
   if (JSON.stringify(roles) === JSON.stringify(election.roles)) return;
   election.roles = roles;
   const {ready, plan, sidePlan} = service;

@@ -23,6 +23,7 @@ import {persistChanged} from '../../state/emit.ts';
 import {isUntilCleared} from '../../config/service/repair-policy.ts';
 import {isAlive} from '../../state/peer.ts';
 import {isFlapping, withCheckResult, type Question} from '../../state/readiness.ts';
+import {positionsOf} from '../../state/roles.ts';
 import type {ServiceRuntime} from '../../state/service.ts';
 import type {Engine} from '../../state/state.ts';
 import {isVacant} from '../../base/common/roles.ts';
@@ -79,7 +80,7 @@ export function beginReadinessRoundIfDue(engine: Engine, service: ServiceRuntime
     type: 'check-ready',
     service: config.name,
     ...(only !== null && {only}),
-    ...rolesField,
+    ...(rolesField && {roles: {...rolesField.roles, ...positionsOf(service)}}),
     ...(ready.wantedMs !== null && {isForMove: true}),
     isElsewhere: only === null || peers.some((peer) => isAlive(peer) && claimsToRun(service, peer)),
   });

@@ -116,8 +116,8 @@ export function markForEffects(engine: Engine, evaluated?: ServiceRuntime): void
   const {out, marking} = engine;
   for (; marking.effectCount < out.length; marking.effectCount += 1) {
     const effect = out[marking.effectCount]!;
-    if (effect.type === 'persist-service' && effect.service !== evaluated?.config.name)
-      markNamed(engine, effect.service);
+    const isSaved = effect.type === 'persist-service' && effect.isUnawaited !== true;
+    if (isSaved && effect.service !== evaluated?.config.name) markNamed(engine, effect.service);
     if (effect.type !== 'record') continue;
     const {kind, service} = effect.entry;
     if (kind !== 'transition' || service === null) continue;

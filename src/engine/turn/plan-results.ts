@@ -17,6 +17,7 @@ import {cause, notice, persistChanged, record} from '../../state/emit.ts';
 import {endFailedStop} from '../service/failed-stop.ts';
 import {sendEvent} from '../service/machine.ts';
 import {noteStartLeftAiling} from '../service/ailing.ts';
+import {noteOwnPositions} from '../proof/confirmed-positions.ts';
 import {partEnded} from '../resources/parts.ts';
 import {probeDiscardingRunning} from '../service/plans.ts';
 import {onResumeResult} from '../resources/suspension.ts';
@@ -47,6 +48,7 @@ export function onPlanProgress(engine: Engine, {seen, ...progress}: PlanProgress
   if (seen?.ailing === true && service.plan?.id === progress.plan && progress.action === 'start')
     noteStartLeftAiling(engine, service, progress.rid);
   if (seen !== undefined) showSeen(service, {rid: progress.rid, ...seen});
+  if (seen?.confirmed) noteOwnPositions(engine, service, [{rid: progress.rid, ...seen}]);
   for (const order of engine.commandsInProgress.values()) {
     if (order.service !== progress.service) continue;
     const {action, rid, step, steps, phase, detail} = progress;

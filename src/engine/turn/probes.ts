@@ -30,6 +30,7 @@ import type {ServiceName} from '../../base/common/ids.ts';
 import {awaitsSyncReplica} from '../service/replication-status.ts';
 import {clearReplicationInterrupted, noteReports} from '../service/replication-quorum.ts';
 import {maintainReplicationRecord} from '../service/replication-record.ts';
+import {noteOwnPositions} from '../proof/confirmed-positions.ts';
 import {TurnEvidence} from '../../ownership/evidence.ts';
 import {noteHealth} from '../resources/health.ts';
 import {noteReprobed} from '../service/probe-freshness.ts';
@@ -83,6 +84,7 @@ export function onProbeResult(
   // that probe tells the driver if the primary may now wait for fewer replicas.
   const mayAwaitFewerReplicas =
     !isRecoveringFromStall(engine) && maintainReplicationRecord(engine, service);
+  if (!isVoid) noteOwnPositions(engine, service, input.probe.resources);
   const mustTellDriver = mayAwaitFewerReplicas && service.plan === null;
   if (isOld || isVoid || mustTellDriver) requestProbe(engine, service);
   if (isVoid || service.lease.suspension !== null) return;

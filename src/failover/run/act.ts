@@ -9,6 +9,7 @@ import {formatDuration} from '../../base/common/duration.ts';
 import {actionMsMax, killGraceMs, leftoverGraceMs} from '../../base/common/ending.ts';
 import type {Readiness} from '../../base/common/readiness.ts';
 import {sleep, Task, whyOf, type Runtime, type Work} from '../../base/common/work.ts';
+import {rolesFor} from '../../base/common/roles.ts';
 import {groundsOf, type Grounds} from '../grounds.ts';
 import {stopTriesMax} from '../plan.ts';
 import type {
@@ -333,7 +334,8 @@ function contextOf(actor: Actor, budget: Budget): DriverContext {
   const {service, epoch, log, report} = actor;
   const {deadlineMs, signal, requestRecord} = budget;
   const offers = {...(report && {report}), ...(requestRecord && {requestRecord})};
-  return {service, epoch, log, deadlineMs, signal, ...groundsOf(actor), ...offers};
+  const own = actor.roles && {roles: rolesFor(actor.roles, actor.resource.rid)};
+  return {service, epoch, log, deadlineMs, signal, ...groundsOf(actor), ...own, ...offers};
 }
 
 /**

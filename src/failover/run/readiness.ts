@@ -7,7 +7,7 @@ import {hideSecretWords} from '../../base/common/secret-names.ts';
 import {all, type Work} from '../../base/common/work.ts';
 import {guarded} from './act.ts';
 import type {Execution} from './execution.ts';
-import type {Roles} from '../../base/common/roles.ts';
+import {rolesFor, type Roles} from '../../base/common/roles.ts';
 
 export interface ReadyQuestion {
   readonly service: ServiceConfig;
@@ -47,7 +47,7 @@ function* askOne(
     log: () => undefined,
     isElsewhere,
     ...(isForMove && {isForMove}),
-    ...(roles && {roles}),
+    ...(roles && {roles: rolesFor(roles, rid)}),
   };
   const ask = (signal: AbortSignal): Work<Readiness> =>
     driverFor(resource).ready(resource, {...context, signal});

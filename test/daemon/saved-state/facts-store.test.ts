@@ -113,6 +113,12 @@ describe('the facts of a node', () => {
       outlives: 'frozen',
       copies: {
         record: {epoch: 3, version: 2, writer: nodeName('node1'), copies: [], acks: 0},
+        positions: {
+          'app#1': {
+            confirmed: {epoch: 3, database: 7, era: 2, offset: 2 ** 40},
+            held: {epoch: 2, database: 7, era: 1, offset: 9},
+          },
+        },
         open: true,
         openTo: [node2],
       },
