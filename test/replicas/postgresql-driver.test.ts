@@ -73,6 +73,13 @@ real('the data of a node', slow, () => {
     const table = await two.sql(`select pg_relation_filepath('t')`);
     expect(await readFile(`${one.root}/lib/${kept}/${table}`)).toHaveLength(8_192);
     await rows(one, '');
+    const paths = [`${one.root}/lib/${kept}`];
+    await eventually(async () => {
+      const [copy] = (await one.probe('instance')).kept!;
+      expect([copy?.paths, copy!.bytes! > 2 ** 20]).toEqual([paths, true]);
+    });
+    await rm(paths[0]!, {recursive: true});
+    expect(await one.probe('instance')).not.toHaveProperty('kept');
   });
 
   test('is fetched again if it lacks more than its slot may keep', async () => {

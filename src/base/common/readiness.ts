@@ -28,7 +28,7 @@ export interface Readiness {
    * which planned moves read, but sets `ReadyClaim.isUnproved`.
    */
   readonly isMendedByMove?: true;
-  /** What a start here would lose beside the data. A planned move asks first, a takeover not. */
+  /** What a start here would lose because it is not replicated. Only a planned move asks first. */
   readonly loses?: string;
   /** Ranks the instances of a promotable resource: a whole number from 0, the highest wins. */
   readonly score?: number;

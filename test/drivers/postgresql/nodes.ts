@@ -7,6 +7,7 @@ import {appendFile, chmod, mkdir, mkdtemp, rm, writeFile} from 'node:fs/promises
 import {setTimeout as sleep} from 'node:timers/promises';
 import {promisify} from 'node:util';
 import {expect, onTestFinished} from 'vitest';
+import type {ConfirmedPosition} from '../../../src/base/common/confirmed-position.ts';
 import {allOf, isSameQuorum, type CopyRecord} from '../../../src/base/common/copy-record.ts';
 import {nodeName} from '../../../src/base/common/ids.ts';
 import type {Part, Roles} from '../../../src/base/common/roles.ts';
@@ -67,6 +68,7 @@ export class World {
   out: readonly Node[] = [];
   epoch = 0;
   record: CopyRecord | undefined;
+  confirmed: ConfirmedPosition | undefined;
   /** The disaster site: the last of the nodes. */
   far: readonly Node[] = [];
   /** What else a daemon gives the drivers that are made from now on. */
@@ -132,6 +134,7 @@ export class World {
       promoting: null,
       demoting: null,
       ...(this.record && {record: this.record}),
+      ...(this.confirmed && {confirmed: this.confirmed}),
       living: this.nodes.filter((one) => !this.out.includes(one)).map(({name}) => name),
       out: this.out.map(({name}) => name),
     };
@@ -214,6 +217,8 @@ fsync = off`);
     );
     if (record?.writer === this.name && seen.quorum && !isSameQuorum(seen.quorum, record))
       this.#world.record = {...record, ...seen.quorum, version: record.version + 1};
+    if (record?.writer === this.name && seen.confirmed)
+      this.#world.confirmed = {...seen.confirmed, epoch: record.epoch};
     return seen;
   }
 

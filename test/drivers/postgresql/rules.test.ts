@@ -1,4 +1,10 @@
 import {describe, expect, test} from 'vitest';
+import type {DataPosition} from '../../../src/base/common/confirmed-position.ts';
+import {hashName} from '../../../src/base/common/hash.ts';
+import {
+  confirmedPositionOf,
+  lacksConfirmed,
+} from '../../../src/drivers/app/postgresql/rules/confirmed.ts';
 import {allOf, type Quorum} from '../../../src/base/common/copy-record.ts';
 import {nodeName, type NodeName} from '../../../src/base/common/ids.ts';
 import type {Roles} from '../../../src/base/common/roles.ts';
@@ -72,24 +78,81 @@ const mark = (epoch: number, changes: Partial<PrimaryMarker> = {}): PrimaryMarke
   ...changes,
 });
 
+const at = (era: number, offset: number): DataPosition => ({database: hashName('7'), era, offset});
+
 describe('a copy beside a primary that left timeline 1 at 100', () => {
   const second = {timeline: 2, history: [{timeline: 1, end: 100}]};
   const primary = {...second, position: 500, mark: mark(5, {timeline: 2})};
   const alone = mark(4, {isAlone: true});
-  test.each<[string, Partial<PgStatus>, Partial<PgStatus>, string | undefined]>([
-    ['ends at the fork', {mark: alone}, {}, undefined],
-    ['has half a record more', {position: 110}, {}, undefined],
-    ['follows already', {...second, applied: 500}, {}, undefined],
-    ['was marked, but never promoted', {mark: mark(4, {timeline: 2})}, {}, undefined],
-    ['went on', {applied: 101, mark: mark(4)}, {}, 'rewind'],
-    ['went on alone', {applied: 101, mark: alone}, {}, 'keep'],
-    ['was passed over', {applied: 101}, {mark: mark(5, {isForced: true})}, 'keep'],
-    ['began timeline 2 too', {...second, mark: mark(4, {timeline: 2})}, {}, 'fetch'],
-    ['knows another timeline 2', {history: [{timeline: 1, end: 90}]}, {}, 'fetch'],
-    ['needs WAL that is gone', {}, {oldest: 101}, 'fetch'],
-    ['still replays its own WAL', {hasAsked: false}, {oldest: 101}, undefined],
-  ])('%s', (_, own, other, way) => {
-    expect(replicaRepairFor(look(own), look({...primary, ...other}))?.method).toBe(way);
+  const repairOf = (own: Partial<PgStatus>, other: Partial<PgStatus>, held?: DataPosition) => {
+    const repair = replicaRepairFor(look(own), look({...primary, ...other}), held);
+    return repair && `${repair.method} ${repair.surplus}`;
+  };
+  test.each<[string, Partial<PgStatus>, Partial<PgStatus>, string | null]>([
+    ['ends at the fork', {mark: alone}, {}, null],
+    ['has half a record more', {position: 110}, {}, null],
+    ['follows already', {...second, applied: 500}, {}, null],
+    ['was marked, but never promoted', {mark: mark(4, {timeline: 2})}, {}, null],
+    ['went on', {applied: 101, mark: mark(4)}, {}, 'rewind unconfirmed'],
+    ['went on alone', {applied: 101, mark: alone}, {}, 'rewind unknown'],
+    ['was passed over', {applied: 101}, {mark: mark(5, {isForced: true})}, 'rewind unknown'],
+    ['was ahead of the promoted standby', {applied: 101}, {}, 'rewind unconfirmed'],
+    [
+      'has WAL that the primary wrote and lost',
+      {applied: 101},
+      {mark: mark(5, {timeline: 2, writesSince: 1})},
+      'rewind unknown',
+    ],
+    ['began timeline 2 too', {...second, mark: mark(4, {timeline: 2})}, {}, 'fetch unconfirmed'],
+    ['knows another timeline 2', {history: [{timeline: 1, end: 90}]}, {}, 'fetch unconfirmed'],
+    ['needs WAL that is gone', {}, {oldest: 101}, 'fetch none'],
+    ['still replays its own WAL', {hasAsked: false}, {oldest: 101}, null],
+  ])('%s', (_, own, other, repair) => {
+    expect(repairOf(own, other)).toBe(repair);
+  });
+
+  test.each([
+    [100, 'rewind unconfirmed'],
+    [101, 'rewind confirmed'],
+    [121, 'rewind unconfirmed'],
+  ])('went on to 120, with commits confirmed up to %i: %s', (offset, repair) => {
+    expect(repairOf({position: 120, applied: 120, mark: mark(4)}, {}, at(1, offset))).toBe(repair);
+  });
+});
+
+describe('the confirmed position', () => {
+  const forked = {timeline: 2, history: [{timeline: 1, end: 90}]};
+  test.each<[string, Partial<PgStatus>, DataPosition, boolean]>([
+    ['data that ends there', {}, at(1, 100), false],
+    ['data that ends earlier', {}, at(1, 101), true],
+    ['data of an earlier timeline', {}, at(2, 95), true],
+    ['data that has left the timeline afterwards', forked, at(1, 90), false],
+    ['data that has left the timeline before', forked, at(1, 91), true],
+    ['another database', {system: '8'}, at(1, 101), false],
+    ['data that was forced since', {mark: mark(5, {isForced: true})}, at(1, 101), false],
+    ['data that was forced before', {mark: mark(4, {isForced: true})}, at(1, 101), true],
+  ])('is lacking in %s or not', (_, own, position, isSo) => {
+    expect(lacksConfirmed(look(own), {...position, epoch: 4})).toBe(isSo);
+  });
+
+  const standbys = Object.entries({b: 50, c: 70}).map(([node, position]) => ({
+    node,
+    position,
+    streams: true,
+    isAwaited: true,
+  }));
+  const pageEnd = {position: 8_192, segmentBytes: 2 ** 20};
+  test.each<[string, Partial<PgStatus>, string, number, number | undefined]>([
+    ['what a lone primary has flushed', {}, '', 0, 100],
+    ['what the better of two standbys has', {}, 'bc', 1, 70],
+    ['what both standbys have', {}, 'bc', 2, 50],
+    ['nothing while the standby is away', {}, 'd', 1, undefined],
+    ['nothing while the standby is on the old timeline', forked, 'c', 1, undefined],
+    ['nothing within a record', {...pageEnd, inserted: 8_192 + 32}, '', 0, undefined],
+    ['a record that fills its page', {...pageEnd, inserted: 8_192 + 24}, '', 0, 8_192],
+  ])('is %s', (_, changes, copies, acks, offset) => {
+    const awaited = {copies: copies.split('').map(nodeName), acks};
+    expect(confirmedPositionOf(look({standbys, ...changes}), awaited)?.offset).toBe(offset);
   });
 });
 
@@ -136,6 +199,14 @@ describe('the promotion of a copy that', () => {
     ['sees another version', {...whole, ...sees({b: {major: 16}})}, 'mismatch'],
     ['is the writer', writer, undefined],
     ['is the writer, and was restored', {...writer, ...sees({b: further})}, 'outdated'],
+    ['is the writer, and has gone back in time', {...writer, missed: at(1, 101)}, 'outdated'],
+    ['is listed, and has gone back in time', {...whole, missed: at(1, 101)}, 'outdated'],
+    ['is the writer, and a backup', {...writer, isBackup: true}, 'outdated'],
+    [
+      'is the writer, and was recovered to a timeline of its own',
+      {...writer, own: look({...later, mark: unpromotedMarker}), ...sees({b: {}})},
+      'outdated',
+    ],
     ['was about to write', {...writer, ...cut, ...sees({b: further})}, undefined],
     ['is one of two, and alone', oneOfTwo, 'outdated'],
     [
@@ -272,7 +343,7 @@ describe('commits', () => {
 });
 
 test('a mark keeps its length, and one that is not understood protects the data', () => {
-  const large = mark(2 ** 48, {timeline: 2 ** 32 - 1, isForced: true});
+  const large = mark(2 ** 48, {timeline: 2 ** 32 - 1, isForced: true, writesSince: 2 ** 32 - 1});
   expect(readMark(markText(large))).toEqual(large);
   expect(markText(large)).toHaveLength(markText(unpromotedMarker).length);
   expect(readMark('12\n')).toEqual({...unpromotedMarker, epoch: 12});

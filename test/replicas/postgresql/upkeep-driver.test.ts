@@ -107,7 +107,28 @@ archive_command = 'a=${base}/node1/lib/archive; [ ! -e $a.away -a ! -e $a/%f ] &
     expect(await warningOf(two)).toBeUndefined();
   });
 
-  test('a standby is ready without a logical slot, but names it', async () => {
+  test('a gap is reported if the slots were invalidated while the archive was down', async () => {
+    const {world, one, two, until, untilSql} = await pair(
+      ({base}) => `archive_mode = on\narchive_command = '[ ! -e ${base}/away ]'
+max_slot_wal_keep_size = 4MB`,
+    );
+    await world.begin();
+    await untilSql(two, slotNames, 'ha__archive ha_node1');
+    await writeFile(`${world.base}/away`, '');
+    for (let round = 0; round < 4; round += 1) {
+      await one.sql(...segments(2));
+      await one.sql('set synchronous_commit = remote_apply', 'insert into t values (1)');
+      await until(() => two.sql('checkpoint'));
+    }
+    await untilSql(two, slotNames, 'ha__archive ha__gap ha_node1');
+    await one.must('stop', 'primary', {roles: {...world.roles, primary: null, heir: two.name}});
+    await world.promote(two);
+    await until(async () =>
+      expect((await two.probe('instance')).replica?.archive).toMatchObject({hasGap: true}),
+    );
+  });
+
+  test('a standby is ready without a logical slot or unlogged rows, but names them', async () => {
     const {world, one, two} = await pair(() => 'wal_level = logical');
     await world.begin();
     await one.sql(`select pg_create_physical_replication_slot('receiver', true)`);
@@ -119,6 +140,15 @@ archive_command = 'a=${base}/node1/lib/archive; [ ! -e $a.away -a ! -e $a/%f ] &
     await one.sql(`select pg_drop_replication_slot('feed')`);
     await world.settle([two]);
     expect(await two.ready()).not.toHaveProperty('loses');
+
+    const lossAfter = async (command: string) => {
+      await one.sql('set synchronous_commit = remote_apply', command);
+      await world.settle([two]);
+      return (await two.ready({isForMove: true})).loses;
+    };
+    expect(await lossAfter('create unlogged table cart (n int primary key)')).toBeUndefined();
+    expect(await lossAfter('insert into cart values (1)')).toEqual(naming('cart'));
+    expect(await lossAfter('truncate cart')).toBeUndefined();
   });
 
   test('only the slots and senders of ha have its limits', async () => {

@@ -10,7 +10,8 @@
  * `max_connections` on this node (limits.ts). That is unrelated to an adoption.
  */
 
-import {dataFile, hasFile, readControl, settingOf, settingsFile, usersFile} from './files.ts';
+import {dataFile, hasFile, hasOwnMark, readControl} from './files.ts';
+import {settingOf, settingsFile, usersFile} from './files.ts';
 import {askOtherNodes, localManager} from './handover.ts';
 import {raisedLimitsState} from './limits.ts';
 import {findPostmaster} from './postmaster.ts';
@@ -74,7 +75,7 @@ async function inspectDataDirectory(server: Server): Promise<DataDirectoryState>
   return {
     system,
     // `marked` means that the data has the marker file that ha writes on its primaries.
-    kind: (await hasFile(server, primaryMarkerFile)) ? 'marked' : kindWithoutMarker,
+    kind: (await hasOwnMark(server)) ? 'marked' : kindWithoutMarker,
     timeline: Math.max(control.timeline, control.consistentTimeline),
     checkpoint,
     position: Math.max(checkpoint, control.consistentAt),
@@ -134,7 +135,7 @@ export async function requireAuthoritativeData(
  */
 export async function mustNotStopForeignServer(server: Server): Promise<boolean> {
   // ha controls data that it has marked as a primary, but not a primary without that marker.
-  if (await dataFile(server, primaryMarkerFile)) return false;
+  if (await hasOwnMark(server)) return false;
   if (!(await hasFile(server, 'standby.signal'))) return true;
   if ((await localManager(server)) !== null) return true;
   // A standby is left running only until the service first runs, which the last run or a non-blank

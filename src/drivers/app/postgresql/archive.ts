@@ -42,6 +42,9 @@ export async function maintainArchive(
     const received = (await server.sql(here, [withStatus('done')])).split('\n');
     await mark(server, here, inherited(received, own, from), 'ready');
   }
+  // If the slot became invalid just before the promotion, some of those files may be gone.
+  const hasLostFiles = run.backlog === undefined && from === null && own.history.length > 0;
+  if (hasLostFiles && !(gapSlot in own.slots)) await server.sql(here, [createGapSlot]);
   run.backlog ??= noBacklog;
   const answer = (await server.sql(here, [archiverQuery])).trim();
   // The query returns no row if archiving is off, and neither slot is needed then.
@@ -76,20 +79,36 @@ export async function maintainArchive(
   return step.warning ?? (hasGap ? gapWarning : null);
 }
 
+const createGapSlot = `select pg_create_physical_replication_slot('${gapSlot}')`;
+const firstUnarchived = `select left(min(name collate "C"), 24) from pg_ls_archive_statusdir()
+  where name ~ '^[0-9A-F]{24}[.]ready$'`;
+
 /**
- * Creates or drops the gap slot on a standby. If the standby is promoted, that slot reports the
- * gap.
+ * Maintains both slots on a standby. If the standby is promoted, the gap slot reports a gap. It is
+ * updated BEFORE an invalid archive slot is replaced, so that one of the two always shows the gap.
  */
-export async function noteGap(
+export async function prepareArchive(
   server: Server,
   here: Postmaster,
   own: PgStatus,
   primary: PgStatus,
 ): Promise<void> {
-  const hasGap = wouldLeaveGap(own, primary);
-  if (hasGap === gapSlot in own.slots) return;
-  if (hasGap) await server.sql(here, [`select pg_create_physical_replication_slot('${gapSlot}')`]);
-  else await dropSlots(server, here, [gapSlot]);
+  const unarchived = await unarchivedOnPrimary(server, primary);
+  const hasGap = wouldLeaveGap(own, primary, unarchived);
+  if (hasGap && !(gapSlot in own.slots)) await server.sql(here, [createGapSlot]);
+  if (!hasGap && gapSlot in own.slots) await dropSlots(server, here, [gapSlot]);
+  await holdSlot(server, here, own, [archiveSlot, unarchived]);
+}
+
+/**
+ * Returns the position from which the remote primary has not archived its WAL, or null if it does
+ * not archive. Its slot alone does not tell, because `max_slot_wal_keep_size` invalidates the slot
+ * during a long outage of the archive, and the new slot begins at the last checkpoint.
+ */
+async function unarchivedOnPrimary(server: Server, primary: PgStatus): Promise<number | null> {
+  if (!(archiveSlot in primary.slots)) return null;
+  const first = (await server.sql(server.remotePrimary!, [firstUnarchived])).trim();
+  return Math.min(unarchivedFrom([first], primary), primary.slots[archiveSlot] ?? Infinity);
 }
 
 /**

@@ -6,10 +6,11 @@
 import {allOf} from '../../../base/common/copy-record.ts';
 import type {NodeName} from '../../../base/common/ids.ts';
 import {isAdoptionPending} from './adopt.ts';
-import {localReplicaStatus} from './disk.ts';
-import {writeSettings} from './files.ts';
+import {localReplicaStatus, replicaStatusFromFiles} from './disk.ts';
+import {isRestoredBackup, writeSettings} from './files.ts';
 import {reload, type Postmaster} from './postmaster.ts';
 import {renewSlots} from './replication.ts';
+import {lacksConfirmed} from './rules/confirmed.ts';
 import {isQueriedStatus, type PgReplicaStatus} from './rules/following.ts';
 import {catchUpSource, type Candidate} from './rules/promotion.ts';
 import {asPgFailure, PgFailure, type Server} from './server.ts';
@@ -45,11 +46,23 @@ export async function candidateOf(server: Server, here: Postmaster | null): Prom
     hasRun: lastRun !== null,
     // Only a standby can be adopted from outside of ha. `mark` is set on a former primary.
     isAdopted: own.mark === null && (await isAdoptionPending(server)),
+    isBackup: own.mark !== null && (await isRestoredBackup(server)),
   };
   const source = catchUpSource(found);
-  if (source === undefined || here === null) return requireConsistent(found);
+  if (source === undefined || here === null) return withMissed(server, requireConsistent(found));
   await catchUpFrom(server, here, source, found).catch(asPgFailure);
-  return requireConsistent({...found, own: await localReplicaStatus(server, here)});
+  const caughtUp = await localReplicaStatus(server, here);
+  return withMissed(server, requireConsistent({...found, own: caughtUp}));
+}
+
+/** Adds the last confirmed position to the candidate if the local replica lacks it. */
+async function withMissed(server: Server, candidate: Candidate): Promise<Candidate> {
+  const {own} = candidate;
+  const missed = server.context.roles?.confirmed;
+  if (missed === undefined || own.writes || !lacksConfirmed(own, missed)) return candidate;
+  // A standby that has been restarted reports only what it has replayed, so its files decide.
+  const stored = isQueriedStatus(own) ? await replicaStatusFromFiles(server) : own;
+  return lacksConfirmed(stored, missed) ? {...candidate, missed} : candidate;
 }
 
 /** Returns the candidate, or throws if the local replica has not reached a consistent state. */

@@ -215,10 +215,9 @@ export async function whyClientsWouldFail(
     settingsFault(pair, (name) => found.settings.rows.some((row) => row.name === name));
   if (fault !== null) return fault;
   const missingLibraries = primary.libraries.filter((name) => !pair.own.libraries.includes(name));
-  // Inspecting a database costs a connection, so inserts trigger it only before a switchover, or if
-  // a library is missing here. An inserted row might define the first function that uses that
-  // library.
-  const isThorough = missingLibraries.length > 0 || context.isForMove === true;
+  // Inspecting a database costs a connection, so inserts trigger it only if a library is missing
+  // here. An inserted row might define the first function that uses that library.
+  const isThorough = missingLibraries.length > 0;
   // Check what each database needs from this host. `changeKey` changes when a database must be
   // inspected again.
   const databases = found.facts.databases.map(({oid, name, stamp}): Database => ({

@@ -1,6 +1,6 @@
 /**
- * Finds out which libraries and collation providers each database needs from its host. A database
- * is queried again only when its needs may have changed.
+ * Finds out which libraries and collation providers each database needs from its host, and which
+ * unlogged tables it has. A database is queried again only when that may have changed.
  */
 
 import type {Postmaster} from './postmaster.ts';
@@ -21,7 +21,7 @@ const badParameter = '22023';
 
 /**
  * Returns the needs of the databases, from the cache where possible. With `isThorough`, any
- * inserted row makes a database due for another query.
+ * inserted row makes a database due for another query. Before a switchover, all of them are due.
  */
 export async function needsOfDatabases(
   server: Server,
@@ -34,9 +34,9 @@ export async function needsOfDatabases(
   const known = new Map(memory.databases.map((one) => [one.name, one]));
   const isDue = ({name, changeKey, inserts}: Database): boolean => {
     const last = known.get(name);
-    if (last?.changeKey !== changeKey) return true;
+    if (last?.changeKey !== changeKey || server.context.isForMove === true) return true;
     const mayDiffer = typeof last.needs === 'string' || (isThorough && last.inserts !== inserts);
-    return mayDiffer && (sinceMs - last.atMs >= againMs || server.context.isForMove === true);
+    return mayDiffer && sinceMs - last.atMs >= againMs;
   };
   const askedAt = ({name}: Database): number => known.get(name)?.atMs ?? 0;
   for (const one of databases.filter(isDue).sort((a, b) => askedAt(a) - askedAt(b))) {
@@ -61,5 +61,7 @@ async function queryNeeds(
   if (answer.state === null) throw answer;
   // Any other error means that pg_hba.conf excludes the superuser, or that the database was just
   // dropped.
-  return answer.state === badParameter ? answer.message : {libraries: [], sorting: []};
+  return answer.state === badParameter
+    ? answer.message
+    : {libraries: [], sorting: [], unlogged: []};
 }

@@ -24,6 +24,7 @@ import {readOrigin, whyManagedElsewhere, whySettingsWouldChange} from './handove
 import {unqueryableStandbyStatus, localReplicaStatus, staysShutDown} from './disk.ts';
 import {unavailabilityOf, localPgStatus, trackUnresponsiveness} from './health.ts';
 import {checkNewClients, expectNotStopped} from './new-clients.ts';
+import {keptCopies} from './kept.ts';
 import {Memory} from './memory.ts';
 import {PoolerKeepers} from './poolers/keeper.ts';
 import type {PauseResult} from '../../../base/common/pause.ts';
@@ -101,7 +102,7 @@ export function createPostgresqlDriver(host: DriverHost): PostgresqlDriver {
         ? `${programs}/pg_ctl promote -D ${data}`
         : `${programs}/pg_ctl ${action} -D ${data}`,
     ],
-    probe: (act) => poolers.probe(serverOf(act), probePart),
+    probe: (act) => poolers.probe(serverOf(act), probeWithKeptData),
     async ready(act) {
       if (act.resource.part === 'primary') return unmeasured("the standby's check covers it");
       const server = serverOf(act);
@@ -188,6 +189,17 @@ async function probePart(server: Server): Promise<ProbeOutcome> {
   return isUnused === true
     ? answer('down', "only the package's empty default database is running")
     : seen;
+}
+
+/** Probes either resource. The instance also reports the data that it has set aside. */
+async function probeWithKeptData(server: Server): Promise<ProbeOutcome> {
+  if (server.resource.part === 'primary') return probePart(server);
+  const [seen, kept] = await Promise.all([
+    probePart(server),
+    keptCopies(server).catch(asPgFailure),
+  ]);
+  // The probe itself reports a disk that does not respond.
+  return kept instanceof PgFailure || kept.length === 0 ? seen : {...seen, kept};
 }
 
 /** Starts either resource. After a promotion, the poolers are resumed in the background. */

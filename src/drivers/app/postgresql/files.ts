@@ -15,7 +15,7 @@ import {readSecret} from '../../../base/host/secret-file.ts';
 import {copyNames} from './config/carried.ts';
 import {withStandIn} from './config/loading.ts';
 import {positionOf} from './rules/status.ts';
-import {primaryMarkerFile, markText, type PrimaryMarker} from './rules/primary-marker.ts';
+import {primaryMarkerFile, markText, readMark, type PrimaryMarker} from './rules/primary-marker.ts';
 import {passwordFault, prepared} from './config/password.ts';
 import {hasFailoverSlotsIn, settingsText, sharedLimits} from './rules/settings.ts';
 import type {Copies, SettingsInputs} from './rules/settings.ts';
@@ -85,12 +85,29 @@ export async function hasFile({resource}: Server, name: string): Promise<boolean
 }
 
 /**
+ * Returns true if the data was restored from a base backup of a primary. Such a backup contains the
+ * primary marker and `backup_label`, which PostgreSQL renames to `backup_label.old` during the
+ * recovery. No other data has both, because ha removes the marker from a clone, and each promotion
+ * that writes `writesSince` removes the old label.
+ */
+export async function isRestoredBackup(server: Server): Promise<boolean> {
+  const mark = readMark(await dataFile(server, primaryMarkerFile));
+  if (mark === null) return false;
+  if (await hasFile(server, 'backup_label')) return true;
+  return mark.writesSince !== undefined && hasFile(server, 'backup_label.old');
+}
+
+/** Returns true if the data has a primary marker that is its own, and not one from a backup. */
+export async function hasOwnMark(server: Server): Promise<boolean> {
+  return Boolean(await dataFile(server, primaryMarkerFile)) && !(await isRestoredBackup(server));
+}
+
+/**
  * Returns true if the data is a primary's that ha has never managed: it has neither
- * `standby.signal` nor the marker file that ha writes on its primaries (see
- * rules/primary-marker.ts).
+ * `standby.signal` nor a primary marker of its own (see rules/primary-marker.ts).
  */
 export async function isUnmanagedPrimary(server: Server): Promise<boolean> {
-  return !(await dataFile(server, primaryMarkerFile)) && !(await hasFile(server, 'standby.signal'));
+  return !(await hasFile(server, 'standby.signal')) && !(await hasOwnMark(server));
 }
 
 /**
@@ -102,11 +119,19 @@ export async function seemsStandby(server: Server): Promise<boolean> {
   return hasFile(server, 'standby.signal');
 }
 
-/** Overwrites the primary marker in place, and flushes it to disk. */
-export async function writeMark(server: Server, mark: PrimaryMarker): Promise<void> {
-  const marker = `"$1/${primaryMarkerFile}"`;
+/**
+ * Overwrites the primary marker in place, and flushes it to disk. For a promotion, this first
+ * removes the label of the base backup from which the data stems (see `isRestoredBackup`).
+ */
+export async function writeMark(
+  server: Server,
+  mark: PrimaryMarker,
+  {isPromotion = false} = {},
+): Promise<void> {
+  const [marker, label] = [`"$1/${primaryMarkerFile}"`, '"$1/backup_label.old"'];
+  const removeLabel = isPromotion ? `{ [ ! -e ${label} ] || rm ${label}; } && ` : '';
   // The redirection `1<>` opens the file without truncating it.
-  const script = `printf %s "$2" 1<>${marker} && sync ${marker} "$1"`;
+  const script = `${removeLabel}printf %s "$2" 1<>${marker} && sync ${marker} "$1"`;
   await server.run(['sh', '-c', script, 'sh', server.resource.data, markText(mark)]);
 }
 

@@ -19,6 +19,7 @@
  */
 
 import type {Quorum} from '../../../base/common/copy-record.ts';
+import type {KeptCopy} from '../../../base/common/overwrite.ts';
 import type {Readiness} from '../../../base/common/readiness.ts';
 import type {Origin} from './config/origin.ts';
 import type {ProbeOutcome} from '../../../failover/types.ts';
@@ -50,6 +51,8 @@ export class Memory {
   failure: string | null = null;
   /** The rewind or clone that the next start must perform. */
   pendingRepair: ReplicaRepair | null = null;
+  /** The data directories that are kept for an operator, by their paths (see kept.ts). */
+  readonly kept = new Map<string, KeptCopy>();
   /** True from an attempt to run `fetch_command` until this standby streams from the primary. */
   isBackupUnproven = false;
   /** How many rewinds and clones in a row were abandoned for lack of progress. */

@@ -36,21 +36,28 @@ async function tablespacesOf(copy: string): Promise<ReadonlyMap<string, string>>
   return new Map((await Promise.all(links)).flat());
 }
 
-/**
- * Returns the suffixes of the data directories that were set aside. Those that may hold
- * acknowledged commits (`kept-DATE`) come first, starting with the newest.
- */
-async function endingsOf({resource: {data}}: Server): Promise<readonly string[]> {
-  const kept = (await list(dirname(data))).filter((one) =>
-    one.startsWith(`${basename(data)}.kept-`),
-  );
+/** Returns the paths of the data directories that may hold confirmed commits, newest first. */
+export async function keptDirectories({resource: {data}}: Server): Promise<readonly string[]> {
+  return (await list(dirname(data)))
+    .filter((name) => name.startsWith(`${basename(data)}.kept-`))
+    .map((name) => `${dirname(data)}/${name}`)
+    .toSorted()
+    .toReversed();
+}
+
+/** Returns the path of a kept data directory, followed by those of its own tablespaces. */
+export async function pathsOfKept(copy: string): Promise<readonly string[]> {
+  const name = `ha${copy.slice(copy.lastIndexOf('.kept-'))}`;
   return [
-    ...kept
-      .map((one) => one.slice(basename(data).length + 1))
-      .toSorted()
-      .toReversed(),
-    'old',
+    copy,
+    ...[...(await tablespacesOf(copy)).values()].filter((one) => basename(one) === name),
   ];
+}
+
+/** Returns the suffixes of the data directories that were set aside, the kept ones first. */
+async function endingsOf(server: Server): Promise<readonly string[]> {
+  const kept = await keptDirectories(server);
+  return [...kept.map((one) => one.slice(one.lastIndexOf('.kept-') + 1)), 'old'];
 }
 
 /**
@@ -126,11 +133,7 @@ export async function noteWalPlace(server: Server): Promise<void> {
 export async function moveIntoRealLocations(server: Server, major: number): Promise<void> {
   const {data} = server.resource;
   for (const ending of await endingsOf(server)) await vacate(server, ending, major);
-  // Point each tablespace link at the real location, and move the files there from `ha.new`.
-  for (const [link, target] of await tablespacesOf(`${data}.new`)) {
-    const script = 'ln -sfn "$3" "$1"; sync "${1%/*}"; mv "$2"/* "$3"; rmdir "$2"; sync "$3"';
-    if (target.endsWith('/ha.new')) await shell(server, script, link, target, dirname(target));
-  }
+  await occupyLocations(server, 'new', major);
   // If `noteWalPlace` has recorded a location for the WAL, link `pg_wal` to it and move the WAL.
   const place = `${data}.wal`;
   const found = await onDisk(`list ${place}`, () => readdir(place));
@@ -143,18 +146,45 @@ export async function moveIntoRealLocations(server: Server, major: number): Prom
 }
 
 /**
- * Moves the tablespaces and the WAL of a set-aside data directory out of their real locations. That
- * directory remains complete, so an operator can still start a server on it.
+ * Points each tablespace link of `DATA.ENDING` at the real location, and moves the files there from
+ * `ha.ENDING`. Anything else in that directory is deleted, because pg_rewind has copied it from the
+ * primary's location, and it belongs to no tablespace.
  */
-async function vacate(server: Server, ending: string, major: number): Promise<void> {
-  const copy = `${server.resource.data}.${ending}`;
-  for (const [link, location] of await tablespacesOf(copy)) {
+export async function occupyLocations(
+  server: Server,
+  ending: 'new' | 'old',
+  major: number,
+): Promise<void> {
+  for (const [link, apart] of await tablespacesOf(`${server.resource.data}.${ending}`)) {
+    if (!apart.endsWith(`/ha.${ending}`)) continue;
+    const script = `link=$1 apart=$2 location=$3; shift 3; ln -sfn "$location" "$link"
+      sync "\${link%/*}"; [ $# = 0 ] || mv "$@" "$location"; sync "$location"; rm -rf "$apart"`;
+    await shell(server, script, link, apart, dirname(apart), ...(await foldersIn(apart, major)));
+  }
+}
+
+/** Moves the tablespaces of `DATA.ENDING` from their real locations to `LOCATION/ha.ENDING`. */
+export async function vacateLocations(
+  server: Server,
+  ending: string,
+  major: number,
+): Promise<void> {
+  for (const [link, location] of await tablespacesOf(`${server.resource.data}.${ending}`)) {
     if (location.endsWith(`/ha.${ending}`)) continue;
     const script = `link=$1 apart=$2; shift 2; mkdir -p "$apart"; [ $# = 0 ] || mv "$@" "$apart"
       sync "$apart" "$apart/.."; ln -sfn "$apart" "$link"; sync "\${link%/*}"`;
     const folders = await foldersIn(location, major);
     await shell(server, script, link, `${location}/ha.${ending}`, ...folders);
   }
+}
+
+/**
+ * Moves the tablespaces and the WAL of a set-aside data directory out of their real locations. That
+ * directory remains complete, so an operator can still start a server on it.
+ */
+async function vacate(server: Server, ending: string, major: number): Promise<void> {
+  const copy = `${server.resource.data}.${ending}`;
+  await vacateLocations(server, ending, major);
   // Replace the link `pg_wal` with a copy of the WAL, which is built in `pg_wal.own`. The link is
   // kept as `pg_wal.left` until its target has been emptied, so that a repeated run can finish.
   const links = await Promise.all(

@@ -37,6 +37,7 @@ import {unavailabilityOf, localPgStatus} from './health.ts';
 import {findPostmaster, reload, type Postmaster} from './postmaster.ts';
 import {ensureReplicationRole} from './replication.ts';
 import {archiveSlot} from './rules/archive.ts';
+import {confirmedPositionOf} from './rules/confirmed.ts';
 import {isStandbyStuck, isOnProbation, withLoss} from './rules/pace.ts';
 import {impersonatedNodes} from './rules/physical-slots.ts';
 import {standbyOf, streamsTo, type PgStatus} from './rules/status.ts';
@@ -117,7 +118,8 @@ export async function probePrimary(server: Server): Promise<ProbeOutcome> {
   if (stall?.hasFailed === true) return cannotCommit(server, stall.why);
   memory.cannotCommit = false;
   const found = await exclusively(server, () => manageReplication(background, here, own));
-  const report = {quorum: run.told ?? noSyncStandbys};
+  const confirmed = confirmedPositionOf(own, awaitedIn(readSettings(server)));
+  const report = {quorum: run.told ?? noSyncStandbys, ...(confirmed && {confirmed})};
   await startTestWriteIfDue(background, here, own);
   if (full !== null && hasSyncStandby()) return {...unfitOutcome(full), ...report};
   if (found instanceof PgFailure)

@@ -86,8 +86,9 @@ export async function promote(server: Server): Promise<string> {
     timeline: own.mark?.timeline || (staysOnTimeline ? 0 : own.timeline + 1),
     isAlone: awaited.acks === 0 || own.mark?.isAlone === true,
     isForced: isForced || own.mark?.isForced === true,
+    writesSince: own.mark === null ? own.timeline + 1 : (own.mark.writesSince ?? own.timeline),
   };
-  await writeMark(server, mark);
+  await writeMark(server, mark, {isPromotion: true});
   writeSettings(server, {awaited, ...(!staysOnTimeline && {isPromoting: true})});
   if (staysOnTimeline) await restartAsPrimary(server);
   else await endRecovery(server, here ?? (await launch(server)), own);

@@ -39,13 +39,14 @@ import {notReady, printable, ready, unknown, type Readiness} from '../../kit.ts'
 import {admit, remotePrimaryStatus} from './admit.ts';
 import {candidateOf} from './candidate.ts';
 import {localReplicaStatus, staysShutDown, replicaStatusFromFiles} from './disk.ts';
-import {whyDiskUnwritable, readSettings} from './files.ts';
+import {isRestoredBackup, whyDiskUnwritable, readSettings} from './files.ts';
 import {localPgStatus} from './health.ts';
 import {checkedSettings} from './loading.ts';
 import {whyClientsWouldFail} from './client-environment.ts';
 import {interruptedConsumers} from './physical-slots.ts';
 import {findPostmaster, type Postmaster} from './postmaster.ts';
 import {slowReplay} from './replay.ts';
+import {lacksConfirmed} from './rules/confirmed.ts';
 import {replicaRepairFor, streamErrorIn, type PgReplicaStatus} from './rules/following.ts';
 import {standbyOf, identityMismatch} from './rules/status.ts';
 import {promotionObstacle, scoreOf, type Candidate} from './rules/promotion.ts';
@@ -56,6 +57,7 @@ import {lostSlots} from './slots.ts';
 import {foreignText} from './start.ts';
 import {logOf} from './surroundings.ts';
 import {recordLagAndCheckSync} from './standby.ts';
+import {lostUnloggedRows} from './unlogged.ts';
 
 /** How long a former primary may take to come back as a standby. */
 const rejoinMs = 15_000;
@@ -91,7 +93,12 @@ export async function readiness(server: Server): Promise<Readiness> {
   const mayGetMoreWal = own.isSettled ? mayStillGrow(server, candidate) : !own.writes;
   // Without a replication record no score is reported, because only the last primary may be
   // promoted then, whatever the positions of the standbys are.
-  const score = record !== undefined && !mayGetMoreWal && {score: scoreOf(candidate)};
+  // Nor is one reported for restored data, because it may have continued on a timeline of its own.
+  const isRestored =
+    candidate.isBackup === true || (candidate.missed !== undefined && own.mark !== null);
+  const score = record !== undefined &&
+    !mayGetMoreWal &&
+    !isRestored && {score: scoreOf(candidate)};
   // `reach` says how far this replica has come: its timeline, WAL position and last commit's age.
   const reach = {era: own.timeline, bytes: own.position, ms: own.replayedAgeMs};
   const measured = {...score, ...(own.isSettled && {reach})};
@@ -113,8 +120,10 @@ export async function readiness(server: Server): Promise<Readiness> {
 async function scoreAfterShutdown(server: Server): Promise<Pick<Readiness, 'score'>> {
   if (server.remotePrimary !== null || server.context.roles?.record?.writer !== server.node)
     return {};
-  const {isClean, position} = await replicaStatusFromFiles(server);
-  return isClean ? {score: position} : {};
+  const own = await replicaStatusFromFiles(server);
+  const isRestored =
+    lacksConfirmed(own, server.context.roles.confirmed) || (await isRestoredBackup(server));
+  return own.isClean && !isRestored ? {score: own.position} : {};
 }
 
 /**
@@ -174,7 +183,7 @@ async function readinessWithPrimary(server: Server, here: Postmaster): Promise<R
   }
   const mismatch = identityMismatch(own, primary, leader);
   if (mismatch !== null) return notReady(`its standby ${mismatch}`);
-  const repair = replicaRepairFor(own, primary);
+  const repair = replicaRepairFor(own, primary, server.context.roles?.held);
   if (repair !== null) return notReady(repair.why);
   const isInSync = await recordLagAndCheckSync(server, own, primary);
   const localFault = await localObstacle(server, own);
@@ -214,9 +223,10 @@ async function readinessWithPrimary(server: Server, here: Postmaster): Promise<R
   const loses = await Promise.all([
     lostSlots(server, here, primary),
     interruptedConsumers(server, here, primary),
+    lostUnloggedRows(server),
   ]).then((texts) => texts.filter(Boolean).join(', and ') || null, asPgFailure);
   if (loses instanceof PgFailure)
-    return {...unknown(`it is not known which slots it lacks: ${loses.message}`), copy};
+    return {...unknown(`it is not known which slots or tables it lacks: ${loses.message}`), copy};
   return loses === null ? found : {...found, loses, detail: `${found.detail}; it lacks ${loses}`};
 }
 

@@ -76,7 +76,9 @@ async function follow(server: Server, here: Postmaster, own: PgReplicaStatus): P
   const primary = await pollPrimary(server, ({writes}) => writes);
   if (!primary.writes || identityMismatch(own, primary, leader) !== null) return;
   server.throwIfCancelled();
-  memory.pendingRepair = replicaRepairFor(own, primary) ?? repairIfStuck(server, own, primary);
+  memory.pendingRepair =
+    replicaRepairFor(own, primary, server.context.roles?.held) ??
+    repairIfStuck(server, own, primary);
   if (memory.pendingRepair !== null) return;
   // A former primary loses its primary marker before it receives any WAL from the new one.
   if (own.mark !== null) await removeMark(server);
@@ -119,7 +121,8 @@ function repairIfStuck(
   if (own.isPaused || !own.hasAsked || position >= primary.position) run.stuck = null;
   else if (run.stuck?.position !== position) run.stuck = {position, sinceMs: performance.now()};
   if (!run.stuck || performance.now() - run.stuck.sinceMs < stuckMs) return null;
-  return {method: 'fetch', why: 'this standby is connected to the primary, but does not catch up'};
+  const why = 'this standby is connected to the primary, but does not catch up';
+  return {method: 'fetch', surplus: 'none', why};
 }
 
 /**

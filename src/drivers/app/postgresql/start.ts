@@ -1,37 +1,32 @@
 /**
  * Starts the instance, which never comes up as a primary. The data directory is inspected BEFORE
- * the server starts, and is rewound or cloned again if it cannot follow the primary. That work is
- * done under a different directory name, so a power cut never leaves a half-finished data
- * directory.
+ * the server starts, and is rewound or cloned again if it cannot follow the primary (repair.ts).
  *
  * `leader` is the node of the current primary. The *primary marker* (`mark`) is a file in the data
  * directory which records that this data has run as the primary (rules/primary-marker.ts).
  */
 
-import {dirname} from 'node:path';
 import {allOf} from '../../../base/common/copy-record.ts';
 import {admit, remotePrimaryStatus} from './admit.ts';
-import {restoreBackup} from './backup.ts';
 import {installFilesForStart} from './managed-files.ts';
 import {dropFormerSettings} from './adopt.ts';
 import {replicaStatusFromFiles, type StatusFromFiles} from './disk.ts';
 import {
-  hasFile,
+  dataFile,
+  isRestoredBackup,
   writePgpass,
-  readControl,
   removeMark,
   settingOf,
   signalStandby,
   writeMark,
   writeSettings,
 } from './files.ts';
-import {readOrigin, recordHandover, recordLayout, whyManagedElsewhere} from './handover.ts';
+import {readOrigin, recordHandover, whyManagedElsewhere} from './handover.ts';
 import {launch} from './launch.ts';
 import {endStandIn} from './loading.ts';
-import {discardOld, moveIntoRealLocations, makeRoom, noteWalPlace} from './places.ts';
-import {findPostmaster, halt} from './postmaster.ts';
+import {findPostmaster} from './postmaster.ts';
+import {dateNow, repairReplica} from './repair.ts';
 import {renewSlots} from './replication.ts';
-import {copyLabel} from './rules/archive.ts';
 import {
   isWalPrefixOf,
   mayStayShutDown,
@@ -39,14 +34,16 @@ import {
   type ReplicaRepair,
 } from './rules/following.ts';
 import type {PgStatus} from './rules/status.ts';
-import {unpromotedMarker} from './rules/primary-marker.ts';
-import {connectionTo} from './rules/settings.ts';
+import {primaryMarkerFile, readMark, unpromotedMarker} from './rules/primary-marker.ts';
 import {asPgFailure, PgFailure, type Server} from './server.ts';
-import {baseBackupObserver, runTransfer, type Transfer} from './transfer.ts';
 import {endUnusedServer, isUnusedServer, prepareNode} from './unused.ts';
 
-const upgradeRepair: ReplicaRepair = {method: 'keep', why: 'the primary has a newer major version'};
-const logged = {action: 'start'} as const;
+/** The repairs of the data directories whose history need not be compared with the primary's. */
+const repairs = {
+  none: {method: 'fetch', surplus: 'none', why: 'this node has no replica yet'},
+  unused: {method: 'fetch', surplus: 'none', why: "this is only the package's empty database"},
+  outgrown: {method: 'fetch', surplus: 'unknown', why: 'the primary has a newer major version'},
+} as const satisfies Record<string, ReplicaRepair>;
 /** A promotion that is in progress usually finishes within this time. */
 const promotionMs = 1_000;
 
@@ -74,13 +71,13 @@ export async function startInstance(server: Server): Promise<string> {
   await endStandIn(server);
   // Some data is replaced by a clone at once: a package's empty database, an empty directory, or a
   // replica of an older major version (`outgrown`).
-  if (isUnused) return cloneStandby(server, leader!, `unused-${dateNow()}`);
-  if (data === 'none') return cloneStandby(server, leader!, 'old');
-  if (data === 'outgrown') return repairReplica(server, leader!, upgradeRepair);
+  if (isUnused) return repairReplica(server, leader!, repairs.unused, `unused-${dateNow()}`);
+  if (data === 'none' || data === 'outgrown') return repairReplica(server, leader!, repairs[data]);
   await recordHandover(server);
   await dropFormerSettings(server);
+  if (await isRestoredBackup(server)) await markAsRestored(server);
   // A primary from before ha gets a primary marker, which records that it has accepted writes.
-  if (data === 'newcomer') await writeMark(server, unpromotedMarker);
+  else if (data === 'newcomer') await writeMark(server, unpromotedMarker);
   await signalStandby(server);
   // The standby gets no upstream until its history has been compared with the primary's.
   writeSettings(server, {awaited: allOf(server.others)});
@@ -98,6 +95,15 @@ export async function startInstance(server: Server): Promise<string> {
   if (source !== null) await follow(server, own, source);
   await launch(server);
   return 'PostgreSQL runs as a standby';
+}
+
+/**
+ * Corrects the primary marker that has come with a backup. The data may have been written to since
+ * its recovery, and `writesSince` keeps it recognisable once PostgreSQL has renamed `backup_label`.
+ */
+async function markAsRestored(server: Server): Promise<void> {
+  const mark = readMark(await dataFile(server, primaryMarkerFile));
+  await writeMark(server, {...unpromotedMarker, writesSince: mark?.writesSince ?? 1});
 }
 
 /** The error for a server that something other than ha has started. */
@@ -130,7 +136,7 @@ async function repairNeeded(
   const isBehind = own.position < primary.oldest;
   // `hasAsked` makes the missing WAL count as a reason for a new clone.
   const hasAsked = isBehind && (await settingOf(server, 'restore_command')) === '';
-  return replicaRepairFor({...own, hasAsked}, primary);
+  return replicaRepairFor({...own, hasAsked}, primary, server.context.roles?.held);
 }
 
 /**
@@ -155,165 +161,4 @@ async function follow(server: Server, own: StatusFromFiles, source: string): Pro
   const slot = server.sql(source, renewSlots([server.node])).catch(asPgFailure);
   await Promise.all([slot, own.mark === null ? null : removeMark(server)]);
   writeSettings(server, {awaited: allOf(server.others), follows: source});
-}
-
-/**
- * Rewinds or clones the replica, and starts it. A failed rewind falls back to a clone. The method
- * `keep` is a clone that keeps the old data directory permanently.
- */
-async function repairReplica(
-  server: Server,
-  leader: string,
-  {method, why}: ReplicaRepair,
-): Promise<string> {
-  server.context.log(why);
-  if (method === 'rewind') {
-    await awaitCheckpoint(server);
-    const left = await rewind(server, leader).catch(asPgFailure);
-    if (left === null) return `this server was rewound, and follows ${leader}`;
-    server.context.log(
-      `the rewind did not help: ${left instanceof PgFailure ? left.message : left.why}`,
-    );
-  }
-  return cloneStandby(server, leader, method === 'keep' ? `kept-${dateNow()}` : 'old');
-}
-
-const dateNow = (): string => new Date().toISOString().replaceAll(/:|\..*/g, '');
-
-/**
- * Waits for the primary's first checkpoint on its new timeline, because pg_rewind takes the
- * primary's timeline from its last checkpoint.
- */
-async function awaitCheckpoint(server: Server): Promise<void> {
-  server.context.report?.(`waiting for a checkpoint on ${server.remotePrimary} before the rewind`);
-  const isMade = await server.until(Infinity, async () => {
-    const {timeline, checkpointTimeline} = await remotePrimaryStatus(server);
-    return timeline === checkpointTimeline;
-  });
-  if (!isMade) throw new PgFailure('timed-out', 'the primary has made no checkpoint yet');
-}
-
-/**
- * Rewinds the replica with pg_rewind and starts it. Returns the repair that it still needs, if any.
- */
-async function rewind(server: Server, leader: string): Promise<ReplicaRepair | null> {
-  const {data} = server.resource;
-  const old = `${data}.old`;
-  const [{state, limits}, restore] = await Promise.all([
-    readControl(server),
-    settingOf(server, 'restore_command'),
-    server.sql(leader, renewSlots([server.node])),
-  ]);
-  await noteWalPlace(server);
-  await discardOld(server);
-  await renameDurably(server, data, old);
-  if (state !== 'shut down') await recover(server, old, limits);
-  const source = `--source-server=${connectionTo(server, leader)}`;
-  const words = ['-D', old, source, '--no-ensure-shutdown'];
-  if (restore !== '') {
-    // pg_rewind looks for `restore_command` in these two files, and afterwards replaces both with
-    // the primary's.
-    const script = 'cd "$1" && : >postgresql.conf && cat >postgresql.auto.conf';
-    const input = `restore_command = '${restore.replaceAll(/['\\]/g, '$&$&')}'\n`;
-    await server.run(['sh', '-c', script, 'sh', old], {input});
-    words.push('--restore-target-wal');
-  }
-  try {
-    await runProgram(server, ['pg_rewind', ...words], {title: `rewinding from ${leader}`});
-  } catch (error) {
-    // An interrupted rewind leaves a mix of both nodes' files. ha never starts `DATA.old`, and
-    // without its control file nobody else can start it by mistake.
-    const control = `${old}/global/pg_control`;
-    await server.run(['mv', control, `${control}.rewind-failed`], logged).catch(asPgFailure);
-    throw error;
-  }
-  await activateDataDirectory(server, old, leader);
-  return replicaRepairFor(await replicaStatusFromFiles(server), await remotePrimaryStatus(server));
-}
-
-/**
- * Runs crash recovery, because pg_rewind needs a data directory that has replayed all its WAL and
- * was shut down cleanly. Single-user mode keeps clients out. `wal_keep_size` preserves the WAL,
- * because pg_rewind reads it from before the point of divergence.
- */
-async function recover(
-  server: Server,
-  copy: string,
-  limits: readonly (readonly [string, number])[],
-): Promise<void> {
-  const script = 'cd "$1" && rm -rf standby.signal recovery.signal pg_replslot/*';
-  await server.run(['sh', '-c', script, 'sh', copy], logged);
-  const own = ['config_file=/dev/null', 'wal_log_hints=on', 'wal_keep_size=1TB'];
-  const settings = [...own, ...limits.map((one) => one.join('='))].flatMap((one) => ['-c', one]);
-  const words = ['--single', '-D', copy, ...settings, 'template1'];
-  const title = 'running crash recovery before the rewind';
-  await runProgram(server, ['postgres', ...words], {title, input: ''});
-}
-
-/** Runs one of PostgreSQL's programs, which use no timers, for as long as it makes progress. */
-function runProgram(
-  server: Server,
-  [name, ...words]: readonly string[],
-  transfer: Transfer,
-): Promise<void> {
-  const argv = [`${server.resource.programs}/${name}`, ...words];
-  return runTransfer(server, argv, {...transfer, receiver: name!});
-}
-
-const locationsCommand = `select pg_tablespace_location(oid) from pg_tablespace
-  where pg_tablespace_location(oid) like '/%'`;
-
-/**
- * Clones a new standby from the user's backup or from the primary, and starts it. The existing data
- * directory is renamed with the suffix `aside`, but only once the clone is complete.
- */
-async function cloneStandby(server: Server, leader: string, aside: string): Promise<string> {
-  const {data} = server.resource;
-  const fresh = `${data}.new`;
-  server.memory.pendingRepair = null;
-  await halt(server);
-  const {major} = await remotePrimaryStatus(server);
-  const locations = (await server.sql(leader, [locationsCommand])).split('\n').filter(Boolean);
-  const mapping = await makeRoom(server, locations, major);
-  await server.sql(leader, renewSlots([server.node]));
-  const words = ['-D', fresh, '-d', connectionTo(server, leader), '-w', '-c', 'fast'];
-  words.push(`--label=${copyLabel}`);
-  // With tablespaces the backup is not used, because a restore would overwrite the existing ones.
-  if (locations.length > 0 || !(await restoreBackup(server, fresh)))
-    await runProgram(server, ['pg_basebackup', ...words, ...mapping, '--no-manifest'], {
-      title: `cloning from ${leader}`,
-      outside: baseBackupObserver(server, leader),
-    });
-  const hasOld = await hasFile(server, 'PG_VERSION');
-  if (hasOld) {
-    await noteWalPlace(server);
-    if (aside === 'old') await discardOld(server);
-    await renameDurably(server, data, `${data}.${aside}`);
-  } else if (await hasFile(server, '.')) await server.run(['rmdir', data], logged);
-  await moveIntoRealLocations(server, major);
-  await activateDataDirectory(server, fresh, leader);
-  const former = hasOld ? `; the previous data directory is in ${data}.${aside}` : '';
-  return `the standby was cloned from ${leader}${former}`;
-}
-
-/** Renames a rewound or cloned directory to the data directory, and starts it as a standby. */
-async function activateDataDirectory(server: Server, copy: string, leader: string): Promise<void> {
-  // The primary's marker was copied along with its data.
-  await removeMark(server, copy);
-  // The primary's layout was copied too. It applies here unless this node has configuration files
-  // of its own outside the data directory.
-  const {data} = server.resource;
-  const own = server.memory.origin?.layout;
-  if (own && !own.configFile.startsWith(`${data}/`)) await recordLayout(server, own, copy);
-  await renameDurably(server, copy, data);
-  await readOrigin(server, true);
-  await installFilesForStart(server);
-  writeSettings(server, {awaited: allOf(server.others), follows: leader});
-  await launch(server);
-}
-
-/** Renames a directory, and flushes the rename to disk. */
-async function renameDurably(server: Server, from: string, to: string): Promise<void> {
-  await server.run(['mv', from, to], logged);
-  await server.run(['sync', dirname(to)]);
 }

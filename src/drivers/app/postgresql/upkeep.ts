@@ -5,12 +5,12 @@
  * `physical_slots` names (see physical-slots.ts).
  */
 
-import {maintainArchive, noteGap} from './archive.ts';
+import {maintainArchive, prepareArchive} from './archive.ts';
 import {adjustSettings} from './files.ts';
 import {dropMemberSlots} from './handover.ts';
 import {maintainPhysicalSlots} from './physical-slots.ts';
 import {reload, type Postmaster} from './postmaster.ts';
-import {dropFormerSlots, holdSlot, limitSlots, prepareSlots} from './replication.ts';
+import {dropFormerSlots, limitSlots, prepareSlots} from './replication.ts';
 import {archiveSlot} from './rules/archive.ts';
 import {streamsTo, type PgStatus} from './rules/status.ts';
 import {slotOf} from './rules/settings.ts';
@@ -50,8 +50,7 @@ export async function maintainStandby(
   if (own.receives) server.memory.isBackupUnproven = false;
   await prepareSlots(server, here, own, primary);
   await dropMemberSlots(server, here);
-  await holdSlot(server, here, own, [archiveSlot, primary.slots[archiveSlot] ?? null]);
-  await noteGap(server, here, own, primary);
+  await prepareArchive(server, here, own, primary);
   const slotWarning = await maintainPhysicalSlots(server, here, own);
   const wanted = (await slotsIfFailoverCapable(server, server.remotePrimary!, primary)).filter(
     (one) => one.failsOver,

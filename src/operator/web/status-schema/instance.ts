@@ -79,7 +79,7 @@ const check = of<AgedCheck>()(
     ],
     loses: [
       text.exactOptional(),
-      'What a move to that node would lose, apart from data. A switchover asks for ' +
+      'What a move to that node would lose, such as unlogged tables. A switchover asks for ' +
         'confirmation first.',
     ],
     isProof: [

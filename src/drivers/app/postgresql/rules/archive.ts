@@ -29,11 +29,23 @@ export const gapWarning =
 
 /**
  * Returns true if the archive would have a gap after this standby's promotion. That is the case if
- * the standby lacks WAL that is not archived yet, as after a fresh clone, or if the primary already
- * has a gap.
+ * the primary already has a gap, or if the standby's slot does not retain all WAL from `unarchived`
+ * on, as after a fresh clone, or after PostgreSQL has invalidated the slot.
  */
-export function wouldLeaveGap(own: PgStatus, {slots}: PgStatus): boolean {
-  return gapSlot in slots || (slots[archiveSlot] ?? Infinity) < own.oldest;
+export function wouldLeaveGap(
+  own: PgStatus,
+  {slots}: PgStatus,
+  unarchived: number | null,
+): boolean {
+  if (gapSlot in slots) return true;
+  if (unarchived === null) return false;
+  if (unarchived < own.oldest) return true;
+  // A slot that has been valid all along was only ever advanced over archived WAL.
+  const from = own.slots[archiveSlot];
+  if (typeof from === 'number' && !(gapSlot in own.slots)) return false;
+  // A slot that is missing or invalid is about to be created at the last checkpoint.
+  const retained = from ?? own.checkpoint;
+  return unarchived < retained - (retained % own.segmentBytes);
 }
 
 /** The state of the primary's archiver. `accepted` and `refused` are from `pg_stat_archiver`. */

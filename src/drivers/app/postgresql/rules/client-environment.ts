@@ -119,10 +119,12 @@ export const environmentQuery = `select jsonb_build_object(
     'stamp', (pg_stat_file('base/' || oid || '/' || 'pg_proc'::regclass::oid, true)).modification)
     from pg_database where datallowconn and not datistemplate))`;
 
-/** The libraries and collation providers that one database needs from its host. */
+/** What one database needs from its host: libraries, collation providers and unreplicated files. */
 export interface Needs {
   readonly libraries: readonly string[];
   readonly sorting: readonly string[];
+  /** The unlogged tables, each with the path of its file in the data directory. */
+  readonly unlogged: readonly {readonly name: string; readonly path: string}[];
 }
 
 /** A database, with the values that show whether its cached `Needs` may be out of date. */
@@ -131,8 +133,8 @@ export interface Database {
   /** The database is queried again whenever this value changes. */
   readonly changeKey: string;
   /**
-   * The number of inserted rows. A change causes a new query only before a switchover, or if this
-   * host lacks a library that the primary has.
+   * The number of inserted rows. A change causes a new query only if this host lacks a library that
+   * the primary has.
    */
   readonly inserts: number;
 }
@@ -149,6 +151,9 @@ export interface DatabaseWithNeeds extends Database {
  * belong to objects that were created after initdb.
  */
 export const needsCommand = `select jsonb_build_object(
+  'unlogged', array(select jsonb_build_object('name', oid::regclass::text,
+      'path', pg_relation_filepath(oid))
+    from pg_class where relpersistence = 'u' and relkind = 'r' order by oid limit 10000),
   'libraries', array(select distinct probin from pg_proc where oid >= 16384 and probin <> ''),
   'sorting', array(select coalesce(to_jsonb(one) ->> 'datlocprovider', 'c') from pg_database one
       where datname = current_database()

@@ -9,8 +9,11 @@
  * The *replication record*, like Patroni's `/sync` key, names the last primary (`writer`).
  */
 
+import type {DataPosition} from '../../../../base/common/confirmed-position.ts';
 import type {NodeName} from '../../../../base/common/ids.ts';
+import type {Surplus} from '../../../../base/common/overwrite.ts';
 import type {Roles} from '../../../../base/common/roles.ts';
+import {hasPosition} from './confirmed.ts';
 import type {PgStatus} from './status.ts';
 
 /** The part of a replica's status that is also available from its files, without a connection. */
@@ -67,35 +70,58 @@ export function mayStayShutDown(
 
 /** The repair that a replica needs before it can follow the primary. */
 export interface ReplicaRepair {
-  /**
-   * - `rewind`: run pg_rewind.
-   * - `fetch`: clone the primary again. The old data directory is deleted by a later repair.
-   * - `keep`: clone the primary again, and keep the old data directory permanently, because it may
-   *   hold acknowledged commits that exist nowhere else.
-   */
-  readonly method: 'rewind' | 'fetch' | 'keep';
+  /** `rewind` runs pg_rewind, and `fetch` clones the primary again. */
+  readonly method: 'rewind' | 'fetch';
+  /** What the replica holds that the primary lacks. This decides whether it may be overwritten. */
+  readonly surplus: Surplus;
   readonly why: string;
 }
 
 /**
  * Returns the repair that the replica needs, or null if it can follow the primary as it is. `own`
- * must have been read before `primary`, or it could appear to be ahead.
+ * must have been read before `primary`, or it could appear to be ahead. `held` is the last position
+ * that was confirmed while the replication record named this node.
  */
-export function replicaRepairFor(own: PgReplicaStatus, primary: PgStatus): ReplicaRepair | null {
+export function replicaRepairFor(
+  own: PgReplicaStatus,
+  primary: PgStatus,
+  held: DataPosition | undefined,
+): ReplicaRepair | null {
   const isDivergent = hasDivergentTimeline(own, primary);
   if (isDivergent || isPastFork(own, primary)) {
-    // The WAL that only this replica has can contain acknowledged commits if it ran as a primary
-    // without a synchronous standby (`isAlone`), or if the new primary was promoted with `--force`.
-    if (own.mark?.isAlone === true || primary.mark?.isForced === true) {
-      return {method: 'keep', why: 'this server may have confirmed commits that the primary lacks'};
-    }
-    const why = 'this server has unconfirmed changes that the primary lacks';
-    return {method: isDivergent ? 'fetch' : 'rewind', why};
+    const surplus = surplusOf(own, primary, held);
+    const why = `this server ${surplusTexts[surplus]} that the primary lacks`;
+    return {method: isDivergent ? 'fetch' : 'rewind', surplus, why};
   }
   // The histories agree. A clone is still needed if the standby has asked for more WAL, and the
   // primary has already removed that WAL.
   if (!own.hasAsked || own.position >= primary.oldest) return null;
-  return {method: 'fetch', why: 'the primary no longer has the WAL that this standby needs'};
+  const why = 'the primary no longer has the WAL that this standby needs';
+  return {method: 'fetch', surplus: 'none', why};
+}
+
+const surplusTexts = {
+  confirmed: 'has confirmed commits',
+  unknown: 'may have confirmed commits',
+  unconfirmed: 'has unconfirmed changes',
+};
+
+/** Says whether the WAL that only this replica has can contain confirmed commits. */
+function surplusOf(
+  own: PgReplicaStatus,
+  primary: PgStatus,
+  held: DataPosition | undefined,
+): keyof typeof surplusTexts {
+  if (held !== undefined && hasPosition(own, held) && !hasPosition(primary, held))
+    return 'confirmed';
+  // A forced promotion may have left out any commit, and so may one that ha has not performed.
+  if (primary.mark === null || primary.mark.isForced) return 'unknown';
+  // A former primary has confirmed only what a standby had, unless it has run without one.
+  if (own.mark !== null) return own.mark.isAlone ? 'unknown' : 'unconfirmed';
+  // A standby can be ahead of another standby that was promoted. But a primary sends only WAL that
+  // it has flushed, so if the primary wrote this timeline itself, its data has gone back in time.
+  const {writesSince = primary.mark.timeline} = primary.mark;
+  return writesSince > own.timeline ? 'unconfirmed' : 'unknown';
 }
 
 /** Returns true if `other` has all the WAL that `own` has replayed. */

@@ -18,6 +18,12 @@ export interface PrimaryMarker {
   readonly isAlone: boolean;
   /** True if it was promoted with `--force`, so other replicas may have commits that it lacks. */
   readonly isForced: boolean;
+  /**
+   * The first timeline on which this data has written WAL since it was last a standby. Unlike
+   * `timeline`, that may be one which it has only continued. The field is absent in the markers of
+   * release 0.6 and earlier, and until the first promotion.
+   */
+  readonly writesSince?: number;
 }
 
 /** The marker for an existing database that ha takes over and has not promoted yet. */
@@ -29,12 +35,12 @@ export const unpromotedMarker: PrimaryMarker = {
 };
 
 /**
- * Formats the marker, for example as `7 3 shared proved`. The text is padded to a fixed length so
+ * Formats the marker, for example as `7 3 shared proved 3`. The text is padded to a fixed length so
  * that the file can be overwritten in place, which works even on a full disk.
  */
-export function markText({epoch, timeline, isAlone, isForced}: PrimaryMarker): string {
-  const words = [epoch, timeline, isAlone ? 'alone' : 'shared', isForced ? 'forced' : 'proved'];
-  return `${words.join(' ').padEnd(47)}\n`;
+export function markText({epoch, timeline, isAlone, isForced, writesSince}: PrimaryMarker): string {
+  const flags = [isAlone ? 'alone' : 'shared', isForced ? 'forced' : 'proved'];
+  return `${[epoch, timeline, ...flags, writesSince ?? ''].join(' ').padEnd(63)}\n`;
 }
 
 /**
@@ -43,12 +49,13 @@ export function markText({epoch, timeline, isAlone, isForced}: PrimaryMarker): s
  */
 export function readMark(text: string | null): PrimaryMarker | null {
   if (text === null || text === '') return null;
-  const [epoch, timeline, sharing, basis] = text.trim().split(' ');
+  const [epoch, timeline, sharing, basis, since] = text.trim().split(' ');
   const count = (word = ''): number => (/^\d{1,15}$/.test(word) ? Number(word) : 0);
   return {
     epoch: count(epoch),
     timeline: count(timeline),
     isAlone: sharing !== 'shared',
     isForced: basis === 'forced',
+    ...(count(since) > 0 && {writesSince: count(since)}),
   };
 }

@@ -10,10 +10,12 @@
  * timeline and the epoch of that promotion. The epoch grows with each start, like a term in Raft.
  */
 
+import type {DataPosition} from '../../../../base/common/confirmed-position.ts';
 import {isCoveredBy, type CopyRecord} from '../../../../base/common/copy-record.ts';
 import type {NodeName} from '../../../../base/common/ids.ts';
 import {isWalPrefixOf, type PgReplicaStatus} from './following.ts';
 import {identityMismatch, type PgStatus} from './status.ts';
+import {lsnOf} from './wal.ts';
 
 /** The local replica, together with everything that the decision about its promotion needs. */
 export interface Candidate {
@@ -28,6 +30,10 @@ export interface Candidate {
   readonly hasRun: boolean;
   /** True if this standby used to follow a primary outside of ha, and has not caught up since. */
   readonly isAdopted?: boolean;
+  /** True if the local data was restored from a base backup, and has not followed a primary since. */
+  readonly isBackup?: boolean;
+  /** The last confirmed position, if the local replica does not have the WAL up to there. */
+  readonly missed?: DataPosition;
 }
 
 /** A reason to refuse a promotion. */
@@ -52,11 +58,25 @@ export function promotionObstacle(candidate: Candidate): PromotionObstacle | nul
     record === undefined
       ? nodesAheadWithoutRecord(candidate)
       : nodesAheadByRecord(candidate, record);
-  if (ahead.length === 0) return null;
+  if (candidate.isBackup === true || ahead.length === 0) return goneBackInTime(candidate);
   const named = ahead.map((name) =>
     others.has(name) ? name : `${name}, whose PostgreSQL does not answer`,
   );
   return {code: 'outdated', detail: `this standby may lack commits of ${named.join(', and of ')}`};
+}
+
+/** Returns an obstacle if the local data is known to be an earlier state of the database. */
+function goneBackInTime({own, isBackup, missed}: Candidate): PromotionObstacle | null {
+  if (missed === undefined) {
+    const detail = 'its data was restored from a backup, so it may lack confirmed commits';
+    return isBackup === true ? {code: 'outdated', detail} : null;
+  }
+  const place = (position: number, timeline: number): string =>
+    `${lsnOf(position).toUpperCase()} on timeline ${timeline}`;
+  const detail =
+    `its data has gone back in time: it ends at ${place(own.position, own.timeline)}, ` +
+    `but commits were confirmed up to ${place(missed.offset, missed.era)}`;
+  return {code: 'outdated', detail};
 }
 
 /**
@@ -115,7 +135,10 @@ function isStandbyAheadOfPrimary(own: PgReplicaStatus, other: PgStatus): boolean
   // reached, the promotion was interrupted. This replica had every acknowledged commit when that
   // promotion began, so any additional WAL on the standby was never acknowledged.
   if ((own.mark?.timeline ?? 0) > own.timeline) return false;
-  return other.mark === null && other.applied > own.position && isWalPrefixOf(own, other);
+  if (other.mark !== null) return false;
+  // Data that ha has never promoted (epoch 0) may have been recovered to a timeline of its own.
+  if (own.mark?.epoch === 0) return !isWalPrefixOf(other, own);
+  return other.applied > own.position && isWalPrefixOf(own, other);
 }
 
 /**

@@ -38,3 +38,21 @@ export function endOfRecord(
   const unit = isSwitch ? segmentBytes : 8;
   return Math.ceil(end / unit) * unit;
 }
+
+/** The smallest page size with which PostgreSQL can be built. */
+const pageBytesMin = 1_024;
+
+/**
+ * Returns true if a position up to which WAL was flushed is certain to be the end of a record.
+ * PostgreSQL flushes and streams either whole records or whole pages. At the end of a page, the
+ * primary's insert position shows whether a record continues on the next page.
+ */
+export function isRecordEnd(
+  flushed: number,
+  {inserted, segmentBytes}: {readonly inserted: number; readonly segmentBytes: number},
+): boolean {
+  if (flushed % pageBytesMin !== 0) return true;
+  return (
+    inserted === flushed + (flushed % segmentBytes === 0 ? headBytes.firstPage : headBytes.page)
+  );
+}
