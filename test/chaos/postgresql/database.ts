@@ -34,6 +34,10 @@ const keepLog = `setsid tail -s 0.2 -n 0 -F /var/log/postgresql/postgresql-15-ma
 /** A power cut loses the cache of the node, never that of the host: no need to flush that. */
 const noFlush = 'mount -o remount,nobarrier /run/vda';
 
+/** A script that the next boot runs once, before the daemon starts. */
+export const atBoot = '/root/at-boot';
+const runAtBoot = `[ ! -e ${atBoot} ] || { sh -e ${atBoot}; rm ${atBoot}; sync -f /run/vda; }`;
+
 interface SetUpOptions {
   readonly pauseMs?: number;
   readonly equip?: Equip;
@@ -44,7 +48,7 @@ export async function setUp(
   blocks: Blocks,
   {pauseMs = 50, equip}: SetUpOptions = {},
 ): Promise<Database> {
-  const setup = [keepLog, noFlush];
+  const setup = [keepLog, noFlush, runAtBoot];
   const machines = await Machine.install(cluster, {}, {setup, equip});
   // A folder that shows through from the host could not be renamed in one step.
   await machines[0]!.type(`cd ${dataFolder}/..; mv main own; mv own main`);

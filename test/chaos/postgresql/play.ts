@@ -1,7 +1,7 @@
 /**
  * `npm run tool -- chaos --stage postgresql`: the recipe under faults by chance. A round has a fault,
  * and a second one during the takeover, after it, or during the repair. Only power, network and
- * daemons are given back: nobody forces or confirms anything.
+ * daemons are given back: nobody forces or confirms anything, except after a restore.
  */
 
 import {writeFileSync} from 'node:fs';
@@ -18,6 +18,7 @@ import {activeIfReady} from '../../recipes/kit/ready.ts';
 import type {Totals} from '../totals.ts';
 import {cutPower, faultsOf, unblock, type Database} from './database.ts';
 import {drawFault, wake} from './faults.ts';
+import {mergeKeptData, restoreAtNextBoot, type Part} from './restores.ts';
 import {nowMs} from './sightings.ts';
 import type {PostgresqlStage} from './stages.ts';
 
@@ -79,8 +80,10 @@ async function playSeed(run: Run, former: Machine, chance: Chance): Promise<Mach
   const write = `rm -f ${unsynced}; echo data >${unsynced}`;
   await Promise.all(machines.map(({node}) => node.must(['sh', '-c', write])));
   const isBlackout = run.stage.hasBlackouts === true && chance.percent(blackoutPercent);
-  await (isBlackout ? playBlackout : playRound)(run, former, chance);
+  const play = run.stage.hasRestores ? playRestore : isBlackout ? playBlackout : playRound;
+  await play(run, former, chance);
   const primary = await settle(run);
+  if (run.stage.hasRestores) totals.add('kept data directories', await mergeKeptData(database));
   const found = await faultsOf(database);
   if (found.length > 0) throw new Error(found.join('\n'));
   const kept = await Promise.all(machines.map(({node}) => node.exec(['test', '-s', unsynced])));
@@ -142,6 +145,42 @@ async function playBlackout(run: Run, primary: Machine, chance: Chance): Promise
   const hasServed = clients.hasOtherServed(late.node, sinceMs);
   say(`${late.name} comes back; ${early.name} has ${hasServed ? '' : 'not '}served without it`);
   totals.add('blackouts after which one node served alone', Number(hasServed));
+}
+
+/**
+ * Puts one node back to a snapshot, after a power cut of that node or of both. The other node has
+ * every confirmed commit. If the cluster then waits, an operator forces a start on that node.
+ */
+async function playRestore(run: Run, primary: Machine, chance: Chance): Promise<void> {
+  const {stage, database, totals, say} = run;
+  const {cluster, machines, clients} = database;
+  const restored = chance.pick(machines);
+  const other = machines.find((one) => one !== restored)!;
+  const parts = chance.pick<readonly Part[]>([['data'], ['data'], ['state'], ['data', 'state']]);
+  const isBlackout = chance.percent(75);
+  const role = restored === primary ? 'primary' : 'standby';
+  const name = `${parts.join(' and ')} of the ${role} restored after a ${isBlackout ? 'blackout' : 'power cut'}`;
+  say(`${restored.name}: ${name}`);
+  totals.add(name, 1);
+  await restoreAtNextBoot(restored, parts);
+  // A restore is recognised by the positions that were saved after the snapshot.
+  await delay(chance.between(3_000, 5_000));
+  await settle(run);
+  await Promise.all([restored, ...(isBlackout ? [other] : [])].map(({node}) => node.freeze()));
+  await cutPower(cluster, restored);
+  if (isBlackout) await cutPower(cluster, other);
+  const serves = async (withinMs: number): Promise<boolean> => {
+    const [before, endMs] = [clients.confirmed, nowMs() + withinMs];
+    while (nowMs() < endMs && clients.confirmed === before) await delay(100);
+    return clients.confirmed > before;
+  };
+  await mend(database, [isBlackout && chance.percent(25) ? other : restored]);
+  if (await serves(chance.pick([0, 2, 2]) * stage.takeoverMs)) say('commits go on');
+  await mend(database);
+  if (await serves(6 * stage.takeoverMs)) return;
+  say(`an operator starts db on ${other.name}: ${await other.type('ha status || :')}`);
+  totals.add(`forced starts: ${name}`, 1);
+  await other.type(`ha start db --node ${other.name} --force --yes`);
 }
 
 /** Most faults last until commits go on in spite of them. The others end in the middle. */

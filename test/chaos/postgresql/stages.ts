@@ -21,6 +21,8 @@ export interface PostgresqlStage {
   readonly hasLeaseAlone?: true;
   /** Set if some rounds are blackouts, from which the nodes return one after the other. */
   readonly hasBlackouts?: true;
+  /** Set if each round restores the data or the state of a node, or both. */
+  readonly hasRestores?: true;
   readonly setUp: (cluster: Cluster) => Promise<Database>;
 }
 
@@ -54,11 +56,7 @@ export const postgresqlStages: readonly PostgresqlStage[] = [
     hasWitness: true,
     hasLeaseAlone: true,
     hasBlackouts: true,
-    async setUp(cluster) {
-      const timed = unfenced(hurried(recipeSection('Set up'), shortLeaseDead));
-      const exclusive = replaced(timed, '[DEFAULT]\n', '$&class = exclusive\n');
-      return setUp(cluster, afterInit(exclusive, await plugWitness(cluster)));
-    },
+    setUp: setUpWithLeaseAlone,
   },
   {
     name: 'postgresql-fence-witness',
@@ -71,6 +69,14 @@ export const postgresqlStages: readonly PostgresqlStage[] = [
       const timed = hurried(recipeSection('Set up'), shortLeaseDead);
       return setUp(cluster, afterInit(timed, await plugWitness(cluster)));
     },
+  },
+  {
+    name: 'postgresql-restore',
+    options: {disk: 'none'},
+    takeoverMs: 7_000,
+    hasWitness: true,
+    hasRestores: true,
+    setUp: setUpWithLeaseAlone,
   },
   ...(['bucket', 'etcd'] as const).map((kind) => ({
     name: `postgresql-${kind}`,
@@ -96,6 +102,12 @@ export async function plugWitness(cluster: Cluster): Promise<string> {
   const code = (await witness.must('witness', 'add', 'blue')).trim();
   return `ha witness use ${code}
 sed -i '/^.arbitrator#1.$/a ttl = 5s' /etc/ha/cluster.conf`;
+}
+
+async function setUpWithLeaseAlone(cluster: Cluster): Promise<Database> {
+  const timed = unfenced(hurried(recipeSection('Set up'), shortLeaseDead));
+  const exclusive = replaced(timed, '[DEFAULT]\n', '$&class = exclusive\n');
+  return setUp(cluster, afterInit(exclusive, await plugWitness(cluster)));
 }
 
 async function setUpWithFaultyMedium(cluster: Cluster, kind: MediumKind): Promise<Database> {

@@ -266,6 +266,8 @@ interface Run {
   told?: Quorum;
   /** The WAL position at the time of that report. */
   position?: number;
+  /** The end of the WAL when the confirmed position was last reported, and the time of that. */
+  reported?: {readonly position: number; readonly atMs: number};
   /** Since when `told` has been waiting to become the record. */
   proposedMs?: number | null;
   /** The polling loop between probes (see watch.ts), which each probe extends. */

@@ -119,6 +119,7 @@ export async function probePrimary(server: Server): Promise<ProbeOutcome> {
   memory.cannotCommit = false;
   const found = await exclusively(server, () => manageReplication(background, here, own));
   const confirmed = confirmedPositionOf(own, awaitedIn(readSettings(server)));
+  run.reported = {position: own.position, atMs: performance.now()};
   const report = {quorum: run.told ?? noSyncStandbys, ...(confirmed && {confirmed})};
   await startTestWriteIfDue(background, here, own);
   if (full !== null && hasSyncStandby()) return {...unfitOutcome(full), ...report};

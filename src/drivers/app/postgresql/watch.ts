@@ -28,6 +28,11 @@ const overdueMsMax = 60_000;
  * the files, and whether new connections are accepted.
  */
 const fullProbeMs = 5_000;
+/**
+ * While WAL is being written, a probe reports the confirmed position at the first poll after this
+ * time. A restore to a moment since the last report cannot be recognised by that position.
+ */
+const reportMs = 1_500;
 
 /**
  * Starts or extends the polling, and must be called by every probe of the primary. The polling ends
@@ -67,7 +72,10 @@ async function pollOnce(server: Server, here: Postmaster): Promise<boolean> {
   }
   const isHeldUp = server.others.some((node) => blocksCommits(server, own, node));
   // A probe is also requested when a wait that was reported has ended.
-  if (own.waits ? isHeldUp : Boolean(run.waiting)) requestProbe(server);
+  const concernsWait = own.waits ? isHeldUp : Boolean(run.waiting);
+  const {position = own.position, atMs = 0} = run.reported ?? {};
+  const isReportDue = position !== own.position && performance.now() - atMs >= reportMs;
+  if (concernsWait || isReportDue) requestProbe(server);
   return true;
 }
 
