@@ -51,6 +51,11 @@ describe('ha patch', () => {
     expect(stdout).toMatchSnapshot();
   });
 
+  test('passes the consent to a loss on to the drains', async () => {
+    const {requests} = await typed(['--run', 'upgrade', '--yes'], [{...begun, turn: 2}]);
+    expect(requests[0]).toMatchObject({order: {acceptsLoss: true}});
+  });
+
   test('does not take the end of another patch for that of its own', async () => {
     const {exit} = await typed(['--run', 'upgrade'], [begun, {...begun, id: 'q', turn: 2}]);
     expect(exit).toBe(exitCodes.failed);

@@ -3,16 +3,14 @@
 import type {NodeName, ServiceName} from './ids.ts';
 import type {KeptCopy} from './overwrite.ts';
 import {alarmOf, type Alarm} from './problem-codes.ts';
-import {shellWord} from './shell-word.ts';
 import {formatBytes} from './size.ts';
 
 /** The alarm names at most this many copies. */
 const namedMax = 3;
 
 /**
- * Returns the alarm for the kept copies of one service, of which there must be at least one. The
- * command that deletes them is a part of the text and not a remedy, because following the advice of
- * the status must never destroy data.
+ * Returns the alarm for the kept copies of one service, of which there must be at least one. It
+ * suggests no command, because following the advice of the status must never destroy data.
  */
 export function keptAlarm(
   service: ServiceName,
@@ -20,13 +18,12 @@ export function keptAlarm(
   kept: readonly KeptCopy[],
 ): Alarm<'KEPT_DATA'> {
   const named = kept.slice(0, namedMax);
-  const places = named.map(({paths: [path], bytes}) =>
-    bytes === null ? path : `${path} (${formatBytes(bytes)})`,
+  const places = named.map(
+    ({paths, bytes}) => paths.join(' with ') + (bytes === null ? '' : ` (${formatBytes(bytes)})`),
   );
   const more = kept.length > named.length ? `, and ${kept.length - named.length} more` : '';
-  const paths = named.flatMap((one) => one.paths).map(shellWord);
   const text =
-    `${node} keeps old data of ${service} that may hold writes which exist nowhere else: ` +
-    `${places.join(', ')}${more}. When you no longer need it, run there: rm -r ${paths.join(' ')}`;
+    `${node} keeps old data of ${service} in ${places.join(', ')}${more}. That data may hold ` +
+    'writes which exist nowhere else. Delete it when you no longer need it';
   return {...alarmOf('KEPT_DATA', text, []), service};
 }

@@ -31,6 +31,8 @@ export interface PatchOrder {
   readonly commandMs: number;
   /** The time limit of every other step. */
   readonly readyMs: number;
+  /** Set if each drain may lose what is not replicated, such as the rows of unlogged tables. */
+  readonly acceptsLoss?: boolean;
 }
 
 export interface PatchStop {

@@ -362,7 +362,7 @@ export const commands: readonly CommandSpec[] = [
     summary: 'run a command and reboot, one node at a time',
     operands: ['ACTION'],
     needed: 0,
-    options: [...order, 'reboot', 'timeout', 'ready-timeout'],
+    options: [...order, 'reboot', 'timeout', 'ready-timeout', 'yes'],
     runHelp: 'a /bin/sh command line, run as root on each drained node',
     examples: [
       ['ha patch --run "apt-get -y upgrade" --reboot', 'upgrade and reboot all nodes'],

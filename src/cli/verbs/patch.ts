@@ -78,7 +78,7 @@ export async function patch(typed: Invocation): Promise<number> {
 function wishOf({flags, operands: [word]}: Invocation): Wish | string {
   const command = flags['run'];
   if (typeof command !== 'string') {
-    const own = ['reboot', 'dry-run', ...Object.keys(defaultsMs)];
+    const own = ['reboot', 'dry-run', 'yes', ...Object.keys(defaultsMs)];
     const stray = own.find((name) => flags[name] !== undefined);
     if (stray !== undefined) return `--${stray} needs --run COMMAND`;
     const action = word === undefined ? 'show' : patchActions.find((one) => one === word);
@@ -102,7 +102,8 @@ function wishOf({flags, operands: [word]}: Invocation): Wish | string {
   }) as [number | string, number | string];
   if (typeof commandMs === 'string') return commandMs;
   if (typeof readyMs === 'string') return readyMs;
-  const order = {command, reboot: flags['reboot'] === true, commandMs, readyMs};
+  const consent = flags['yes'] === true && {acceptsLoss: true};
+  const order = {command, reboot: flags['reboot'] === true, commandMs, readyMs, ...consent};
   return {op: 'patch', action: flags['dry-run'] === true ? 'plan' : 'start', order};
 }
 

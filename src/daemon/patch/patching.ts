@@ -163,11 +163,13 @@ export class Patching {
     return {key, job: failed(`the command ${how}`, await this.#command.lastLines())};
   }
 
-  async #work({step}: Patch): Promise<Job> {
+  async #work({step, order: {acceptsLoss}}: Patch): Promise<Job> {
     if (step === 'reboot') return reboot();
     const on = this.#ports.node;
     const freeze = {by: actor, why: actor, since: '', untilMs: null, until: null};
-    const command: Command = step === 'drain' ? {verb: step, freeze, on} : {verb: 'undrain', on};
+    const consent = acceptsLoss === true && {acceptsLoss};
+    const command: Command =
+      step === 'drain' ? {verb: step, freeze, on, ...consent} : {verb: 'undrain', on};
     const commands = new CommandRequests(this.#ports, new OtherNodes(this.#ports));
     const {exit, text} = await commands.order({command, wait: true}, nobody, actor);
     if (exit === exitCodes.done) return {state: 'done'};

@@ -21,7 +21,7 @@ import {
   orNull,
   readFields,
 } from '../../base/common/fields.ts';
-import {text, texts, type Field, type OneOf} from '../../base/common/fields.ts';
+import {optional, text, texts, type Field, type OneOf} from '../../base/common/fields.ts';
 
 const line = text(lineCharsMax);
 const order = object({
@@ -29,6 +29,7 @@ const order = object({
   reboot: flag,
   commandMs: count(1, patchMsMax),
   readyMs: count(1, patchMsMax),
+  acceptsLoss: optional(flag),
 });
 const nodes = texts(nodesMax, 64) as Field<readonly NodeName[]>;
 const turn: Field<number> = (value, place) =>

@@ -10,7 +10,7 @@
  * `max_connections` on this node (limits.ts). That is unrelated to an adoption.
  */
 
-import {dataFile, hasFile, hasOwnMark, readControl} from './files.ts';
+import {dataFile, hasFile, hasOwnMark, isRestoredBackup, readControl} from './files.ts';
 import {settingOf, settingsFile, usersFile} from './files.ts';
 import {askOtherNodes, localManager} from './handover.ts';
 import {raisedLimitsState} from './limits.ts';
@@ -96,7 +96,10 @@ export async function requireAuthoritativeData(
 ): Promise<void> {
   const {host, context, resource, node, others, lastRun} = server;
   if (others.length === 0 || context.forced === true) return;
-  const own = await inspectDataDirectory(server);
+  const [own, isBackup] = await Promise.all([
+    inspectDataDirectory(server),
+    isRestoredBackup(server),
+  ]);
   const {name, nodes} = context.service.current ?? context.service;
   let objection = null as Objection | null;
   let expected = null as string | null;
@@ -110,7 +113,7 @@ export async function requireAuthoritativeData(
       own,
       others: answers,
     };
-    objection = adoptionObstacle(claim);
+    objection = isBackup ? {detail: 'it was restored from a backup'} : adoptionObstacle(claim);
     expected = expectedPrimary(claim);
     return objection?.isTransient !== true || host.dataOn === undefined;
   });
