@@ -93,10 +93,11 @@ async function rewind(server: Server, leader: string): Promise<ReplicaRepair | n
   await noteWalPlace(server);
   await discardOld(server);
   await renameDurably(server, data, old);
+  if (state !== 'shut down') await recover(server, old, limits);
   // pg_rewind deletes whatever the primary lacks from the whole location of a tablespace, which may
   // also hold kept data. It is therefore shown only a directory with this replica's own files.
+  // That has to follow the recovery, which restores the link of a recently created tablespace.
   await vacateLocations(server, 'old', major);
-  if (state !== 'shut down') await recover(server, old, limits);
   const source = `--source-server=${connectionTo(server, leader)}`;
   const words = ['-D', old, source, '--no-ensure-shutdown'];
   if (restore !== '') {
