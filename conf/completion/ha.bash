@@ -48,7 +48,7 @@ _ha() {
     freeze-start) flags="--conf --state --run --nodename --help --json --node --wait --no-wait --dry-run --for --why" words="$(ha completion services 2>/dev/null)" ;;
     drain) flags="--conf --state --run --nodename --help --json --node --wait --no-wait --dry-run --for --why --yes" words="$(ha completion nodes 2>/dev/null)" ;;
     undrain) flags="--conf --state --run --nodename --help --json --node --wait --no-wait --dry-run" words="$(ha completion nodes 2>/dev/null)" ;;
-    patch) flags="--conf --state --run --nodename --help --json --node --wait --no-wait --dry-run --reboot --timeout --ready-timeout" words="continue skip abort" ;;
+    patch) flags="--conf --state --run --nodename --help --json --node --wait --no-wait --dry-run --reboot --timeout --ready-timeout --yes" words="continue skip abort" ;;
     confirm-dead) flags="--conf --state --run --nodename --help --json --node --wait --no-wait --dry-run --i-have-checked" words="$(ha completion nodes 2>/dev/null)" ;;
     fence) flags="--conf --state --run --nodename --help --json --node --wait --no-wait --dry-run --yes" words="$(ha completion nodes 2>/dev/null)" ;;
     daemon) flags="--conf --state --run --nodename --help --json --node --wait --no-wait --dry-run --keep --force --yes --log-level" words="stop reload" ;;

@@ -341,6 +341,7 @@ complete -c ha -n '__fish_seen_subcommand_from patch' -l dry-run -d 'show what w
 complete -c ha -n '__fish_seen_subcommand_from patch' -l reboot -d 'reboot each node after the command'
 complete -c ha -n '__fish_seen_subcommand_from patch' -l timeout -r -d 'time limit for the command on each node; default: 1h'
 complete -c ha -n '__fish_seen_subcommand_from patch' -l ready-timeout -r -d 'time limit for each other step, such as the reboot; default: 30m'
+complete -c ha -n '__fish_seen_subcommand_from patch' -l yes -s y -d 'do not ask for confirmation; needed in scripts'
 complete -c ha -f -n '__fish_seen_subcommand_from confirm-dead' -a '(ha completion nodes 2>/dev/null)'
 complete -c ha -n '__fish_seen_subcommand_from confirm-dead' -l conf -r -d 'configuration directory (HA_CONF)'
 complete -c ha -n '__fish_seen_subcommand_from confirm-dead' -l state -r -d 'state directory (HA_STATE)'
