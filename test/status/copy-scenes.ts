@@ -48,6 +48,8 @@ export function copiesOf(scene: Scene): ReturnType<typeof compareCopies> {
     owner: n1,
     active: null,
     positions: new Map(),
+    barred: [],
+    confirmed: undefined,
     nodes: [n1, n2, n3],
     receivers: [n2, n3],
     checks,

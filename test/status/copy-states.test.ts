@@ -16,6 +16,7 @@ const positions = new Map([
   [n2, 5],
   [n3, 9],
 ]);
+const restored = {quorum: allOf([]), barred: [n1], confirmed: {database: 1, era: 1, offset: 500}};
 const diverged = {
   ...aged(1),
   copy: {writer: n1, isWhole: true, lacks: null, isDiverged: true},
@@ -59,6 +60,22 @@ describe('the words of three copies, of which node1 wrote last', () => {
       'the writer was restored from a backup',
       {quorum: allOf([n3]), node1: [at(1, 100)], node3: [at(1, 900)]},
       'unknown incomplete complete',
+    ],
+    [
+      'the writer was alone, and ends before its confirmed position',
+      {...restored, node1: [at(1, 100)]},
+      'incomplete incomplete incomplete',
+    ],
+    [
+      'the writer has continued from a backup on a later timeline',
+      {...restored, quorum: allOf([n3]), node1: [at(2, 900)], node3: [at(1, 500)]},
+      'unknown incomplete complete',
+    ],
+    ['the writer cannot be examined', {...restored, node1: []}, 'unknown incomplete incomplete'],
+    [
+      'a listed standby was restored',
+      {...restored, quorum: allOf([n3]), barred: [n3], node3: [at(1, 100)]},
+      'complete incomplete incomplete',
     ],
   ])('%s', (_title, scene, expected) => {
     expect(words(scene)).toBe(expected);
@@ -135,6 +152,28 @@ describe('the last writer has lost its saved state', () => {
     expect(forced({quorum: allOf([n3])})).toBe(n3);
     expect(forced({quorum: allOf([])})).toBe(n1);
     expect(forced({quorum: allOf([n3]), node1: [at(1, 900)], node3: [at(1, 100)]})).toBe(n1);
+  });
+});
+
+describe('the last primary was restored, and no replica is complete', () => {
+  test('it is older than a replica that has more of the same timeline', () => {
+    const copies = copiesOf({...restored, node1: [at(1, 100)], node2: [at(1, 300)]});
+    expect(copies.get(n1)).toMatchObject({newer: [n2]});
+  });
+
+  test('the status shows the positions and each choice if it is on a later timeline', async () => {
+    const scene = {node1: [at(2, 0x120)], node2: [at(1, 0x130)], node3: [at(1, 0x110)]};
+    const view = viewOf({...restored, ...scene});
+    const nodes = view.nodes.map((one) => ({...one, state: 'alive' as const}));
+    const place = new Place();
+    await serve(place, {...view, nodes}, (_request, exchange) =>
+      exchange.reply({kind: 'end', exit: 69, text: 'not reachable', data: null}),
+    );
+    const {stdout} = await place.ha(['status']);
+    const choices = stdout.replaceAll(/\s+/g, ' ').match(/(?<=ha start db --node )\S+/g);
+    expect(choices).toEqual([n1, n2]);
+    expect(stdout).toEqual(naming('0/120', '0/130'));
+    expect(stdout).toMatchSnapshot();
   });
 });
 

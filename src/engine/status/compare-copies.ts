@@ -10,6 +10,7 @@
  * writes), or `in-quorum` (one of a group that together has every write).
  */
 
+import type {DataPosition} from '../../base/common/confirmed-position.ts';
 import {lackText} from '../../base/common/copy-readiness.ts';
 import {isComplete, type CopyRecord} from '../../base/common/copy-record.ts';
 import type {NodeName} from '../../base/common/ids.ts';
@@ -41,6 +42,10 @@ export interface CopyFacts {
    * position like `reach`, but comes from the election rather than from a readiness check.
    */
   readonly positions: ReadonlyMap<NodeName, number>;
+  /** The reachable nodes whose driver bars the promotion, as measured since there is no primary. */
+  readonly barred: readonly NodeName[];
+  /** The newest confirmed position. Undefined unless the service has exactly one that is known. */
+  readonly confirmed: DataPosition | undefined;
 }
 
 /** What a node has measured about its own replica. */
@@ -59,12 +64,14 @@ interface Measured {
 /**
  * One replica with its rating. `isNamed` is true if the record lists it as the primary or as up to
  * date, `isUnsure` if its node has lost its saved state, and `score` is its entry in `positions`.
+ * `isUnverified` is true for the last primary if its data may have been restored.
  */
 interface Copy extends Measured, Pick<CopyState, 'word' | 'why'> {
   readonly node: NodeName;
   readonly isNamed: boolean;
   readonly isUnsure: boolean;
   readonly score: number | undefined;
+  readonly isUnverified: boolean;
 }
 
 /**
@@ -86,6 +93,7 @@ export function compareCopies(facts: CopyFacts): ReadonlyMap<NodeName, CopyState
       isNamed,
       isUnsure,
       score,
+      isUnverified: isUnverifiedWriter(facts, node, measured.get(node)!),
       ...measured.get(node)!,
       ...rateReplica(facts, node, measured),
     };
@@ -95,7 +103,9 @@ export function compareCopies(facts: CopyFacts): ReadonlyMap<NodeName, CopyState
   const comparable = active === null ? copies.filter(({node}) => checks.has(node)) : [];
   const lead = facts.isDisputed ? () => null : compareFreshness;
   const viewOf = (own: Copy): CopyState => {
-    const {word, why} = own;
+    const {word} = own;
+    const why =
+      active === null && own.reach ? `${own.why}; it ends ${placeOf(own.reach)}` : own.why;
     if (word === 'complete') return {word, why, lacks: {}, newer: [], uncompared: []};
     const others = comparable.includes(own) ? comparable.filter((other) => other !== own) : [];
     const newer = others.filter((other) => (lead(other, own) ?? 0) > 0);
@@ -149,7 +159,8 @@ function rateReplica(
   const {record, kind, doubt, active, unsure} = facts;
   const {flaw, reach, hasAll} = measured.get(node)!;
   if (node === active) return {word: 'complete', why: 'the service runs on it'};
-  if (flaw !== null) return {word: 'incomplete', why: flaw};
+  const fault = flaw ?? missedWrites(facts, node, reach);
+  if (fault !== null) return {word: 'incomplete', why: fault};
   if (record === null) return {word: 'unknown', why: 'there is no record of which node wrote last'};
   const {writer, copies} = record;
   const isNamed = node === writer || copies.includes(node);
@@ -167,13 +178,7 @@ function rateReplica(
   if (active === null && unsure.includes(writer)) {
     return {word: 'unknown', why: `${writer} wrote last, and has lost its saved state`};
   }
-  if (node === writer) {
-    const further = copies.find(
-      (other) => (comparePositions(measured.get(other)?.reach, reach) ?? 0) > 0,
-    );
-    if (further === undefined) return {word: 'complete', why: 'it wrote last'};
-    return {word: 'unknown', why: `it wrote last, but ${further} has more, as after a restore`};
-  }
+  if (node === writer) return rateWriter(facts, record, measured);
   // These two kinds are synchronous: `awaited` as in PostgreSQL, and `mirror` as in DRBD.
   if (kind === 'awaited' || kind === 'mirror') return byQuorum(facts, record, node);
   // A storage array's last check counts only while the primary is reachable, because it may be
@@ -183,6 +188,50 @@ function rateReplica(
     return {word: 'complete', why: `it has all writes of ${writer}`};
   }
   return {word: 'asynchronous', why: `it may lack the last writes of ${writer}`};
+}
+
+/** Describes the confirmed writes that a barred replica ends before. Null if there are none. */
+function missedWrites(
+  {confirmed, barred}: CopyFacts,
+  node: NodeName,
+  reach: Reach | undefined,
+): string | null {
+  if (confirmed === undefined || reach === undefined || !barred.includes(node)) return null;
+  if (reach.era >= confirmed.era && reach.bytes >= confirmed.offset) return null;
+  return `it lacks writes that were confirmed ${placeOf({...confirmed, bytes: confirmed.offset})}`;
+}
+
+/**
+ * Returns true if the node is the last primary, and its driver withholds the score although it has
+ * a position to compare. That happens if the data was restored, or could not be examined.
+ */
+function isUnverifiedWriter(facts: CopyFacts, node: NodeName, {reach}: Measured): boolean {
+  const {record, barred, positions, confirmed} = facts;
+  const isRefused = node === record?.writer && barred.includes(node) && !positions.has(node);
+  return isRefused && (reach ?? confirmed) !== undefined;
+}
+
+/** Rates the replica of the last primary, which is complete unless it was restored. */
+function rateWriter(
+  facts: CopyFacts,
+  {writer, copies}: CopyRecord,
+  measured: ReadonlyMap<NodeName, Measured>,
+): Judged {
+  const own = measured.get(writer)!;
+  const further = copies.find(
+    (other) => (comparePositions(measured.get(other)?.reach, own.reach) ?? 0) > 0,
+  );
+  if (further !== undefined)
+    return {word: 'unknown', why: `it wrote last, but ${further} has more, as after a restore`};
+  if (isUnverifiedWriter(facts, writer, own))
+    return {word: 'unknown', why: 'it wrote last, but it may have been restored since'};
+  return {word: 'complete', why: 'it wrote last'};
+}
+
+/** Names a position as PostgreSQL does, for example `at 0/3000148 on timeline 2`. */
+function placeOf({era, bytes}: Pick<Reach, 'era' | 'bytes'>): string {
+  const halves = [Math.floor(bytes / 2 ** 32), bytes % 2 ** 32];
+  return `at ${halves.map((half) => half.toString(16).toUpperCase()).join('/')} on timeline ${era}`;
 }
 
 /**
@@ -213,6 +262,10 @@ function compareFreshness(one: Copy, other: Copy): number | null {
     Number(holds(one)) - Number(holds(other));
   const byRating = prefer(({word}) => word === 'complete') || prefer(({flaw}) => flaw === null);
   if (byRating !== 0) return byRating;
+  // Restored data may have continued on a timeline of its own, whose number says nothing.
+  const mayHaveForked = (copy: Copy, beside: Copy): boolean =>
+    copy.isUnverified && (copy.reach?.era ?? Infinity) > (beside.reach?.era ?? 0);
+  if (mayHaveForked(one, other) || mayHaveForked(other, one)) return null;
   const byReach = comparePositions(one.reach, other.reach);
   if (byReach !== null) return byReach;
   // Compare ages only if neither replica has a position. The age of a position says when the last

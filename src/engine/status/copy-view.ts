@@ -41,8 +41,9 @@ export function copyStates(
     active === null ? newerRecord({engine, service, copying}, unreachable) : null;
   // A node's `bid` in the election of a primary has its replication position as the `score`.
   const bids = [...(ready.election?.bids ?? [])].filter(
-    ([node, {isFinal, score}]) => checks.has(node) && isFinal && score > 0,
+    ([node, {isFinal}]) => checks.has(node) && isFinal,
   );
+  const databases = Object.values(copies.positions.known ?? {});
   // Find the nodes to which a replicating resource (a `feed`) sends the last primary's data.
   const receivers = config.nodes.filter(
     (node) => record === null || copying.feeds.some((feed) => feed.reaches(record.writer, node)),
@@ -67,7 +68,9 @@ export function copyStates(
     nodes: config.nodes.filter(hasCopy),
     receivers,
     checks,
-    positions: new Map(bids.map(([node, {score}]) => [node, score])),
+    positions: new Map(bids.flatMap(([node, {score}]) => (score > 0 ? [[node, score]] : []))),
+    barred: bids.flatMap(([node, {isBarred}]) => (isBarred ? [node] : [])),
+    confirmed: databases.length === 1 ? databases[0]!.confirmed : undefined,
   });
 }
 

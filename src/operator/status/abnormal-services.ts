@@ -16,7 +16,7 @@ import type {Level} from '../../base/common/levels.ts';
 import {formatWait, isFrozenInstance, isMoving, isSuspended, runningNodes} from './model.ts';
 import {hasOrder, isMissing, isPresent, isRunning, runsTwice} from './model.ts';
 import {isStoppedEverywhere} from './model.ts';
-import {copySentences, lacksCompleteCopy} from './copy-states.ts';
+import {choiceSentences, copySentences, lacksCompleteCopy} from './copy-states.ts';
 import {partlyUpElsewhere} from './partly-up.ts';
 import {progressText} from './progress.ts';
 import {unreadyNodes} from './readiness.ts';
@@ -235,7 +235,7 @@ function downItem(view: DaemonView, service: ServiceView): readonly Item[] {
       sentences: [
         `${own.node} does not start ${service.name}, because ` +
           waitDetail(view, own.local, waiting),
-        ...(isOfCopy ? copySentences(view, service) : []),
+        ...(isOfCopy ? [...copySentences(view, service), ...choiceSentences(view, service)] : []),
         ...waitSentence(own.local.waitMs),
       ],
       commands: relativeCommands(view, service, waiting) ?? [

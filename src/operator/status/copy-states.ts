@@ -49,6 +49,26 @@ export function lacksCompleteCopy(view: Nodes, {instances}: ServiceView): boolea
 }
 
 /**
+ * Names the command for each choice, if the replicas that can be reached could not be compared and
+ * none of them is complete. These commands are not offered as remedies, because each loses data.
+ */
+export function choiceSentences(view: Nodes, service: ServiceView): readonly string[] {
+  const choices = service.instances.filter(
+    ({copy}) => copy !== undefined && copy.newer.length === 0 && copy.uncompared.length > 0,
+  );
+  if (choices.length === 0 || !lacksCompleteCopy(view, service)) return [];
+  return [
+    'It is not known which data is the newest, so no replica is changed until you choose one.',
+    ...choices.map(
+      ({node}) => `To continue with the data on ${node}, run: ${forceCommand(service, node)}`,
+    ),
+  ];
+}
+
+const forceCommand = ({name}: ServiceView, node: NodeName): string =>
+  `ha start ${name} --node ${node} --force`;
+
+/**
  * `wished`, unless a node of its site has a newer copy, or one as new that may be complete. A copy
  * that may have been reinstalled yields to one that the record names.
  */
@@ -86,7 +106,7 @@ export function lossSentences(view: Nodes, service: ServiceView, node: NodeName)
     ms > 0
       ? `The loss covers up to the last ${formatAge(ms)}.`
       : 'This replica does not report when it received its last write.';
-  const other = (one: NodeName): string => `ha start ${service.name} --node ${one} --force`;
+  const other = (one: NodeName): string => forceCommand(service, one);
   return [
     `A start on ${node} may lose confirmed writes. ${size} ${time}`,
     ...copy.newer.map((one) => `${one} has newer data. To start there instead, run: ${other(one)}`),
