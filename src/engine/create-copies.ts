@@ -120,6 +120,7 @@ export function savedCopies(
         releasedBy: new Set(),
         excluded: {nodes: [], version: 0},
       },
+      primaryBoot: saved?.primaryBoot ?? null,
       positions: new Positions(config, saved?.positions),
       reports: new Map(),
       // The replica sets of earlier records on which another node may still base a promotion. Only

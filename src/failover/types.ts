@@ -284,9 +284,8 @@ export interface ProbeOutcome {
   readonly quorum?: Quorum;
   /**
    * From a primary: how far its confirmed writes reach. With synchronous replication, every replica
-   * that could be promoted without `--force` has the data up to here on its disk. That includes each
-   * replica in a `quorum` whose `acks` is lower than their number, because a takeover needs all
-   * their scores. The probe that confirms a stop may report the final position.
+   * that could be promoted without `--force` has the data up to here on its disk. The probe that
+   * confirms a stop may report the final position.
    */
   readonly confirmed?: DataPosition;
   /** The old data that this resource has set aside on this node instead of overwriting it. */

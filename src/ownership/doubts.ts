@@ -20,6 +20,9 @@
  * 4. An unreachable peer is doubted, and this node has not read the last record that it stored on
  *    the heartbeat disks, the witness (`arbiter`) or a majority of the nodes (last-record.ts).
  *
+ * These cases do not apply to the last primary of an asynchronous service that had no replica. It
+ * only needs evidence that its own saved state was not restored from a backup.
+ *
  * For example, node1 loses contact with node2, stores a record without it, accepts more writes, and
  * dies. node2's own record still lists node2, but its doubt makes it read the stored record first.
  * It finds that it was dropped, and is not promoted.
@@ -48,7 +51,7 @@ export function refuseIfNewerDataMayExist(
   gone: readonly PeerRuntime[],
 ): Refusal | null {
   const {engine, service} = check;
-  if (needsNoOtherNode(check)) return null;
+  if (wasAloneAsynchronously(check)) return refuseIfStateMayBeRestored(check, gone);
   const doubted = [...service.replica.doubts.keys()].filter(
     (name) => replicatesToUs(check, name) && doubtAbout(check, name) !== null,
   );
@@ -147,10 +150,38 @@ function isOutsideAllRecords(service: ServiceRuntime, node: NodeName): boolean {
  * names no replica. Another replica can then have been promoted only with `--force`, and
  * asynchronous replication accepts the loss of writes in any case.
  */
-function needsNoOtherNode({engine, service: {replica, copies}, copying}: PromotionCheck): boolean {
+function wasAloneAsynchronously({engine, service, copying}: PromotionCheck): boolean {
+  const {replica, copies} = service;
   const isAlone = replica.record?.writer === engine.node && replica.record.acks === 0;
   return !copying.isSynchronous && isAlone && copies.earlierQuorums.length === 0;
 }
+
+/**
+ * Decides about a last primary that was alone. Its record needs no confirmation from a peer, unless
+ * it stems from a restored state directory: the peer may then have rejoined, taken over and
+ * accepted writes since. The record is trusted if this node has run the service since it booted, or
+ * if it has read what each unreachable peer has stored, because that would show a newer record.
+ */
+function refuseIfStateMayBeRestored(
+  check: PromotionCheck,
+  gone: readonly PeerRuntime[],
+): Refusal | null {
+  const {engine, service} = check;
+  const {config, startedMs: sinceMs} = engine;
+  if (service.copies.primaryBoot === engine.bootId) return null;
+  const hasStore = config.disks.length > 0 || config.arbiter !== null || isLeasedByMajority(config);
+  for (const peer of gone) {
+    const {name} = peer;
+    if (!replicatesToUs(check, name) || doubtAbout(check, name)?.cause !== 'unheard') continue;
+    if (!hasStore) return bringBackRefusal(name, unreachableSinceStart(name));
+    const unread = refuseIfRecordUnread(check, peer, {cause: 'unheard', sinceMs});
+    if (unread !== null) return unread;
+  }
+  return null;
+}
+
+const unreachableSinceStart = (name: NodeName): string =>
+  `${name} has been unreachable since this daemon started`;
 
 /**
  * Returns true if the local replica would need the writes that were made on node `name`. Scheduled
@@ -212,7 +243,7 @@ function refuseUnlessMediumShowsAll(check: PromotionCheck, peer: PeerRuntime): R
   const {name} = peer;
   const isBound = service.copies.storePromise.isRelied && usesStorePromise(engine, service);
   if (!isBound || hasOtherConfig(engine, peer))
-    return bringBackRefusal(name, `${name} has been unreachable since this daemon started`);
+    return bringBackRefusal(name, unreachableSinceStart(name));
   const unread = refuseIfRecordUnread(check, peer, {cause: 'unheard', sinceMs: engine.startedMs});
   if (unread !== null) return unread;
   if (!storesRecords(check, name))

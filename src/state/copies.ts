@@ -160,6 +160,11 @@ export interface CopiesRuntime {
    */
   hasPromised: boolean;
   readonly storePromise: StorePromise;
+  /**
+   * The id of the boot in which this node has last been the running primary of an asynchronous
+   * service. It is saved, and shows a later daemon that the machine was not restored as a whole.
+   */
+  primaryBoot: string | null;
   /** The confirmed positions of the service's databases, by which restored data is recognized. */
   positions: Positions;
   /**

@@ -71,6 +71,7 @@ function copiesOf({replica, copies}: ServiceRuntime): Partial<ServiceFacts> {
     ...(openTo.length > 0 && {openTo}),
     ...(copies.isReloaded && {reloaded: true as const}),
     ...(copies.storePromise.isRelied && {relies: true as const}),
+    ...(copies.primaryBoot !== null && {primaryBoot: copies.primaryBoot}),
     ...(copies.positions.known && {positions: copies.positions.known}),
   };
   return record === null ? {} : {copies: {record, ...marks}};

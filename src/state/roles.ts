@@ -6,7 +6,7 @@
 import type {NodeName} from '../base/common/ids.ts';
 import {hasRoles, type Roles} from '../base/common/roles.ts';
 import type {ServiceState} from '../base/common/words.ts';
-import {isAlive} from './peer.ts';
+import {isAlive, type PeerRuntime} from './peer.ts';
 import type {ServiceRuntime} from './service.ts';
 import {claimOf, type Engine} from './state.ts';
 
@@ -19,11 +19,18 @@ export function rolesOf({node: own, peers}: Engine, service: ServiceRuntime): Ro
   const {record} = replica;
   const others = config.nodes.flatMap((node) => peers.get(node) ?? []);
   const heard = others.filter(isAlive);
+  // A former primary that wakes from a pause still reports that it runs, until it learns of its
+  // successor. No instance may follow it, because that would discard the successor's writes.
+  const stateOn = (peer: PeerRuntime): ServiceState | undefined => {
+    const {state, epoch = 0} = claimOf(service, peer) ?? {};
+    const isSuperseded = record !== null && record.writer !== peer.name && epoch < record.epoch;
+    return state === 'STARTED' && isSuperseded ? 'STOPPING' : state;
+  };
   // Finds a reachable node on which the service is in one of these states, preferring this node.
   const nodeIn = (...states: readonly (ServiceState | undefined)[]): NodeName | null =>
     states.includes(service.state)
       ? own
-      : (heard.find((peer) => states.includes(claimOf(service, peer)?.state))?.name ?? null);
+      : (heard.find((peer) => states.includes(stateOn(peer)))?.name ?? null);
 
   return {
     primary: nodeIn('STARTED', 'FROZEN_START'),

@@ -72,6 +72,7 @@ export interface ServiceFacts {
    * - `openTo`: the replicas that those earlier records name. If it is absent, they may name any.
    * - `reloaded`: the local instance has crashed, and may have lost writes (see `CopiesRuntime`).
    * - `relies`: all peers are bound to store any newer record (see `StorePromise`).
+   * - `primaryBoot`: the boot in which this node has last been the primary (see `CopiesRuntime`).
    * - `positions`: the confirmed positions of the service's databases (see `Positions`).
    */
   readonly copies?: {
@@ -81,6 +82,7 @@ export interface ServiceFacts {
     readonly openTo?: readonly NodeName[];
     readonly reloaded?: true;
     readonly relies?: true;
+    readonly primaryBoot?: string;
     readonly positions?: Readonly<Record<string, KnownPositions>>;
   };
   /**

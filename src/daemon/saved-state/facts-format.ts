@@ -177,6 +177,7 @@ const serviceFacts = object({
       openTo: ifFits(list(node)),
       reloaded: isSet,
       relies: isSet,
+      primaryBoot: ifFits(anyText),
       positions: ifFits(entries(knownPositions)),
     }),
   ),

@@ -51,9 +51,13 @@ export function powerOnIfAwaited(
 
 /** Returns true if the service cannot start here, because the peer may have newer data. */
 function awaitsDataOf(service: ServiceRuntime, {name}: PeerRuntime): boolean {
-  const {state, waiting, waitUntilMs, replica, config} = service;
+  const {state, waiting, waitUntilMs, replica, config, ready} = service;
   if (state !== 'STOPPED' || !config.nodes.includes(name)) return false;
-  if (waiting?.reason === 'copy-behind') return namesNode(replica.record, name);
+  // A driver that has measured its data and bars it, as after a restore, waits for a better replica.
+  const isDataBarred =
+    waiting?.reason === 'not-promotable' &&
+    [...ready.answers.values()].some(({check}) => check.bars === true && check.reach !== undefined);
+  if (waiting?.reason === 'copy-behind' || isDataBarred) return namesNode(replica.record, name);
   // A wait with a timer is for the read of a medium, which may make the peer unnecessary.
   return waiting?.reason === 'copy-unheard' && waitUntilMs === null && replica.doubts.has(name);
 }

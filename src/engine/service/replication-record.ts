@@ -119,6 +119,7 @@ export function maintainReplicationRecord(engine: Engine, service: ServiceRuntim
   noteStored(engine, service);
   noteExcludedPeers(engine, service);
   if (!isWriter) return false;
+  if (!copying.isSynchronous) savePrimaryBoot(engine, service);
   dropHarmlessEarlierQuorums(engine, service);
   // The new record is weaker if it drops a guarantee of the previous one, for example a replica.
   const isWeaker = before !== null && !implies(service.replica.record!, before);
@@ -127,6 +128,13 @@ export function maintainReplicationRecord(engine: Engine, service: ServiceRuntim
     copies.earlierQuorums.length === 0 &&
     (hadEarlierQuorums || isWeaker)
   );
+}
+
+/** Saves that this node has been the primary since it booted (ownership/doubts.ts). */
+function savePrimaryBoot(engine: Engine, service: ServiceRuntime): void {
+  if (service.copies.primaryBoot === engine.bootId) return;
+  service.copies.primaryBoot = engine.bootId;
+  persistChanged(engine, service);
 }
 
 /**

@@ -158,11 +158,37 @@ const lapsed =
 /** The node had a lease when it was last heard. */
 const leased: Twist = (s) => s.service.replica.hear(node2, {nowMs: ago(60_000), isLeased: true});
 const alone = recorded(node1, []);
+const loneAgent = [copying('agent'), alone, trusted({brokenMs: -Infinity})];
 
 cases('a silent node that was never heard', doubt, [awaited, silent()], {
   'may have written': [unheard, neverHeard()],
   'may have, though it was left out': [unheard, alone, neverHeard()],
-  'can not have beside an agent that wrote alone': [null, copying('agent'), alone, neverHeard()],
+  'can not have beside an agent that wrote alone': [null, loneAgent, neverHeard()],
+  'can if the disk is new': [unheard, loneAgent, trusted({brokenMs: 0}), neverHeard()],
+  'can if no disk shows that this state is current': [unheard, loneAgent, diskless, neverHeard()],
+  'can if that disk cannot be read': [unheard, loneAgent, broken(), neverHeard()],
+  'can not if the agent has run since this boot': [
+    null,
+    loneAgent,
+    diskless,
+    neverHeard(),
+    (s) => (s.service.copies.primaryBoot = s.engine.bootId),
+  ],
+  'can if it ran in an earlier boot': [
+    unheard,
+    loneAgent,
+    diskless,
+    neverHeard(),
+    copies({primaryBoot: 'earlier'}),
+  ],
+  'can not if this daemon has heard it': [null, loneAgent, diskless, lapsed()],
+  'can not with the same storage': [
+    null,
+    copying('agent', () => false),
+    alone,
+    diskless,
+    neverHeard(),
+  ],
   'can if it may not know that': [
     unheard,
     copying('agent'),
