@@ -3,6 +3,7 @@
 import type {Defect} from './defect.ts';
 
 const file = 'ownership/doubts.ts';
+const restoredTest = 'test/sim/restored-data.test.ts';
 
 export const copies: readonly Defect[] = [
   {
@@ -90,5 +91,54 @@ export const copies: readonly Defect[] = [
     find: 'if (Math.max(viewSinceMs, arbiter.bornMs) > sinceMs)',
     replace: 'if (Math.max(viewSinceMs, arbiter.bornMs) < sinceMs - Infinity)',
     by: {test: 'test/ownership/rules/copies.test.ts', title: 'came later'},
+  },
+  {
+    name: 'a lone primary trusts its saved state after a reboot, although that may be restored',
+    file,
+    find: 'service.copies.primaryBoot === engine.bootId',
+    replace: 'service.copies.primaryBoot !== null',
+    by: {scenario: 'restored-state-lone-agent'},
+  },
+  {
+    name: 'a rewind overwrites the last copy of confirmed writes that a restored primary lacks',
+    file: 'base/common/overwrite.ts',
+    find: "surplus === 'given-up')",
+    replace: "surplus === 'given-up' || surplus === 'confirmed')",
+    by: {seeds: 100, from: 5_800_000},
+  },
+  {
+    name: 'a position from a restored primary replaces the one that this node holds',
+    file: 'state/positions.ts',
+    find: 'isHeld && isLaterPosition',
+    replace: 'isLaterPosition',
+    by: {scenario: 'restored-standby-unnoticed'},
+  },
+  {
+    name: 'a restored node does not learn the confirmed position from a heartbeat',
+    file: 'engine/proof/adopt-records.ts',
+    find: 'record !== null && claim.confirmed',
+    replace: 'record === undefined && claim.confirmed',
+    by: {test: restoredTest, title: 'with disk'},
+  },
+  {
+    name: 'a restored node does not learn the confirmed position from the witness',
+    file: 'engine/proof/adopt-records.ts',
+    find: '(rid) => positions[rid]',
+    replace: '() => null',
+    by: {test: restoredTest, title: 'with witness'},
+  },
+  {
+    name: 'a bid for restored data outlasts the position that reveals the restore',
+    file: 'engine/readiness/bid.ts',
+    find: 'isVacant(roles) ? roles : others',
+    replace: 'others',
+    by: {test: restoredTest, title: 'arrives late'},
+  },
+  {
+    name: 'a replica follows a former primary that has just woken from a pause',
+    file: 'state/roles.ts',
+    find: "state === 'STARTED' && isSuperseded ? 'STOPPING' : state",
+    replace: 'state',
+    by: {scenario: 'pause-with-stopped-clock-stopped-again'},
   },
 ];

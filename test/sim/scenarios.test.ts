@@ -21,6 +21,7 @@ describe('the scenario', () => {
 
   it.each([
     'rollback etcd TIME',
+    'data-back node1 TIME',
     'state-back node1 TIME',
     'restore node1 TIME',
     'date node1 TIME',

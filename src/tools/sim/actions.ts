@@ -197,6 +197,7 @@ export function formatAction(action: Action): string {
       return `date ${action.node} ${action.stepMs}`;
     case 'load':
       return `load ${action.node} ${action.average}`;
+    case 'data-back':
     case 'state-back':
     case 'restore':
       return `${action.verb} ${action.node} ${action.ageMs}`;

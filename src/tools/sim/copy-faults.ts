@@ -16,6 +16,9 @@ import {moments} from './copies/copy.ts';
 /** These runs have seeds of their own: the first of them, and the first one after them. */
 const [firstSeed, endSeed] = [5_000_000, 6_000_000];
 
+/** From this seed on, the data and the state directories of PostgreSQL's nodes are restored. */
+const firstRestoreSeed = 5_800_000;
+
 /** From this seed on, whole machines of a PostgreSQL pair with a lease alone are paused. */
 const firstPauseSeed = 5_900_000;
 
@@ -169,6 +172,31 @@ const plots: readonly Plot[] = [
   }),
 ];
 
+/** Restores the data of a node that has no power, its state directory, or both. */
+function restoreOf({chance}: Desk, node: string): readonly Action[] {
+  const ageMs = chance.pick([1_000, 3_000, 10_000, 30_000, 60_000, 100_000]);
+  const verbs = chance.pick([['data-back'], ['state-back'], ['data-back', 'state-back']] as const);
+  return verbs.map((verb) => ({verb, node, ageMs}));
+}
+
+/** One node goes down, and is restored before it boots again. */
+const restoredNode: Plot = (desk, node) => ({
+  now: desk.chance.pick([crash, shutdown])(desk, node).now,
+  repair: [...restoreOf(desk, node), {verb: 'boot', node}],
+});
+
+/** All nodes go down, and one of them boots first. It or other nodes were restored meanwhile. */
+const restoredCluster: Plot = (desk, node) => {
+  const {chance} = desk;
+  const way = chance.pick([crash, shutdown]);
+  const gap = chance.percent(50) ? () => 0 : () => takeoverMs + pause(desk);
+  const downs = shuffled(desk).flatMap((one) => [...way(desk, one).now, gap()]);
+  const restored = desk.nodes.filter((one) => one === node || chance.percent(20));
+  const [first, ...others] = shuffled(desk).map((one): Action => ({verb: 'boot', node: one}));
+  const restores = restored.flatMap((one) => restoreOf(desk, one));
+  return {now: [...downs, ...restores, first!, takeoverMs, pause(desk)], repair: others};
+};
+
 /** The clock of a paused virtual machine may stand still, so that it never notices the pause. */
 const stoppedPpm = -999_000;
 
@@ -205,11 +233,15 @@ const slowStorage = (node: string): Story => ({
 export function drawCopies(seed: number, options: {readonly nodes: number | null}): Schedule {
   const chance = new Chance(seed ^ 0xc091_0000);
   const hasPauses = seed >= firstPauseSeed && isCopySeed(seed);
-  const shape = hasPauses ? drawLeasedPair(chance.fork()) : drawShape(chance.fork(), options.nodes);
+  const hasRestores = seed >= firstRestoreSeed && seed < firstPauseSeed;
+  const shape = hasPauses
+    ? drawLeasedPair(chance.fork())
+    : drawShape(chance.fork(), options.nodes, hasRestores ? 'postgresql' : null);
   const nodes = nodesOf(shape);
   const desk: Desk = {chance, nodes, service: shape.services[0]!.name};
   const kinds = Array.from({length: chance.between(2, 5)}, () => chance.pick(plots));
   if (hasPauses) kinds.push(...kinds.map(() => pausedMachine), pausedMachine);
+  if (hasRestores) kinds.push(restoredNode, restoredCluster, restoredCluster);
   const actions: TimedAction[] = nodes.map((node) => ({atMs: 0, action: {verb: 'boot', node}}));
   const repairs: Story['now'][] = [];
   let atMs = morningMs;
@@ -237,7 +269,7 @@ export function drawCopies(seed: number, options: {readonly nodes: number | null
   return {seed, shape, actions, quietFromMs: atMs, endMs: atMs + quietMs};
 }
 
-function drawShape(chance: Chance, count: number | null): ClusterShape {
+function drawShape(chance: Chance, count: number | null, only: CopyKind | null): ClusterShape {
   const nodes = count ?? (chance.percent(25) ? 3 : 2);
   const proof = chance.pick<Partial<ClusterShape>>([
     {fence: 'off'},
@@ -253,7 +285,7 @@ function drawShape(chance: Chance, count: number | null): ClusterShape {
   const service = {
     ...defaultService,
     name: 'db',
-    copies: chance.pick<CopyKind>([...copyKinds.filter(isFit), 'postgresql', 'postgresql']),
+    copies: only ?? chance.pick<CopyKind>([...copyKinds.filter(isFit), 'postgresql', 'postgresql']),
     serviceClass: proof.fence === undefined ? 'exclusive' : 'data',
     monitorMs: chance.pick([2_000, 10_000]),
   } as const;

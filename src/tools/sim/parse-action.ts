@@ -61,6 +61,7 @@ export function parseAction(line: string): Action | null {
     case 'clock':
     case 'load':
     case 'date':
+    case 'data-back':
     case 'state-back':
     case 'restore':
     case 'rollback':
@@ -102,7 +103,7 @@ export function parseAction(line: string): Action | null {
 
 /** Reads actions that end with a number or a time. Returns null if that word is neither. */
 function parseAmount(
-  verb: 'clock' | 'load' | 'date' | 'state-back' | 'restore' | 'rollback',
+  verb: 'clock' | 'load' | 'date' | 'data-back' | 'state-back' | 'restore' | 'rollback',
   target: string,
   text: string,
 ): Action | null {

@@ -6,6 +6,7 @@
 
 import {allOf, implies, type Quorum} from '../../base/common/copy-record.ts';
 import {nodeName, type NodeName, type ServiceName} from '../../base/common/ids.ts';
+import {verdictOnCopy} from '../../base/common/overwrite.ts';
 import type {VirtualClock} from '../../base/common/virtual-clock.ts';
 import type {ClusterConfig} from '../../config/types.ts';
 import type {Action} from './actions.ts';
@@ -15,6 +16,7 @@ import type {ClusterShape} from './shape.ts';
 import {Copy, type CopyAction, type Moment} from './copies/copy.ts';
 import {commonOf, lackOf, upTo, type Point} from './copies/history.ts';
 import type {CopyKind} from './copies/kinds.ts';
+import {surplusOf} from './copies/surplus.ts';
 import {Mirror, type MirrorPorts} from './mirror.ts';
 
 /** What the replication needs of the world. */
@@ -28,10 +30,17 @@ interface Cluster extends MirrorPorts {
 }
 
 export interface Client {
-  onPromoted(copy: Copy): void;
+  onPromoted?(copy: Copy): void;
   /** The writer has confirmed its writes up to this one, and that is more than before. */
-  onConfirmed(copy: Copy, point: Point): void;
+  onConfirmed?(copy: Copy, point: Point): void;
+  /** A backup has replaced the data, which reached up to `before`. */
+  onRestored?(copy: Copy, before: Point): void;
+  /** The data of a PostgreSQL replica, which reached up to `before`, now follows `source`. */
+  onRewound?(copy: Copy, before: Point, source: Copy): void;
 }
+
+/** A simulated disk always has room for old data. */
+const room = {neededBytes: 0, freeBytes: 0};
 
 const stepMs = 200;
 /** So many writes wait for their confirmation at most. */
@@ -48,7 +57,7 @@ const awayMs = 15_000;
 export class Replication implements Observer {
   readonly service: ServiceName;
   readonly copies: readonly Copy[];
-  client: Client | null = null;
+  readonly clients: Client[] = [];
   readonly #world: Cluster;
   readonly #writers = new Set<Copy>();
   readonly #mirror: Mirror;
@@ -98,6 +107,7 @@ export class Replication implements Observer {
   onAction(_atMs: number, action: Action): void {
     if (action.verb === 'crash-after') this.#traps.push(action);
     if (action.verb === 'copy') this.#copyOn(nodeName(action.node)).supply = action.mode;
+    if (action.verb === 'data-back') this.#restore(nodeName(action.node), action.ageMs);
     if (action.verb === 'suspend') this.#paused.add(nodeName(action.node));
     if (action.verb === 'wake') this.#wake(nodeName(action.node));
     if (action.verb !== 'repair-all') return;
@@ -120,20 +130,31 @@ export class Replication implements Observer {
   onTruth(node: NodeName): void {
     const copy = this.#copyOn(node);
     if (copy.isPromoted === this.#writers.has(copy)) return;
-    copy.acked.clear();
     copy.streams.clear();
     if (this.#writers.delete(copy)) return this.#spring('demoted', copy);
+    copy.acked.clear();
     this.#lines += 1;
-    copy.head = {line: {number: this.#lines, writer: node, fork: copy.head}, at: copy.head.at};
+    const forced = copy.isForced && {isForced: true as const};
+    const line = {number: this.#lines, writer: node, fork: copy.head, ...forced};
+    copy.head = {line, at: copy.head.at};
     copy.confirmed = copy.head.at;
     this.#writers.add(copy);
-    this.client?.onPromoted(copy);
+    for (const client of this.clients) client.onPromoted?.(copy);
     this.#write(copy);
     this.#spring('promoted', copy);
   }
 
   #copyOn(node: NodeName): Copy {
     return this.copies.find((one) => one.node === node)!;
+  }
+
+  #restore(node: NodeName, ageMs: number): void {
+    const copy = this.#copyOn(node);
+    const before = copy.head;
+    if (this.#world.machine(node).powered) return;
+    copy.restore(this.#world.clock.nowMs() - ageMs);
+    copy.isRestored ||= lackOf(copy.head, before) > 0;
+    for (const client of this.clients) client.onRestored?.(copy, before);
   }
 
   /**
@@ -166,6 +187,7 @@ export class Replication implements Observer {
   #step(): void {
     const {clock} = this.#world;
     this.#exchange();
+    for (const copy of this.copies) copy.backUp(clock.nowMs());
     clock.at(clock.nowMs() + stepMs, () => this.#step());
   }
 
@@ -197,7 +219,10 @@ export class Replication implements Observer {
     const {confirmable} = writer;
     if (confirmable <= before) return;
     writer.confirmed = confirmable;
-    this.client?.onConfirmed(writer, upTo(writer.head, confirmable));
+    writer.isAlone ||= writer.awaited.acks === 0;
+    const point = upTo(writer.head, confirmable);
+    for (const copy of this.copies) copy.isRestored &&= lackOf(copy.head, point) > 0;
+    for (const client of this.clients) client.onConfirmed?.(writer, point);
   }
 
   #replicate(writer: Copy, copy: Copy): void {
@@ -205,14 +230,21 @@ export class Replication implements Observer {
       copy.kind === 'script' || copy.kind === 'mirror' || copy.follows === writer.node;
     const wasStreaming = writer.streams.delete(copy.node);
     if (!follows || copy.isPromoted || !this.connects(writer, copy)) return;
-    if (lackOf(writer.head, copy.head) > 0) {
-      copy.head = commonOf(copy.head, writer.head);
-      return;
-    }
+    if (lackOf(writer.head, copy.head) > 0) return this.#rewind(copy, writer);
+    copy.isAlone = false;
     writer.streams.add(copy.node);
     if (wasStreaming) writer.acked.set(copy.node, copy.head.at);
     const supply = writer.supply === 'ok' ? copy.supply : writer.supply;
     if (supply === 'slow' && this.#steps % slowSteps !== 0) return;
     copy.head = upTo(writer.head, copy.head.at + writesPerStep[supply]);
+  }
+
+  /** Removes the writes that the source lacks. Only PostgreSQL can set them aside first. */
+  #rewind(copy: Copy, source: Copy): void {
+    const before = copy.head;
+    const canKeep = copy.kind === 'postgresql';
+    if (canKeep && verdictOnCopy(surplusOf(copy, source), room) === 'keep') copy.kept.push(before);
+    copy.head = commonOf(before, source.head);
+    if (canKeep) for (const client of this.clients) client.onRewound?.(copy, before, source);
   }
 }

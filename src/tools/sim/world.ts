@@ -300,7 +300,8 @@ export class World {
   #maintain(action: Maintenance | CopyAction | MediumAction): void {
     if (action.verb === 'medium' || action.verb === 'replace') return applyToMedia(this, action);
     // The replication has seen these, as an observer.
-    if (action.verb === 'copy' || action.verb === 'crash-after') return;
+    if (action.verb === 'copy' || action.verb === 'crash-after' || action.verb === 'data-back')
+      return;
     const node = this.#nodeOf(action);
     switch (action.verb) {
       case 'edit':

@@ -123,4 +123,11 @@ export const afterRepair: readonly Need[] = [
       `${small} fence=off; service db class=data copies=postgresql; ${up}; crash node1; ` +
       'run 35s; crash node2; reinstall node2; repair-all; run 20s; settled 20s',
   },
+  {
+    exception: "The last primary's data was restored from a backup",
+    scenario:
+      `${small} fence=off; service db class=data copies=postgresql monitor=2s; ${up}; run 20s; ` +
+      'crash node1; crash node2; data-back node1 10s; data-back node2 10s; repair-all; run 20s; ' +
+      'settled 20s',
+  },
 ];

@@ -1,4 +1,4 @@
-/** Scenarios for the exceptions to rule S23, which forbids the loss of acknowledged writes. */
+/** Scenarios for the exceptions to rules S23 and S25, which forbid the loss of confirmed writes. */
 
 import {up, type Need} from './need.ts';
 
@@ -16,5 +16,13 @@ export const lostWrites: readonly Need[] = [
     scenario:
       `cluster disks=0 etcd=yes; service db copies=postgresql; ${up}; cut * *>*; ` +
       'etcd node2 hang; run 20s; crash node1; rollback etcd 20000; etcd node2 ok; run 15s',
+  },
+  {
+    // The witness has only a position from before the backup.
+    exception: 'cannot be told from one that was never acknowledged',
+    scenario:
+      `cluster links=1 disks=0 etcd=yes; service db copies=postgresql monitor=2s; ${up}; ` +
+      'run 40s; crash node1; crash node2; data-back node2 20s; state-back node2 20s; ' +
+      'boot node2; run 50s',
   },
 ];

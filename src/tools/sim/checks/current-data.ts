@@ -55,7 +55,8 @@ export class CurrentData {
     if (runtime === undefined) return false;
     if (runtime.replica.copyingOf(runtime.config) === null) return true;
     if (this.#primary === null) return false;
-    const mayRestart = node === this.#primary.node && this.#isConfirmedByAll(grounds);
+    const isIntactPrimary = node === this.#primary.node && !this.#primary.isRestored;
+    const mayRestart = isIntactPrimary && this.#isConfirmedByAll(grounds);
     return mayRestart || this.#areStandbysCurrent(node, this.#primary, grounds);
   }
 

@@ -54,6 +54,7 @@ import {SingleEffect, type Witnesses} from './single-effect.ts';
 import {StopOrder} from './stop-order.ts';
 import {unresolved} from './suspect.ts';
 import {unchecked, watchStatus} from './true-status.ts';
+import {unnoticedRestore} from './kept-writes.ts';
 import {checksOfCopies, untraced, unwritten} from './writes.ts';
 
 export {isSameDefect} from './rule.ts';
@@ -84,8 +85,9 @@ export const excusesOf: Readonly<Record<RuleId, readonly object[]>> = {
   S20: [...excuses, ...unresolved],
   S21: [...outOfStep, ...hastyStop],
   S22: [...excuses, ...unresolved],
-  S23: untraced,
+  S23: [...untraced, unnoticedRestore],
   S24: [],
+  S25: [unnoticedRestore],
   L1: holds,
   L2: [flexService],
   L3: undamped,
@@ -108,6 +110,7 @@ export const excusesOf: Readonly<Record<RuleId, readonly object[]>> = {
   L22: [],
   L23: unserved,
   L24: unchecked,
+  L25: [],
   X1: [],
   X2: [],
   X3: [],

@@ -25,6 +25,7 @@ export type RuleId =
   | 'S22'
   | 'S23'
   | 'S24'
+  | 'S25'
   | 'L1'
   | 'L2'
   | 'L3'
@@ -47,6 +48,7 @@ export type RuleId =
   | 'L22'
   | 'L23'
   | 'L24'
+  | 'L25'
   | 'X1'
   | 'X2'
   | 'X3';

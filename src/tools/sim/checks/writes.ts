@@ -5,6 +5,7 @@
  * - L20: a writer that has its disk or its witness goes on, whatever becomes of its only standby.
  */
 
+import {isNewer, type CopyRecord} from '../../../base/common/copy-record.ts';
 import type {NodeName} from '../../../base/common/ids.ts';
 import type {Command} from '../../../state/commands.ts';
 import type {Action} from '../actions.ts';
@@ -12,6 +13,7 @@ import type {Copy} from '../copies/copy.ts';
 import {commonOf, lackOf, origin, type Point} from '../copies/history.ts';
 import type {Client, Replication} from '../replication.ts';
 import type {DaemonEvent, Observer} from '../observer.ts';
+import type {DurableEffect} from '../storage.ts';
 import type {World} from '../world.ts';
 import {ByHand} from './by-hand.ts';
 import {Circumstances} from './circumstances.ts';
@@ -20,12 +22,14 @@ import {Contact} from './contact.ts';
 import {Downtime} from './downtime.ts';
 import {watchDuties} from './duties.ts';
 import {History} from './history.ts';
+import {KeptWrites, unnoticedRestore} from './kept-writes.ts';
 import {Ledger} from './ledger.ts';
 import {checkHoldDown, checkLiveness} from './liveness.ts';
 import {Media} from './media.ts';
 import {Orders} from './orders.ts';
 import {checkRecovery} from './recovery.ts';
 import {Restless} from './restless.ts';
+import {Restores} from './restores.ts';
 import {isExcused, type Excuse, type Report} from './rule.ts';
 import {SingleEffect} from './single-effect.ts';
 import {watchStatus} from './true-status.ts';
@@ -35,6 +39,8 @@ const patienceMs = 15 * 60_000;
 /** How long the commits of a healthy writer may wait. */
 const stallMsMax = 40_000;
 const lookMs = 1_000;
+/** After this time in contact, a node has a peer's position, and its start has considered it. */
+const informedMs = 5_000;
 
 /** How long the operator waits before a start by force. */
 const forceMs = 60_000;
@@ -50,6 +56,19 @@ const forgotten: Excuse<ReadonlySet<NodeName>> = {
     'it replaced by an old one, or its daemon has exited while that directory was full. In these ' +
     'cases `ha start --force` on that primary must bring the service back.',
   covers: (nodes) => nodes.size > 0,
+};
+
+const restoredPrimary: Excuse<{
+  readonly record: CopyRecord | null;
+  readonly restored: readonly NodeName[];
+}> = {
+  when:
+    "The last primary's data was restored from a backup, and the record either lists no standby, " +
+    'or one whose data was restored too. `ha start --force` must then bring the service back.',
+  covers: ({record, restored}) =>
+    record !== null &&
+    restored.includes(record.writer) &&
+    (record.acks === 0 || record.copies.some((node) => restored.includes(node))),
 };
 
 type Loss = 'old' | 'empty' | undefined;
@@ -77,23 +96,26 @@ export const untraced: readonly Excuse<Traces>[] = [
   },
 ];
 
-export const unwritten = [switchedOff, forgotten];
+export const unwritten = [switchedOff, forgotten, restoredPrimary];
 
 /** The other rules take each node to be able to start the service. */
 export function checksOfCopies(world: World, replication: Replication, report: Report) {
   const ledger = new Ledger(world);
   const witnesses = {ledger, byHand: new ByHand(ledger), circumstances: new Circumstances(ledger)};
   const orders = new Orders(ledger, report);
-  const writes = new Writes(world, replication, report);
   const once = new SingleEffect(witnesses, report);
   const contact = new Contact(world);
   const history = new History(world, contact);
+  const restores = new Restores();
+  const writes = new Writes(world, {replication, restores, history}, report);
+  const clients = [restores, writes, new KeptWrites(replication, restores, report)];
+  replication.clients.push(...clients);
   const downtime = new Downtime(ledger, contact, history);
   watchDuties(world, () => downtime.duties(), report);
   const status = watchStatus(ledger, witnesses.circumstances, report);
   const more = [contact, history, downtime, new Restless(world, report), new Media(world, report)];
   return {
-    observers: [...Object.values(witnesses), once, status, ...more, orders, writes],
+    observers: [...Object.values(witnesses), once, status, ...more, orders, ...clients],
     checkEnd(quietMs: number): void {
       const repairedMs = world.clock.nowMs() - quietMs;
       if (quietMs === 0 || !writes.checkEnd()) return;
@@ -105,9 +127,17 @@ export function checksOfCopies(world: World, replication: Replication, report: R
   };
 }
 
+interface Sources {
+  readonly replication: Replication;
+  readonly restores: Restores;
+  readonly history: History;
+}
+
 class Writes implements Observer, Client {
   readonly #world: World;
   readonly #replication: Replication;
+  readonly #restores: Restores;
+  readonly #history: History;
   readonly #report: Report;
   #confirmed: Point = origin;
   #confirmedBy: NodeName | null = null;
@@ -115,6 +145,8 @@ class Writes implements Observer, Client {
   #isForceGiven = false;
   #isMediumLost = false;
   #writer: Copy | null = null;
+  /** The newest record that any node has saved. */
+  #record: CopyRecord | null = null;
   /** What has become of the state directory of a node since it last confirmed a write. */
   readonly #losses = new Map<NodeName | null, Loss>();
   readonly #forgetful = new Set<NodeName>();
@@ -123,11 +155,12 @@ class Writes implements Observer, Client {
   /** When each node last was no healthy writer. */
   readonly #unfitMs = new Map<NodeName, number>();
 
-  constructor(world: World, replication: Replication, report: Report) {
+  constructor(world: World, {replication, restores, history}: Sources, report: Report) {
+    this.#restores = restores;
+    this.#history = history;
     this.#world = world;
     this.#replication = replication;
     this.#report = report;
-    replication.client = this;
     this.#watch();
   }
 
@@ -140,6 +173,11 @@ class Writes implements Observer, Client {
       action.verb === 'rollback' ||
       (action.verb === 'etcd-members' && action.state === 'empty') ||
       (action.verb === 'edit' && ['disks', 'no-media'].includes(action.edit.key));
+  }
+
+  onDurable(_node: NodeName, effect: DurableEffect): void {
+    const record = effect.type === 'persist-service' ? effect.facts.copies?.record : undefined;
+    if (record !== undefined && isNewer(record, this.#record)) this.#record = record;
   }
 
   onStateReplaced(node: NodeName): void {
@@ -196,11 +234,16 @@ class Writes implements Observer, Client {
   }
 
   #mayAskForForce(): boolean {
-    return isExcused([forgotten], this.#forgetful);
+    const record = this.#record;
+    const restored = this.#replication.copies.flatMap((one) => (one.isRestored ? one.node : []));
+    return (
+      isExcused([forgotten], this.#forgetful) || isExcused([restoredPrimary], {record, restored})
+    );
   }
 
   #needs(node: NodeName): boolean {
-    return this.#writer?.node === node || this.#writer?.awaited.copies.includes(node) === true;
+    const standbys = [...(this.#writer?.awaited.copies ?? []), ...(this.#record?.copies ?? [])];
+    return this.#writer?.node === node || standbys.includes(node);
   }
 
   #check(copy: Copy, deed: string): void {
@@ -219,10 +262,20 @@ class Writes implements Observer, Client {
         !media.some((medium) => medium.showsRestore(copy.node)),
     };
     if (isExcused(untraced, traces)) return;
+    const gap = {data: this.#confirmed, source: copy.head, nodes: this.#informants(copy.node)};
+    if (isExcused([unnoticedRestore], {restores: this.#restores, gap})) return;
     noteJudged('S23');
     const lacked = `${lack} writes that ${this.#confirmedBy} has confirmed`;
     const text = `${copy.node} ${deed}, and lacks ${lacked}`;
     this.#complain('S23', copy.node, text);
+  }
+
+  /** Returns the node, and the peers that have had time to tell it their confirmed position. */
+  #informants(node: NodeName): readonly NodeName[] {
+    const sinceMs = this.#world.clock.nowMs() - informedMs;
+    return this.#world.nodes.filter(
+      (other) => other === node || this.#history.known(node, other).steadySinceMs <= sinceMs,
+    );
   }
 
   #watch(): void {

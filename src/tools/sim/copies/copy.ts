@@ -1,5 +1,6 @@
 /** The data of a service on one machine, and the settings that its driver has made for it. */
 
+import type {DataPosition} from '../../../base/common/confirmed-position.ts';
 import {implies, isSameQuorum, type Quorum} from '../../../base/common/copy-record.ts';
 import type {NodeName} from '../../../base/common/ids.ts';
 import type {Resource} from '../resource.ts';
@@ -16,6 +17,8 @@ export type Moment = (typeof moments)[number];
 
 export type CopyAction =
   | {readonly verb: 'copy'; readonly node: string; readonly mode: Supply}
+  /** A node without power gets the data that it had `ageMs` ago. Its state directory stays. */
+  | {readonly verb: 'data-back'; readonly node: string; readonly ageMs: number}
   /** Cuts the power of the node so long after the next such moment. `*` is the writer. */
   | {
       readonly verb: 'crash-after';
@@ -26,6 +29,10 @@ export type CopyAction =
 
 /** Commits would stall if they waited for a copy that lacks more writes. */
 const lagMax = 10;
+
+/** This many backups are kept, one for each second in which the data has changed. */
+const backupsMax = 300;
+const backupEveryMs = 1_000;
 
 interface CopyPorts {
   readonly kind: CopyKind;
@@ -46,6 +53,14 @@ export class Copy {
   readonly node: NodeName;
   readonly reached: CopyPorts['reached'];
   head: Point = origin;
+  /** A marker in the data: it may have confirmed writes that no other replica has received. */
+  isAlone = false;
+  /** For the checks: a restore has removed writes, and the copy has not caught up since. */
+  isRestored = false;
+  /** The old data that was set aside instead of being overwritten. */
+  readonly kept: Point[] = [];
+  /** `Roles.held` as the driver was last told. */
+  held: DataPosition | undefined;
   supply: Supply = 'ok';
   /** The writer that an instance asks for data. */
   follows: NodeName | null = null;
@@ -58,6 +73,8 @@ export class Copy {
   /** On the writer: the copies that receive now. */
   readonly streams = new Set<NodeName>();
   readonly #ports: CopyPorts;
+  readonly #backups: {readonly atMs: number; readonly head: Point; readonly isAlone: boolean}[] =
+    [];
   #awaited: Quorum = {copies: [], acks: 0};
 
   constructor(ports: CopyPorts) {
@@ -76,6 +93,20 @@ export class Copy {
     const before = this.#awaited;
     this.#awaited = awaited;
     if (!isSameQuorum(before, awaited)) this.#ports.onAwait(before);
+  }
+
+  backUp(atMs: number): void {
+    const last = this.#backups.at(-1);
+    if (last !== undefined && (last.head === this.head || atMs - last.atMs < backupEveryMs)) return;
+    this.#backups.push({atMs, head: this.head, isAlone: this.isAlone});
+    if (this.#backups.length > backupsMax) this.#backups.shift();
+  }
+
+  /** Replaces the data with the last backup from before `atMs`, or with the oldest one. */
+  restore(atMs: number): void {
+    const backup = this.#backups.findLast((one) => one.atMs <= atMs) ?? this.#backups[0]!;
+    this.head = backup.head;
+    this.isAlone = backup.isAlone;
   }
 
   get isPromoted(): boolean {

@@ -1,6 +1,7 @@
 /**
  * The driver of a simulated copy. It reports and obeys as base/common/copy-record.ts asks, and
- * compares no copies before a promotion, unless the engine relies on that for its kind.
+ * compares no copies before a promotion, unless the engine relies on that for its kind. For
+ * PostgreSQL it reports the confirmed position, and bars data that lacks the one that it is given.
  */
 
 import {allOf, implies, type Quorum} from '../../../base/common/copy-record.ts';
@@ -16,11 +17,13 @@ import type {
   StepOutcome,
 } from '../../../failover/types.ts';
 import type {Copy} from './copy.ts';
-import {isLater} from './history.ts';
+import {hasPosition, isLater, positionAt} from './history.ts';
 
 const nobody = allOf([]);
 
-type Report = Pick<ProbeOutcome, 'quorum' | 'shared' | 'behind'>;
+type Report = Pick<ProbeOutcome, 'quorum' | 'shared' | 'behind' | 'confirmed'>;
+
+const restoredText = 'its data lacks confirmed writes';
 
 export class CopyDriver implements WorkDriver {
   readonly startsAgain = true;
@@ -39,7 +42,8 @@ export class CopyDriver implements WorkDriver {
   *probe(config: ResourceConfig, context: DriverContext): Work<ProbeOutcome> {
     const {state, verifiable, detail} = yield* this.#scripts.probe(config, context);
     const seen = {state, verifiable, detail};
-    if (state !== 'up') return seen;
+    const isDemoted = config.part === 'primary' && context.roles?.demoting === this.#copy.node;
+    if (state !== 'up') return isDemoted ? {...seen, ...this.#position()} : seen;
     if (config.part !== 'instance') return {...seen, ...this.#report(context)};
     this.#follow(context);
     return seen;
@@ -52,6 +56,9 @@ export class CopyDriver implements WorkDriver {
       const present = this.#others(context).filter((node) => !gone.includes(node));
       if (copy.kind === 'mirror' && !this.#fetchFrom(present) && !forced) {
         return {kind: 'failed', detail: 'no connection to a peer', durationMs: 0, untouched: true};
+      }
+      if (this.#lacksConfirmed(context) && !forced) {
+        return {kind: 'failed', detail: restoredText, durationMs: 0, untouched: true};
       }
       copy.isForced = forced;
       copy.await(copy.kind === 'postgresql' ? record : allOf(present));
@@ -81,8 +88,26 @@ export class CopyDriver implements WorkDriver {
     }
     if (context.roles?.primary) return {word: 'not-ready', detail: 'its copy gets no data'};
     const {line, at} = copy.head;
-    const hasPosition = copy.kind === 'postgresql' && line.writer === context.roles?.record?.writer;
-    return hasPosition ? {...said, score: at} : said;
+    if (copy.kind !== 'postgresql') return said;
+    const reach = {era: positionAt(copy.head, at).era, bytes: at, ms: 0};
+    const score = line.writer === context.roles?.record?.writer && {score: at};
+    if (!this.#lacksConfirmed(context)) return {...said, reach, ...score};
+    // A standby may only have been slower than another one, which needs its score for a takeover.
+    const standbyScore = line.writer !== copy.node && score;
+    return {word: 'not-ready', detail: restoredText, bars: true, reach, ...standbyScore};
+  }
+
+  #lacksConfirmed({roles}: DriverContext): boolean {
+    return roles?.confirmed !== undefined && !hasPosition(this.#copy.head, roles.confirmed);
+  }
+
+  /** Reports the confirmed position, unless the writer of this promotion has none yet. */
+  #position(): Report {
+    const copy = this.#copy;
+    if (copy.kind !== 'postgresql' || copy.head.line.writer !== copy.node) return {};
+    // A standby may still lack the writes that the writer has found at its promotion.
+    const at = Math.min(copy.confirmed, copy.confirmable);
+    return at === 0 ? {} : {confirmed: positionAt(copy.head, at)};
   }
 
   #others({service}: DriverContext): readonly NodeName[] {
@@ -91,6 +116,7 @@ export class CopyDriver implements WorkDriver {
 
   #follow({roles}: DriverContext): void {
     this.#copy.follows = roles?.primary ?? this.#copy.follows;
+    this.#copy.held = roles?.held;
   }
 
   /** Returns false if one of the nodes does not answer. */
@@ -109,7 +135,9 @@ export class CopyDriver implements WorkDriver {
     switch (copy.kind) {
       case 'postgresql': {
         const wanted = near.length < 2 ? allOf(near) : {copies: near, acks: near.length - 1};
-        return {quorum: this.#stepToward(wanted, context.record)};
+        const quorum = this.#stepToward(wanted, context.record);
+        if (quorum.acks > 0 && copy.keeps(quorum)) copy.isAlone = false;
+        return {quorum, ...this.#position()};
       }
       case 'script':
         if (isWhole || context.alone === true) copy.await(isWhole ? all : nobody);

@@ -1,5 +1,6 @@
 /** The writes in a copy of the data. Each promotion begins a line, which forks off an older one. */
 
+import type {DataPosition} from '../../../base/common/confirmed-position.ts';
 import type {NodeName} from '../../../base/common/ids.ts';
 
 interface Line {
@@ -7,6 +8,8 @@ interface Line {
   readonly number: number;
   readonly writer: NodeName | null;
   readonly fork: Point | null;
+  /** Set if an operator has forced the promotion. */
+  readonly isForced?: true;
 }
 
 /** The first `at` writes of a line, those before its fork included. */
@@ -38,4 +41,23 @@ export function upTo(point: Point, at: number): Point {
   if (at >= point.at) return point;
   const {fork} = point.line;
   return fork !== null && at <= fork.at ? upTo(fork, at) : {line: point.line, at};
+}
+
+/** Returns the lines of the writes in `point` that come after the first `at`, the latest first. */
+export function linesAfter(point: Point, at: number): readonly Line[] {
+  const {line} = point;
+  if (point.at <= at) return [];
+  return [line, ...(line.fork === null ? [] : linesAfter(line.fork, at))];
+}
+
+/** Returns the position of write number `at`, as a database would state it. */
+export function positionAt(point: Point, at: number): DataPosition {
+  const {fork, number} = point.line;
+  if (fork !== null && at <= fork.at) return positionAt(fork, at);
+  return {database: 1, era: number, offset: at};
+}
+
+/** Returns true if the data has all writes up to the position. */
+export function hasPosition(data: Point, {era, offset}: DataPosition): boolean {
+  return data.at >= offset && positionAt(data, offset).era === era;
 }
