@@ -42,7 +42,8 @@ export function encodeSlot(frame: Frame, options: SlotOptions): EncodedSlot {
   const slot = encodeRecords(frame, options);
   const {claims} = frame;
   if (slot.claimsWritten === claims.length || !claims.some(({confirmed}) => confirmed)) return slot;
-  return encodeRecords({...frame, claims: claims.map(({confirmed: _, ...rest}) => rest)}, options);
+  const bare = claims.map((claim) => ({...claim, confirmed: []}));
+  return encodeRecords({...frame, claims: bare}, options);
 }
 
 function encodeRecords(frame: Frame, options: SlotOptions): EncodedSlot {

@@ -133,6 +133,8 @@ interface Marking {
   readonly verdicts: unknown[];
   /** The services whose last evaluation has asked for a verdict on a peer. */
   readonly verdictReaders: Set<ServiceName>;
+  /** The services whose confirmed positions have changed. They are only saved, not evaluated. */
+  readonly unsavedPositions: ServiceRuntime[];
   /** The service that is being evaluated, if any. */
   evaluating: ServiceName | null;
   /** Each peer's `ackSequence` when its last heartbeat was handled. */
@@ -278,8 +280,6 @@ export interface Engine {
   readonly internal: {readonly service: ServiceRuntime; readonly event: ServiceEvent}[];
   /** The services that must be re-evaluated. */
   readonly dirty: ServiceRuntime[];
-  /** The services whose confirmed positions have changed in this step. */
-  readonly unsavedPositions: ServiceRuntime[];
   readonly marking: Marking;
   /** The operators' commands in progress, by their id. */
   readonly commandsInProgress: Map<number, CommandInProgress>;

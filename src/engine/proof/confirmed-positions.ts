@@ -85,7 +85,8 @@ export function adoptPositions(
     copies.positions = copies.positions.with(config, {rid, position, isHeld});
   }
   if (copies.positions === before) return;
-  if (!engine.unsavedPositions.includes(service)) engine.unsavedPositions.push(service);
+  const {unsavedPositions} = engine.marking;
+  if (!unsavedPositions.includes(service)) unsavedPositions.push(service);
   // The evaluation withdraws this node's bid, and has the drivers check their data again.
   if (ready.election !== undefined && isVacant(ready.election.roles)) markDirty(engine, service);
 }
@@ -96,7 +97,7 @@ export function adoptPositions(
  * already been given a write that the step's decisions do wait for.
  */
 export function savePositions(engine: Engine): void {
-  for (const service of engine.unsavedPositions.splice(0)) {
+  for (const service of engine.marking.unsavedPositions.splice(0)) {
     if (engine.byName.get(service.config.name) === service)
       persistChanged(engine, service, {isUnawaited: true});
   }

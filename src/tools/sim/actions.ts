@@ -231,9 +231,7 @@ export function formatAction(action: Action): string {
     case 'ha':
     case 'ha-all':
       return `${action.verb} ${action.node} ${action.command}`;
-    case 'repair-all':
-      return action.verb;
     default:
-      return `${action.verb} ${action.node}`;
+      return action.verb === 'repair-all' ? action.verb : `${action.verb} ${action.node}`;
   }
 }
