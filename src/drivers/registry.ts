@@ -190,8 +190,11 @@ function registryOf(
       return one?.type === 'app.ocf' ? driverOf(one).hear(one, service, news) : null;
     },
     async storedData(service, rid) {
-      const one = databasesOf(service).find((other) => other.rid === rid);
-      return one === undefined ? null : driverOf(one).stored(one, service);
+      const one = service.resources.find(
+        (other) => other.rid === rid && other.part === 'instance' && !other.disabled,
+      );
+      if (one?.type === 'app.ocf') return driverOf(one).stored(one, service);
+      return one?.type === 'app.postgresql' ? driverOf(one).stored(one, service) : null;
     },
     handBack: (service, isDry) =>
       Promise.all(databasesOf(service).map((one) => driverOf(one).handBack(isDry, one, service))),

@@ -290,6 +290,8 @@ export interface ProbeOutcome {
   readonly confirmed?: DataPosition;
   /** The old data that this resource has set aside on this node instead of overwriting it. */
   readonly kept?: readonly KeptCopy[];
+  /** True for a primary without persistence, which is empty after a restart. */
+  readonly volatile?: true;
   /** What it would use after a restart, such as a new program. */
   readonly pendingRestart?: string;
   /** The role in which a promotable instance runs. */

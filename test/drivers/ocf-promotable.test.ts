@@ -270,31 +270,6 @@ test.each([
   expect([outcome.kind, outcome.untouched]).toEqual(['failed', untouched]);
 });
 
-test('a standby of MariaDB is ready only while it replicates, and stays barred after', async () => {
-  await mkdir(`${folder.path}/resource.d/heartbeat`);
-  await folder.script('resource.d/heartbeat/mariadb', agent);
-  await folder.script('client', `cat ${folder.path}/status`);
-  const parameters = new Map([['client_binary', `${folder.path}/client`]]);
-  const mariadb = {...instance, provider: 'heartbeat', agent: 'mariadb', parameters};
-  const readyWith = async (receives: string, applies: string, lag: number) => {
-    const threads = `Slave_IO_Running: ${receives}\n Slave_SQL_Running: ${applies}`;
-    await folder.file('status', `${threads}\n Seconds_Behind_Master: ${lag}\n`);
-    const {word, bars} = await on(node2).ready(mariadb, context);
-    return bars ? 'barred' : word;
-  };
-  for (const node of living) await calls(node, 'crm_master -v 5');
-  await on(node1).start(primary, context);
-  await untilFollows();
-  roles = {...roles, primary: node1};
-  expect(await readyWith('Yes', 'No', 0)).toBe('barred');
-  expect(await readyWith('Yes', 'Yes', 0)).toBe('ready');
-  expect(await readyWith('Yes', 'Yes', 60)).toBe('behind');
-  expect(await readyWith('Connecting', 'Yes', 0)).toBe('not-ready');
-  expect(await readyWith('No', 'Yes', 0)).toBe('barred');
-  [living, roles] = [[node2], {...roles, primary: null}];
-  expect(await readyWith('Yes', 'Yes', 0)).toBe('barred');
-});
-
 test.each([
   ['works', '', ['demote']],
   ['fails', 'exit 1', ['demote', 'stop']],

@@ -4,6 +4,7 @@ import {expect, vi} from 'vitest';
 import {clusterTest} from '../cluster/harness/cluster-test.ts';
 import {waitFor} from '../cluster/harness/wait-for.ts';
 import {askStatus} from '../cluster/kit/status.ts';
+import {mariadbDatabase, switchUnderLoad} from '../cluster/kit/switchovers.ts';
 import {recipeBlocks} from '../recipes/kit/blocks.ts';
 import {Client} from '../recipes/kit/client.ts';
 import {hang} from '../recipes/kit/hang.ts';
@@ -59,12 +60,34 @@ clusterTest(
 
     // No write is under way, so node1 has none that node2 lacks.
     await client.lost();
+    // A lock keeps node2 from applying the last commit until after the power cut.
+    const lock = await node2.node.start(
+      [
+        'mariadb',
+        '-nN',
+        'app',
+        '-e',
+        'lock tables numbers read; select connection_id(); do sleep(600)',
+      ],
+      'lock',
+    );
+    const session = await waitFor('the table is locked', () => /^\d+$/m.exec(lock.output())?.[0]);
+    await sql(node1, 'insert into numbers values (-2)');
     await node1.powerOff();
+    await waitFor(
+      'node2 is not promoted yet',
+      async () => (await askStatus(node2.node)).reasonOf('db', 'node2') === 'not-promotable',
+      readyMs,
+    );
+    await sql(node2, `kill ${session}`);
     client.resume();
     await client.served();
+    expect(await sql(node2, 'select count(*) from numbers where number = -2')).toBe('1');
     await node1.powerOn();
     await expectWell('a power cut, and the return', node2);
-    await node2.type('ha switch db');
+    await sql(node2, 'create table series (number bigint)');
+    const series = {nodes: cluster.nodes, service: 'db', database: mariadbDatabase};
+    await switchUnderLoad({...series, rounds: 1});
     await expectWell('the switch back', node1);
 
     await sql(node1, 'set global rpl_semi_sync_master_timeout = 600000');

@@ -1,11 +1,17 @@
 /** Debian's agent `redis`, unchanged, with a real Redis. */
 
-import {appendFileSync} from 'node:fs';
+import {appendFileSync, readdirSync, readFileSync} from 'node:fs';
 import {expect} from 'vitest';
+import {exitCodes} from '../../src/base/common/exit-codes.ts';
 import {waitFor} from '../cluster/harness/wait-for.ts';
 import {holdOf, killDaemon} from '../cluster/kit/guarded.ts';
-import {pairTest} from '../cluster/kit/pair.ts';
+import {pairTest, type Pair} from '../cluster/kit/pair.ts';
 import {Redis} from '../cluster/kit/redis.ts';
+import {askView} from '../cluster/kit/status.ts';
+import {redisDatabase, switchUnderLoad} from '../cluster/kit/switchovers.ts';
+
+const keptOn = (pair: Pair, name: string): readonly string[] =>
+  readdirSync(pair.node(name).path('/var/lib/redis')).filter((one) => one.startsWith('ha-kept'));
 
 pairTest('Redis keeps its data through a switch, a power cut and the return', {}, async (pair) => {
   const redis = new Redis(pair);
@@ -27,6 +33,55 @@ pairTest('Redis keeps its data through a switch, a power cut and the return', {}
   await redis.untilRoles('node1', 'node2');
   expect(await redis.keys('node2')).toEqual(['a', 'b', 'c']);
 });
+
+pairTest(
+  'Redis without persistence loses no confirmed write, whatever is restarted',
+  {},
+  async (pair) => {
+    const redis = new Redis(pair, 'ready_interval = 2s');
+    for (const node of pair.cluster.nodes)
+      appendFileSync(node.path('/etc/redis.conf'), 'save ""\nbusy-reply-threshold 100\n');
+    await pair.start();
+    await redis.untilRoles('node1', 'node2');
+    await redis.write('a', 'node1', 'node2');
+
+    // The script runs until the test kills it, so the agent's check is bound to fail.
+    const pids = pair.node('node1').pidsOf('redis-server');
+    const script = redis.ask('node1', 'eval', 'while true do end', '0');
+    await waitFor('the primary is reported as busy', async () =>
+      (await askView(pair.node('node1'))).alarms.some(({code}) => code === 'NOT_SERVING'),
+    );
+    await redis.ask('node1', 'script', 'kill');
+    await script;
+    expect(pair.node('node1').pidsOf('redis-server')).toEqual(pids);
+
+    const inPlace = ['restart', 'web', '--rid', 'ocf#1', '--node', 'node1'];
+    await waitFor(
+      'the primary answers again',
+      async () => (await pair.status('node1')).level === 'OK',
+    );
+    expect((await pair.ha('node1', ...inPlace)).code).toBe(exitCodes.unsafe);
+    await pair.ha('node1', ...inPlace, '--force');
+    await redis.untilRoles('node2', 'node1');
+    expect(await redis.keys('node1')).toEqual(['a']);
+
+    // The standby is cut off from its primary, which then confirms a write and is stopped.
+    await redis.ask('node2', 'acl', 'setuser', 'default', '-psync', '-sync');
+    await redis.ask('node2', 'client', 'kill', 'type', 'replica');
+    await redis.write('only-on-node2', 'node2');
+    await pair.must('node2', 'stop', 'web');
+    await pair.must('node1', 'start', 'web', '--node', 'node1', '--force', '--yes');
+    await redis.untilRoles('node1', 'node2');
+    const [kept] = keptOn(pair, 'node2');
+    expect(readFileSync(pair.node('node2').path(`/var/lib/redis/${kept}`), 'latin1')).toContain(
+      'only-on-node2',
+    );
+    await waitFor('the kept data is reported', async () =>
+      (await askView(pair.node('node2'))).alarms.some(({code}) => code === 'KEPT_DATA'),
+    );
+    expect(keptOn(pair, 'node1')).toEqual([]);
+  },
+);
 
 pairTest(
   'the guard ends a primary whose daemon is dead and whose demotion hangs',
@@ -69,6 +124,10 @@ pairTest('Redis is demoted, restarted, stopped and started on every node', {}, a
   await pair.must('node1', 'start', 'web');
   await redis.untilRoles('node1', 'node2');
   expect(await redis.keys('node2')).toEqual(['a']);
+
+  const series = {nodes: pair.cluster.nodes, service: 'web', database: redisDatabase};
+  await switchUnderLoad({...series, rounds: 3});
+  expect([keptOn(pair, 'node1'), keptOn(pair, 'node2')]).toEqual([[], []]);
 });
 
 const three = {nodes: ['node1', 'node2', 'node3'], links: 1};

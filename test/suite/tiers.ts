@@ -13,7 +13,7 @@ export const extended = {
   cloud: ['providers/*', 'documents/cloud-*'],
   platforms: ['documents/{freebsd-*,hast-carp,zfs-iscsi}'],
   network: ['documents/{bgp,live-migration}'],
-  recipes: ['recipes/!(bare|haproxy|nginx|nfs|postgresql-replication)'],
+  recipes: ['recipes/!(bare|haproxy|nginx|nfs|postgresql-replication)', 'replicas/switchovers'],
   versions: ['versions/*'],
   packages: ['packages/!(install)'],
   vm: ['vm/*'],

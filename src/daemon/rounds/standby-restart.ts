@@ -1,6 +1,7 @@
 /**
  * `ha restart` for a service with a promotable resource: one standby after the other, and the
  * primary last. So a binary or a setting that does not work is found while the primary still runs.
+ * A primary without persistence is switched over first, and then restarted as a standby.
  * A standby can lower a limit such as `max_connections` only after its primary, so it goes again.
  */
 
@@ -55,7 +56,10 @@ export async function restartStandbysFirst(round: Round, stored: Stored): Promis
   const answers: NodeAnswer[] = [];
   while (left.length > 0 && answers.every(({exit}) => exit === exitCodes.done)) {
     const node = left.shift()!;
-    answers.push(node === primary ? await ask(node) : await restartStandby(round, node));
+    if (node !== primary) answers.push(await restartStandby(round, node));
+    else if (living.length > 1 && (await isVolatile(round, node, stored)))
+      answers.push(await restartAfterSwitchover(round, node));
+    else answers.push(await ask(node));
   }
   for (const node of living.filter((one) => one !== primary)) {
     if (answers.some(({exit}) => exit !== exitCodes.done)) break;
@@ -67,6 +71,25 @@ export async function restartStandbysFirst(round: Round, stored: Stored): Promis
   const {exit, text} = mergeAnswers(answers, []);
   const spared = [...left, ...service.config.nodes.filter((node) => !living.includes(node))];
   return {exit, text: spared.length === 0 ? text : `${text}\nnot touched: ${spared.join(', ')}`};
+}
+
+async function isVolatile({service}: Round, node: NodeName, stored: Stored): Promise<boolean> {
+  const instances = service.config.resources.filter(({part}) => part === 'instance');
+  const told = await Promise.all(instances.map(({rid}) => stored(node, rid)));
+  return told.some((one) => (one as {isVolatile?: boolean} | null)?.isVolatile === true);
+}
+
+async function restartAfterSwitchover(round: Round, node: NodeName): Promise<NodeAnswer> {
+  const {engine, service, ask} = round;
+  const moved = await ask(node, {verb: 'switch', service: service.config.name, to: null});
+  if (moved.exit !== exitCodes.done) {
+    const why = 'the primary has no persistence, so it is only restarted after a switchover';
+    return {...moved, text: `${why}, which has failed: ${moved.text}`};
+  }
+  // The answer of the former primary can overtake the heartbeat of the new one.
+  await until(engine, () => ![null, node].includes(rolesOf(engine, service).primary));
+  const answer = await restartStandby(round, node);
+  return {...answer, text: `${moved.text}; ${answer.text}`};
 }
 
 /** How long a standby may take to replay the start of its primary. */

@@ -30,7 +30,7 @@ import {requestProbe} from '../service/plans.ts';
 import {whyConstraintsBlockStart} from '../placement/relations.ts';
 import {checkPeersAllowStart} from '../../ownership/instance.ts';
 import type {Engine} from '../../state/state.ts';
-import {stopRefusal} from '../service/stop-conditions.ts';
+import {stopRefusal, volatileRefusal} from '../service/stop-conditions.ts';
 import type {ServiceRuntime} from '../../state/service.ts';
 import type {Answer, CommandSender} from '../../state/commands.ts';
 import {forbidden} from '../../ownership/own-conditions.ts';
@@ -118,7 +118,10 @@ export function onRestart(
   const command = {verb: 'restart', service: name, force: force === true} as const;
   const mayWait = (isPaused ?? hasWaited) !== true;
   if (mayWait && beginWaitForWitness(engine, service, {...asked, command})) return;
-  const obstacle = restartRefusal(engine, service) ?? stopRefusal(service, force);
+  const obstacle =
+    restartRefusal(engine, service) ??
+    stopRefusal(service, force) ??
+    volatileRefusal(service, {force});
   if (obstacle !== null) {
     reply(engine, asked.id, obstacle);
     return;

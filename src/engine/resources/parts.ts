@@ -24,7 +24,7 @@ import type {Answer, CommandSender, Command} from '../../state/commands.ts';
 import {trackCommand} from '../service/commands-in-progress.ts';
 import {abortSidePlan} from '../service/plans.ts';
 import {beginSidePlan, closeOrder, endSidePlan, standbyOf} from './resource-plans.ts';
-import {unmetStop} from '../service/stop-conditions.ts';
+import {unmetStop, volatileRefusal} from '../service/stop-conditions.ts';
 import type {ServiceRuntime} from '../../state/service.ts';
 import type {SidePlan} from '../../state/running-plans.ts';
 import type {Engine} from '../../state/state.ts';
@@ -70,6 +70,8 @@ export function orderPart(
   if (busy !== null) return refused(exitCodes.busy, busy);
   const unmet = kind === 'stop' && force !== true ? unmetStop(service, named.value) : null;
   if (unmet !== null) return refused(exitCodes.unsafe, unmet);
+  const emptied = verb === 'restart' ? volatileRefusal(service, {force, rids}) : null;
+  if (emptied !== null) return {kind: 'refused', answer: emptied};
   const onlyStandby = named.value.steps.every(({standby}) => standby);
   if (kind === 'start' && !runsHere(service) && !onlyStandby) return firstStart(service, rids);
   if (verb === 'restart' && !runsHere(service) && !onlyStandby) {

@@ -26,6 +26,22 @@ export function stopRefusal(service: ServiceRuntime, force: boolean | undefined)
 }
 
 /**
+ * Refuses to restart a primary that keeps its data only in memory, unless `force` is set. `rids`
+ * lists the resources to restart, and defaults to all.
+ */
+export function volatileRefusal(
+  {config: {name}, probe}: ServiceRuntime,
+  {force, rids}: {readonly force: boolean | undefined; readonly rids?: readonly string[]},
+): Answer | null {
+  const found = probe?.resources.find((one) => one.volatile && rids?.includes(one.rid) !== false);
+  if (force === true || found === undefined) return null;
+  const text =
+    `${name} was not restarted, because ${found.rid} has no persistence and would lose its data. ` +
+    `Run ha switch ${name} first, or add --force to restart it anyway`;
+  return answer(exitCodes.unsafe, text);
+}
+
+/**
  * Returns an error message for the first condition that is not met, or null. An unknown state meets
  * no condition.
  */

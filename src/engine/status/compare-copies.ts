@@ -187,7 +187,11 @@ function rateReplica(
   if (kind === 'scheduled' && hasAll && isCurrent) {
     return {word: 'complete', why: `it has all writes of ${writer}`};
   }
-  return {word: 'asynchronous', why: `it may lack the last writes of ${writer}`};
+  const why = `it may lack the last writes of ${writer}`;
+  if (kind !== 'agent') return {word: 'asynchronous', why};
+  // The check of an agent's standby has `copy` only if the daemon could query both servers.
+  const check = facts.checks.get(node)?.find(({copy}) => copy !== undefined);
+  return {word: 'asynchronous', why: check?.detail ?? `${why}, so a failover's loss is unknown`};
 }
 
 /** Describes the confirmed writes that a barred replica ends before. Null if there are none. */

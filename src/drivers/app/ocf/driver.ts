@@ -24,16 +24,22 @@ import {cloneVariables, instanceName, meta, type Variables} from './variables.ts
 interface OcfDriver extends DefinedDriver<OcfResource> {
   /** Answers the instance of a promotable resource on another node. */
   hear(resource: OcfResource, service: ServiceConfig, news: AgentNews): Promise<readonly string[]>;
+  /** Returns the state of a promotable resource's server, or null if it cannot be queried. */
+  stored(resource: OcfResource, service: ServiceConfig): Promise<unknown>;
   close(): void;
 }
 
 export function createOcfDriver(host: DriverHost): OcfDriver {
   const agents = new OcfAgents(host);
-  const instances = new Map<string, Instance>();
+  const instances = new Map<string, {readonly agent: string; readonly instance: Instance}>();
   const instanceFor = (resource: OcfResource, service: ServiceConfig): Instance => {
     const name = instanceName(service, resource);
-    if (!instances.has(name)) instances.set(name, new Instance(agents, name));
-    return instances.get(name)!;
+    const [agent, known] = [agents.pathOf(resource), instances.get(name)];
+    if (known?.agent === agent) return known.instance;
+    known?.instance.close();
+    const instance = new Instance(agents, name, resource);
+    instances.set(name, {agent, instance});
+    return instance;
   };
   const change = (action: 'start' | 'stop') => (act: Act<OcfResource>) =>
     act.resource.part === undefined
@@ -61,8 +67,12 @@ export function createOcfDriver(host: DriverHost): OcfDriver {
       const instance = instanceFor(resource, service);
       return instance.hear(instance.unasked({resource, context: {service}}), news);
     },
+    stored(resource, service) {
+      const instance = instanceFor(resource, service);
+      return instance.state(instance.unasked({resource, context: {service}}));
+    },
     close() {
-      for (const instance of instances.values()) instance.close();
+      for (const {instance} of instances.values()) instance.close();
     },
   };
 }

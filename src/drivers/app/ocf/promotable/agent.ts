@@ -56,6 +56,8 @@ export class Agent {
   #isTrial = false;
   /** Names the last call of the agent that bin/ha-crm could not answer. Else it is empty. */
   unsupported = '';
+  /** While this returns true, the agent is shown the primary on another node as a standby. */
+  hidesPrimary = (): boolean => false;
 
   constructor(ports: AgentPorts, name: string) {
     this.#ports = ports;
@@ -178,7 +180,7 @@ export class Agent {
       await delay(watchMs);
     }
     if (!this.board.set(key, value)) return false;
-    await Promise.all([this.#save(act), this.tell(stepOf(step, exchangeMs))]);
+    await this.share(step);
     return true;
   }
 
@@ -197,7 +199,7 @@ export class Agent {
       if (!this.board.set(key, value)) act.context.log(`no room for the attribute ${key}`);
     }
     if (role !== undefined) this.board.set(`reboot ${this.#ports.host.node} #role`, role);
-    await this.#save(act);
+    await this.save(act);
     if (unsupported === undefined) return result;
     const text = `ha does not support the call: ${quotedOutput(unsupported, 120)}`;
     if (text !== this.unsupported) act.context.log(text);
@@ -212,7 +214,12 @@ export class Agent {
     this.board.merge(lines);
     if (this.board.lines().join() === before) return;
     if (!this.#isTrial) await this.#files.show(this.#view(act));
-    await this.#save(act);
+    await this.save(act);
+  }
+
+  /** Saves the values, and sends them to the living nodes. */
+  async share(act: Act<OcfResource>): Promise<void> {
+    await Promise.all([this.save(act), this.tell(stepOf(act, exchangeMs))]);
   }
 
   /** Exchanges the values with the living nodes. Returns those that have not answered. */
@@ -238,12 +245,13 @@ export class Agent {
     const {living, out} = this.cluster(act);
     const nodes = [...this.roles(act)].map(([node, role]) => {
       const state = living.includes(node) ? 'online' : out.includes(node) ? 'offline' : 'unclean';
-      return `node ${node} ${state} ${role}`;
+      const isHidden = role === 'Promoted' && node !== this.#ports.host.node && this.hidesPrimary();
+      return `node ${node} ${state} ${isHidden ? 'Unpromoted' : role}`;
     });
     return [...nodes, ...this.board.visible(living)];
   }
 
-  async #save({context}: Act<OcfResource>): Promise<void> {
+  async save({context}: Act<OcfResource>): Promise<void> {
     const saving = this.#files.save(() => this.board.lines()).then(() => '', String);
     const fault = await Deadline.in(diskMs).race(saving, this.#saveFault);
     if (fault !== '' && fault !== this.#saveFault)

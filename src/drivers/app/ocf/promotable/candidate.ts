@@ -11,7 +11,6 @@ import type {NodeName} from '../../../../base/common/ids.ts';
 import type {Act, Readiness} from '../../../kit.ts';
 import type {OcfResource} from '../type.ts';
 import type {Agent} from './agent.ts';
-import {replicationOf} from './mariadb.ts';
 
 /** Pacemaker's INFINITY. */
 const scoreMax = 1_000_000;
@@ -29,8 +28,11 @@ export class Candidate {
     this.#node = node;
   }
 
-  async ready(act: Act<OcfResource>): Promise<Readiness> {
-    const found = this.ban(act) ?? (await this.#replication(act)) ?? (await this.#scored(act));
+  /** `data` is what the server's own state says, if the daemon can query it. */
+  async ready(act: Act<OcfResource>, data: Readiness | null): Promise<Readiness> {
+    const fault = this.ban(act) ?? (data?.word === 'ready' ? null : data);
+    const scored = fault ?? (await this.#scored(act));
+    const found = fault === null && scored.word === 'ready' ? {...scored, ...data} : scored;
     const {unsupported} = this.#agent;
     return unsupported === '' ? found : {...found, detail: `${found.detail}; ${unsupported}`};
   }
@@ -65,41 +67,23 @@ export class Candidate {
   steppedDown(act: Act<OcfResource>): NodeName | null {
     const found = [...this.#agent.roles(act)].find(
       ([node, role]) =>
-        role === 'Unpromoted' && this.#agent.board.get(`reboot ${node} #demoted`) === this.#term(),
+        role === 'Unpromoted' && this.#agent.board.get(`reboot ${node} #demoted`) === this.term,
     );
     return found?.[0] ?? null;
   }
 
   setSteppedDown(isSo: boolean): void {
-    this.#agent.board.set(`reboot ${this.#node} #demoted`, isSo ? this.#term() : null);
+    this.#agent.board.set(`reboot ${this.#node} #demoted`, isSo ? this.term : null);
   }
 
   promoted({context}: Act<OcfResource>): void {
     const {board, scoreName} = this.#agent;
     board.set(promotionKey, `${this.#node} ${context.epoch} ${Date.now()}`);
-    board.set(`forever ${this.#node} #adrift`, null);
     if (!this.#hasPassedTrial) return;
     // A score that stayed with the elected node would keep the agent from its next election.
     for (const node of context.service.nodes)
       board.set(`reboot ${node} ${scoreName}`, node === this.#node ? '1' : null);
     this.#hasPassedTrial = false;
-  }
-
-  /** Null if nothing is known against it. A copy that has stopped following stays barred. */
-  async #replication(act: Act<OcfResource>): Promise<Readiness | null> {
-    const {board} = this.#agent;
-    const key = `forever ${this.#node} #adrift`;
-    const {primary} = this.#agent.cluster(act);
-    const seen = primary === null || primary === this.#node ? null : await replicationOf(act);
-    // The agent itself ends the replication when the primary ends.
-    const isSame = this.primary(act) === primary && this.unfollowed(act) === null;
-    if (seen !== null && isSame && this.#agent.cluster(act).primary === primary) {
-      if (seen.bars === true) board.set(key, seen.detail);
-      else if (seen.word === 'ready' || seen.word === 'behind') board.set(key, null);
-    }
-    const fault = board.get(key);
-    if (fault !== null) return {...barred, detail: fault, remedy: this.#restart(act)};
-    return seen === null || seen.word === 'ready' ? null : seen;
   }
 
   async #scored(act: Act<OcfResource>): Promise<Readiness> {
@@ -135,8 +119,8 @@ export class Candidate {
     return (this.#agent.board.get(promotionKey)?.split(' ')[0] as NodeName | undefined) ?? null;
   }
 
-  /** A primary that was found running has had no promotion. */
-  #term(): string {
+  /** Names the last promotion. A primary that was found running has had no promotion. */
+  get term(): string {
     return this.#agent.board.get(promotionKey) ?? 'adopted';
   }
 

@@ -11,16 +11,20 @@ import type {NodeName} from '../../../../base/common/ids.ts';
 import {isVacant} from '../../../../base/common/roles.ts';
 import {apart} from '../../../../base/host/faults.ts';
 import {intervalOf} from '../../../../config/service/repair-policy.ts';
-import {actOf, answer, outcomeOf, refused, stepOf, unsure} from '../../../kit.ts';
+import {actOf, answer, notReady, outcomeOf, refused, stepOf, unsure} from '../../../kit.ts';
 import type {Act, ProbeOutcome, Readiness, Untimed} from '../../../kit.ts';
 import {ocfSentence, ocfVerdict} from '../codes.ts';
 import {meta, noticeVariables, type Step, type Variables} from '../variables.ts';
 import {Agent, asLongAs, exchangeMs, type Action, type AgentPorts} from './agent.ts';
 import {Candidate, promotionKey} from './candidate.ts';
+import {Replication} from './replication.ts';
+import {Supervisor} from './supervisor.ts';
 import type {OcfResource} from '../type.ts';
 
 /** The notifications before an action may take this share of its time, and so may those after. */
 const noticeShare = 1 / 4;
+/** `monitor` is repeated if it has failed although the server answers, as after a long script. */
+const monitorTries = 2;
 const busy = 'the agent is still busy with an earlier call';
 
 export class Instance {
@@ -29,6 +33,8 @@ export class Instance {
   readonly #node: NodeName;
   readonly #agent: Agent;
   readonly #candidate: Candidate;
+  /** Null if the daemon cannot query the server of this agent. */
+  readonly #supervisor: Supervisor | null;
   readonly #closed = new AbortController();
   #monitoring: Promise<ProbeOutcome> | null = null;
   #wasUp = false;
@@ -41,12 +47,22 @@ export class Instance {
   #isExchanging = false;
   #losses: Promise<void> | null = null;
 
-  constructor(ports: AgentPorts, name: string) {
+  constructor(ports: AgentPorts, name: string, resource: OcfResource) {
     this.#ports = ports;
     this.#name = name;
     this.#node = ports.host.node;
     this.#agent = new Agent(ports, name);
     this.#candidate = new Candidate(this.#agent, this.#node);
+    // The guard has no peers, and must end a primary without delay.
+    const replication = ports.host.agents && Replication.of(resource, this.#agent, this.#node);
+    this.#supervisor = replication ? new Supervisor(replication, this.#candidate) : null;
+    this.#agent.hidesPrimary = () => this.#supervisor?.hidesPrimary() === true;
+  }
+
+  /** Returns the state of the local server for another node, or null if it cannot be queried. */
+  async state(act: Act<OcfResource>): Promise<unknown> {
+    await this.#agent.loaded;
+    return this.#supervisor?.state(act) ?? null;
   }
 
   close(): void {
@@ -54,24 +70,33 @@ export class Instance {
   }
 
   async probe(act: Act<OcfResource>): Promise<ProbeOutcome> {
+    await this.#agent.loaded;
+    if (act.resource.part === 'instance' && !this.#isActing)
+      this.#supervisor?.watch(this.unasked(act));
     const seen = await this.#monitor(act);
+    const {confirmed, ...findings} = this.#supervisor?.findings ?? {};
     if (act.resource.part === 'primary')
-      return seen.role === 'standby' ? {...seen, state: 'down'} : seen;
+      return seen.role === 'standby'
+        ? {...seen, state: 'down'}
+        : {...seen, ...(confirmed && {confirmed})};
     apart('an exchange with the other instances', () => this.#keepUp(this.unasked(act)));
-    return seen;
+    return {...seen, ...findings};
   }
 
   async ready(act: Act<OcfResource>): Promise<Readiness> {
     const {roles, deadline} = act.context;
     await this.#agent.loaded;
-    await this.#agent.tell(stepOf(act, Math.min(exchangeMs, deadline.limitMs * noticeShare)));
+    const exchange = stepOf(act, Math.min(exchangeMs, deadline.limitMs * noticeShare));
+    const silent = await this.#agent.tell(exchange);
     // Agents work out their scores in `monitor`.
     if (roles !== undefined && isVacant(roles)) {
       const seen = await this.#monitor(act);
       if (seen.state !== 'up') return {word: 'not-ready', detail: seen.detail, bars: true};
     }
-    const primary = this.#candidate.unfollowed(act);
-    if (primary === null) return this.#candidate.ready(act);
+    const primary = this.#unfollowed(act);
+    if (primary === null)
+      return this.#candidate.ready(act, (await this.#supervisor?.ready(act, silent)) ?? null);
+    if (this.#supervisor?.held) return notReady(this.#supervisor.held);
     return {word: 'behind', detail: `its agent has not yet turned to the new primary ${primary}`};
   }
 
@@ -94,20 +119,27 @@ export class Instance {
     await this.#announce(share(), {moment: 'pre', operation, node});
     const ban = operation === 'promote' ? this.#candidate.ban(act) : null;
     if (ban !== null) return refused(ban.detail);
-    const known = board.get(promotionKey);
-    const seesPrimary = [...this.#agent.roles(act).values()].includes('Promoted');
     const wasPrimary = this.#role() === 'Promoted' && !this.#isSecond(act);
+    const after = await this.#supervisor?.before(act, operation);
+    if (typeof after === 'string') return refused(after);
+    const known = board.get(promotionKey);
+    const seesPrimary =
+      [...this.#agent.roles(act).values()].includes('Promoted') && !this.#agent.hidesPrimary();
     const lists = this.#lists(act, [{operation, node}]);
     const result = await this.#agent.call(act, operation, lists);
     this.#code = null;
     if (result === null) return unsure(busy, 'timed-out');
+    await after?.(result.code === 0);
     if (result.code === 0) {
       if (operation === 'start') board.set(`reboot ${node} #followed`, seesPrimary ? known : null);
       if (operation === 'promote') this.#candidate.promoted(act);
       if (operation === 'stop') board.set(`forever ${node} #ban`, null);
       this.#candidate.setSteppedDown(operation === 'demote' && wasPrimary);
       this.#wasUp = operation !== 'stop';
-      await this.#announce(share(), {moment: 'post', operation, node});
+      await Promise.all([
+        this.#agent.save(act),
+        this.#announce(share(), {moment: 'post', operation, node}),
+      ]);
     }
     const program = this.#program(act, operation);
     const outcome = {...outcomeOf(program, result), detail: ocfSentence(program, result)};
@@ -123,6 +155,9 @@ export class Instance {
     await this.#agent.merge(act, lines);
     if (notice === undefined) apart('a notification', () => this.#follow(act));
     else {
+      const isIdleStandby = !this.#isActing && this.#role() === 'Unpromoted';
+      if (notice.moment === 'pre' && notice.operation === 'start' && isIdleStandby)
+        await this.#supervisor?.beforeStartOn(stepOf(act, exchangeMs), notice.node);
       const isHeard = (): boolean => this.#agent.cluster(act).living.includes(notice.node);
       await this.#notify(stepOf(act, act.context.deadline.limitMs * noticeShare), notice, isHeard);
     }
@@ -149,13 +184,17 @@ export class Instance {
     return (this.#monitoring ??= this.#look(act).finally(() => (this.#monitoring = null)));
   }
 
-  async #look(act: Act<OcfResource>): Promise<ProbeOutcome> {
+  async #look(act: Act<OcfResource>, tries = monitorTries): Promise<ProbeOutcome> {
     await this.#agent.loaded;
     const wasUp = this.#wasUp;
     const interval = Math.max(1, intervalOf(act.context.service, act.resource));
     const recurring = wasUp ? meta({interval, role: this.#role()}) : {};
     const result = await this.#agent.call(act, 'monitor', recurring);
     if (result === null) return {...answer('unknown', busy, 'timed-out'), waited: true};
+    const excuse = result.code === 1 ? await this.#supervisor?.excuse(act) : null;
+    if (excuse === 'again' && tries > 1) return this.#look(act, tries - 1);
+    if (excuse && excuse !== 'again') return excuse;
+    if (result.code !== 1) this.#supervisor?.answered();
     this.#code = result.code;
     const seen = ocfVerdict(this.#program(act, 'monitor'), result, {wasUp});
     if (seen.state !== 'unknown') this.#wasUp = seen.state === 'up';
@@ -171,15 +210,25 @@ export class Instance {
     await this.#follow(this.unasked(act));
   }
 
+  /** The primary to which this instance has yet to turn. */
+  #unfollowed(act: Act<OcfResource>): NodeName | null {
+    const isHeld = typeof this.#supervisor?.held === 'string' && this.#role() === 'Unpromoted';
+    return this.#candidate.unfollowed(act) ?? (isHeld ? this.#candidate.primary(act) : null);
+  }
+
   async #follow(act: Act<OcfResource>): Promise<void> {
-    const node = this.#candidate.unfollowed(act);
+    const node = this.#unfollowed(act);
     if (node === null || this.#isFollowing || this.#isActing) return;
     const {board} = this.#agent;
     const promotion = board.get(promotionKey);
     // An agent may wait for ever for a primary that is gone.
-    const isWanted = (): boolean => !this.#isActing && this.#candidate.unfollowed(act) === node;
+    const isWanted = (): boolean =>
+      !this.#isActing &&
+      board.get(promotionKey) === promotion &&
+      this.#agent.roles(act).get(node) === 'Promoted';
     this.#isFollowing = true;
     try {
+      if ((await this.#supervisor?.mayFollow(act, node)) === false || !isWanted()) return;
       const notify = (moment: AgentNotice['moment']) =>
         this.#notify(act, {moment, operation: 'promote', node}, isWanted);
       if (!this.#heard.endsWith(`-promote ${node}`)) await notify('pre');
@@ -245,6 +294,7 @@ export class Instance {
     const recovery = this.#recovery(act, notice);
     const isRunning = recovery !== null || this.#role() !== 'Stopped';
     if (act.resource.promotable?.notifies !== true || !isRunning) return true;
+    if ((await this.#supervisor?.beforeNotice(act, notice)) === false) return false;
     if (!(await this.#ports.hasAction(act, 'notify'))) return true;
     const {moment, operation, node} = notice;
     const isSwitch = moment === 'pre' && operation === 'promote';
