@@ -52,7 +52,7 @@ function on(node: NodeName, more: Partial<Server> = {}): Replication {
 
 function act() {
   const {signal} = new AbortController();
-  const context = {service, epoch: 1, deadlineMs: 200, signal, log: () => undefined};
+  const context = {service, epoch: 1, deadlineMs: 200, signal, log: () => undefined, roles: roles as Roles};
   const host = {node: node2, dataOn: async (node: NodeName) => states.get(node)};
   return actOf(host, service.resources[0] as OcfResource, context);
 }

@@ -10,7 +10,7 @@ import type {ClusterNode} from '../harness/node.ts';
 import {waitFor} from '../harness/wait-for.ts';
 import {askView} from './status.ts';
 
-export interface Database {
+interface Database {
   readonly port: number;
   /** A command that reads statements, and goes on after an error. */
   readonly client: string;
@@ -53,7 +53,7 @@ const faults: Readonly<Record<string, Fault>> = {
 };
 const roundMs = 180_000;
 
-export interface Series {
+interface Series {
   readonly nodes: readonly ClusterNode[];
   readonly service: string;
   readonly database: Database;

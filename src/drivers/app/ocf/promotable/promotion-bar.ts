@@ -47,7 +47,7 @@ interface Known {
 
 function lacksKnownWrites(replication: Replication, act: OcfAct, {own, last}: Known): boolean {
   const {node, server, agent} = replication;
-  const {record, confirmed} = agent.cluster(act);
+  const [{record}, confirmed] = [agent.cluster(act), act.context.roles?.confirmed];
   // The position that the engine has saved also survives the loss of the shared values.
   const isOwn = record?.writer === node && record.epoch === confirmed?.epoch;
   if (isOwn && (server.durable?.(own.applied).offset ?? Infinity) < confirmed.offset) return true;

@@ -12,7 +12,7 @@ export interface StandbyCheck {
   readonly lag?: ProbeOutcome['replica'];
 }
 
-export interface Pairing {
+interface Pairing {
   readonly primary: NodeName;
   /** True if a switchover waits for the answer. */
   readonly isForMove: boolean;
@@ -83,6 +83,7 @@ async function checkPosition(
   const own = hasCaughtUp(first) ? first : await poll(act, limitMs, look, hasCaughtUp);
   const hasReceived = contains(own.received, source.end);
   if (isCurrent()) replication.lacks = hasReceived ? {} : (source.confirmed ?? {});
+  if (hasReceived) replication.server.storage?.inherit(source.applied);
   const amount = missing(first.received, source.end);
   const isBytes = replication.server.unit === 'bytes';
   const lag = isBytes ? {lagBytes: amount} : {lagMs: own.applyLagMs ?? 0};

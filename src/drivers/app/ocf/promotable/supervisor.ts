@@ -112,6 +112,7 @@ export class Supervisor {
     return async (isDone) => {
       if (!isDone) return;
       [replication.adrift, replication.lacks, this.held] = [null, {}, null];
+      if (isState(own) && own.isVolatile) this.#findings = {volatile: true};
       replication.noteWritten(act, {confirmed: {}, end: isState(own) ? own.end : {}});
     };
   }
@@ -136,11 +137,13 @@ export class Supervisor {
   /** Runs before the agent is notified. Returns false if the notification has to be left out. */
   async beforeNotice(act: OcfAct, {moment, operation, node}: AgentNotice): Promise<boolean> {
     const replication = this.#replication;
-    if (node === replication.node) return true;
-    if (moment !== 'post' || operation !== 'demote' || replication.server.durable === undefined)
-      return true;
+    const {stopReceiving} = replication.server;
+    const isEndOfPrimary = moment === 'post' && operation === 'demote' && node !== replication.node;
     // The agent discards the relay log, in some cases before it has been applied.
     const look = () => replication.own(act).then((own) => !isState(own) || !isApplying(own));
+    if (!isEndOfPrimary || stopReceiving === undefined || (await look())) return true;
+    // The agent's `monitor` would fail on the errors of a connection to a dead primary.
+    await stopReceiving(act);
     return poll(act, act.context.deadline.leftMs / 2, look, (isApplied) => isApplied);
   }
 

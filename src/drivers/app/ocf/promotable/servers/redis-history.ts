@@ -44,6 +44,8 @@ const streamsMax = 12;
 
 export class RedisHistory {
   readonly #slot: Slot;
+  /** The primary's history, of which a full resynchronisation tells a standby nothing. */
+  inherited: Position = {};
 
   constructor(slot: Slot) {
     this.#slot = slot;
@@ -52,10 +54,11 @@ export class RedisHistory {
   /** Adds what is known about the process's earlier history to what Redis says. */
   amend(seen: Observed): Bounds {
     if (this.#note?.run === null) this.#write({...this.#note, run: seen.run, at: seen.at});
-    const note = this.#note;
-    if (note?.run !== seen.run || seen.isLinked) return seen;
-    const applied = Object.entries({...note.applied, ...seen.applied}).slice(-streamsMax);
-    return {applied: Object.fromEntries(applied), end: note.at === seen.at ? note.end : seen.end};
+    const note = this.#note?.run === seen.run && !seen.isLinked ? this.#note : null;
+    const isOfPrimary = (Object.keys(this.inherited).at(-1) ?? '') in seen.end;
+    const all = {...note?.applied, ...(isOfPrimary && this.inherited), ...seen.applied};
+    const applied = Object.fromEntries(Object.entries(all).slice(-streamsMax));
+    return {applied, end: note?.at === seen.at ? note.end : seen.end};
   }
 
   /** Notes the state of a running server. `mark` is null unless the files held just that state. */

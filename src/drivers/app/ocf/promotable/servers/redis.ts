@@ -86,6 +86,10 @@ export class Redis implements Server, Storage {
     return () => this.#history.remember(seen, mark, isWhole === true);
   }
 
+  inherit(applied: Position): void {
+    this.#history.inherited = applied;
+  }
+
   async beforeStop(act: OcfAct): Promise<() => Promise<void>> {
     const info = await infoOf(act);
     const seen = 'fault' in info ? null : this.#observed(info);

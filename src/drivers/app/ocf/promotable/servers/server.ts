@@ -56,6 +56,8 @@ export interface Server {
    * ends `blockWrites`. Absent if privileged users can write even to a standby.
    */
   detach?(act: OcfAct): Promise<void>;
+  /** Disconnects a standby, which goes on applying its queue. Absent if it has no queue. */
+  readonly stopReceiving?: (act: OcfAct) => Promise<void>;
   /** Converts a position that survives a crash. Absent if a crash may lose confirmed writes. */
   durable?(position: Position): DataPosition;
   /** Present if the server replaces its own data when it cannot continue from the primary's. */
@@ -68,7 +70,9 @@ export interface Storage {
   beforeStart(act: OcfAct): Promise<Position>;
   /** Returns a function that notes the history of the data as it is now. */
   history(act: OcfAct): Promise<() => void>;
-  /** Does the same before a stop. Call the function after the stop has succeeded. */
+  /** Notes the history of the primary, whose latest write this standby has. */
+  inherit(applied: Position): void;
+  /** Notes the history before a stop. Call the function after the stop has succeeded. */
   beforeStop(act: OcfAct): Promise<() => Promise<void>>;
   /** Returns the space for `keep`, or null if it is not known. */
   room(act: OcfAct): Promise<Room | null>;
