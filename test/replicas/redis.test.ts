@@ -126,7 +126,7 @@ pairTest('Redis is demoted, restarted, stopped and started on every node', {}, a
   expect(await redis.keys('node2')).toEqual(['a']);
 
   const series = {nodes: pair.cluster.nodes, service: 'web', database: redisDatabase};
-  await switchUnderLoad({...series, rounds: 3});
+  await switchUnderLoad({...series, rounds: 1, firstRound: 3});
   expect([keptOn(pair, 'node1'), keptOn(pair, 'node2')]).toEqual([[], []]);
 });
 

@@ -58,16 +58,18 @@ interface Series {
   readonly service: string;
   readonly database: Database;
   readonly rounds: number;
+  /** The number of the first round, which decides its fault. The default is 1. */
+  readonly firstRound?: number;
 }
 
 /** Returns the node that is the primary at the end. */
 export async function switchUnderLoad(series: Series): Promise<ClusterNode> {
-  const {nodes, service, database, rounds} = series;
+  const {nodes, service, database, rounds, firstRound = 1} = series;
   const writers = await Promise.all(nodes.map((node) => startWriter(node, series)));
   const confirmed = (): string[] =>
     writers.flatMap((one) => one.output().match(/^\d{17}$/gm) ?? []);
   let primary = await untilSettled(series);
-  for (let round = 1; round <= rounds; round += 1) {
+  for (let round = firstRound; round < firstRound + rounds; round += 1) {
     const all = Object.entries(faults);
     const [name, fault] = round % 3 === 0 ? all[(round / 3 - 1) % all.length]! : ['sound', null];
     const count = confirmed().length;

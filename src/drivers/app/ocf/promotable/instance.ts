@@ -42,6 +42,8 @@ export class Instance {
   #code: number | null = null;
   /** The last notification of a promotion or a demotion that the agent has carried out. */
   #heard = '';
+  /** The promotion whose end the agent was not told of, because the server was still applying. */
+  #deferredTerm: string | null = null;
   #isActing = false;
   #isFollowing = false;
   #isExchanging = false;
@@ -192,7 +194,11 @@ export class Instance {
     const result = await this.#agent.call(act, 'monitor', recurring);
     if (result === null) return {...answer('unknown', busy, 'timed-out'), waited: true};
     const excuse = result.code === 1 ? await this.#supervisor?.excuse(act) : null;
-    if (excuse === 'again' && tries > 1) return this.#look(act, tries - 1);
+    if (excuse === 'again' && tries > 1) {
+      // The agent fails on the errors of the link to a dead primary until it has been notified.
+      if (this.#deferredTerm === this.#candidate.term) await this.#leavePrimary(act);
+      return this.#look(act, tries - 1);
+    }
     if (excuse && excuse !== 'again') return excuse;
     if (result.code !== 1) this.#supervisor?.answered();
     this.#code = result.code;
@@ -294,7 +300,10 @@ export class Instance {
     const recovery = this.#recovery(act, notice);
     const isRunning = recovery !== null || this.#role() !== 'Stopped';
     if (act.resource.promotable?.notifies !== true || !isRunning) return true;
-    if ((await this.#supervisor?.beforeNotice(act, notice)) === false) return false;
+    if ((await this.#supervisor?.defers(act, notice)) === true) {
+      this.#deferredTerm = this.#candidate.term;
+      return false;
+    }
     if (!(await this.#ports.hasAction(act, 'notify'))) return true;
     const {moment, operation, node} = notice;
     const isSwitch = moment === 'pre' && operation === 'promote';

@@ -11,7 +11,7 @@ import {answer, notReady, stepOf, type ProbeOutcome, type Readiness} from '../..
 import type {Candidate} from './candidate.ts';
 import {noteLastWrites, sendLastWrites} from './last-writes.ts';
 import {promotionBar} from './promotion-bar.ts';
-import {poll, type Replication} from './replication.ts';
+import type {Replication} from './replication.ts';
 import {clearForOverwrite, surplusOver} from './resynchronisation.ts';
 import {isApplying, isState, type OcfAct} from './servers/server.ts';
 import {arrivalMs, checkStandby, type StandbyCheck} from './standby-check.ts';
@@ -134,17 +134,15 @@ export class Supervisor {
     return async (isDone) => void (isDone && !isNoted && (await noteLastWrites(replication, act)));
   }
 
-  /** Runs before the agent is notified. Returns false if the notification has to be left out. */
-  async beforeNotice(act: OcfAct, {moment, operation, node}: AgentNotice): Promise<boolean> {
-    const replication = this.#replication;
-    const {stopReceiving} = replication.server;
-    const isEndOfPrimary = moment === 'post' && operation === 'demote' && node !== replication.node;
-    // The agent discards the relay log, in some cases before it has been applied.
-    const look = () => replication.own(act).then((own) => !isState(own) || !isApplying(own));
-    if (!isEndOfPrimary || stopReceiving === undefined || (await look())) return true;
-    // The agent's `monitor` would fail on the errors of a connection to a dead primary.
-    await stopReceiving(act);
-    return poll(act, act.context.deadline.leftMs / 2, look, (isApplied) => isApplied);
+  /**
+   * Returns true if a notification has to wait. After the end of a primary, the agent `mariadb`
+   * discards the relay log, in some cases before it has been applied.
+   */
+  async defers(act: OcfAct, {moment, operation, node}: AgentNotice): Promise<boolean> {
+    if (moment !== 'post' || operation !== 'demote' || node === this.#replication.node)
+      return false;
+    const own = await this.#replication.own(act);
+    return isState(own) && isApplying(own);
   }
 
   /**

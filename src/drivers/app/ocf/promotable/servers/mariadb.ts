@@ -25,9 +25,6 @@ export const mariadb: Server = {
   async blockWrites(act) {
     await sql(act, 'SET GLOBAL read_only = ON');
   },
-  async stopReceiving(act) {
-    await sql(act, 'STOP SLAVE IO_THREAD');
-  },
   durable: (position) => ({
     database: 0,
     era: 0,

@@ -56,8 +56,6 @@ export interface Server {
    * ends `blockWrites`. Absent if privileged users can write even to a standby.
    */
   detach?(act: OcfAct): Promise<void>;
-  /** Disconnects a standby, which goes on applying its queue. Absent if it has no queue. */
-  readonly stopReceiving?: (act: OcfAct) => Promise<void>;
   /** Converts a position that survives a crash. Absent if a crash may lose confirmed writes. */
   durable?(position: Position): DataPosition;
   /** Present if the server replaces its own data when it cannot continue from the primary's. */
