@@ -52,7 +52,14 @@ function on(node: NodeName, more: Partial<Server> = {}): Replication {
 
 function act() {
   const {signal} = new AbortController();
-  const context = {service, epoch: 1, deadlineMs: 200, signal, log: () => undefined, roles: roles as Roles};
+  const context = {
+    service,
+    epoch: 1,
+    deadlineMs: 200,
+    signal,
+    log: () => undefined,
+    roles: roles as Roles,
+  };
   const host = {node: node2, dataOn: async (node: NodeName) => states.get(node)};
   return actOf(host, service.resources[0] as OcfResource, context);
 }
@@ -137,17 +144,17 @@ test('a switchover needs the writes to be applied, and a stopped replication sta
   expect([(await check()).word, on(node2).adrift]).toEqual(['ready', null]);
 });
 
-test.each<[string, number, Room, boolean, number]>([
-  ['is contained is overwritten', 10, {neededBytes: 2, freeBytes: 1}, true, 0],
-  ['is ahead is kept first', 11, {neededBytes: 1, freeBytes: 1}, true, 1],
-  ['is ahead stays as it is without room', 11, {neededBytes: 2, freeBytes: 1}, false, 0],
-])('data that %s', async (_, number, room, isCleared, keptCount) => {
+test.each<[string, number, Room, [boolean, number]]>([
+  ['is contained is overwritten', 10, {neededBytes: 2, freeBytes: 1}, [true, 0]],
+  ['is ahead is kept first', 11, {neededBytes: 1, freeBytes: 1}, [true, 1]],
+  ['is ahead stays as it is without room', 11, {neededBytes: 2, freeBytes: 1}, [false, 0]],
+])('data that %s', async (_, number, room, expected) => {
   let count = 0;
   const keep = async () => ((count += 1), null);
   const storage = {room: async () => room, keep} as unknown as Storage;
   states.set(node1, at(number)).set(node2, at(10, {isPrimary: true, writesTo: {y: 0}}));
   const obstacle = await clearForOverwrite(on(node1, {storage}), act(), node2);
-  expect([obstacle === null, count]).toEqual([isCleared, keptCount]);
+  expect([obstacle === null, count]).toEqual(expected);
 });
 
 test.each([

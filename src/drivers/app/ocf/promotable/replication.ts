@@ -49,7 +49,7 @@ export class Replication {
     if (resource.provider !== 'heartbeat') return null;
     if (resource.agent === 'mariadb') return new Replication(mariadb, agent, node);
     // The files of a Redis inside a container are out of reach.
-    if (resource.agent !== 'redis' || resource.encap === true) return null;
+    if (resource.agent !== 'redis' || resource.encap) return null;
     const key = `forever ${node} #history`;
     const {board} = agent;
     const redis = new Redis({get: () => board.get(key), set: (text) => void board.set(key, text)});

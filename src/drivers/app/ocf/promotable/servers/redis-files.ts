@@ -96,7 +96,11 @@ export function streamOf(replicationId: string): string {
 /** Returns the position that a snapshot states in its header, or null if it states none. */
 export async function snapshotPosition(path: string): Promise<Position | null> {
   const [file, buffer] = [await open(path), Buffer.alloc(headerBytes)];
-  await file.read({buffer, position: 0}).finally(() => file.close());
+  try {
+    await file.read({buffer, position: 0});
+  } finally {
+    await file.close();
+  }
   const fields = new Map<string, string>();
   // After "REDIS" and four digits, each field is the byte 0xfa, a name and a value.
   for (let at = 9; at < headerBytes / 2;) {

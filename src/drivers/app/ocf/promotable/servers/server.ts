@@ -57,7 +57,7 @@ export interface Server {
    */
   detach?(act: OcfAct): Promise<void>;
   /** Converts a position that survives a crash. Absent if a crash may lose confirmed writes. */
-  durable?(position: Position): DataPosition;
+  readonly durable?: (position: Position) => DataPosition;
   /** Present if the server replaces its own data when it cannot continue from the primary's. */
   readonly storage?: Storage;
 }
