@@ -12,7 +12,7 @@ import {setTimeout as delay} from 'node:timers/promises';
 import type {NodeName} from '../../../../base/common/ids.ts';
 import {stepOf} from '../../../kit.ts';
 import type {OcfResource} from '../type.ts';
-import type {Agent} from './agent.ts';
+import {asLongAs, type Agent} from './agent.ts';
 import {mariadb} from './servers/mariadb.ts';
 import {isPosition, type Position} from './servers/position.ts';
 import {Redis} from './servers/redis.ts';
@@ -62,10 +62,15 @@ export class Replication {
 
   /** Returns the state of the server on another node, or null if that node does not tell. */
   async on(act: OcfAct, node: NodeName): Promise<ServerState | NoState | null> {
-    const {service, deadline, signal} = stepOf(act, queryMs).context;
+    const {service, deadline} = stepOf(act, queryMs).context;
     const rid = act.resource.rid.replace(/\.primary$/, '') as OcfResource['rid'];
+    // A failover must not wait for the answer of the node that has failed.
+    const isLiving = (): boolean => this.agent.cluster(act).living.includes(node);
+    if (!isLiving()) return null;
     const asked = act.host.dataOn?.(node, (service.current ?? service).name, rid);
-    return readAnswer(await deadline.race(asked, null, signal));
+    return readAnswer(
+      await asLongAs(act, isLiving, (signal) => deadline.race(asked, null, signal)),
+    );
   }
 
   /** Returns what each node noted when it was last the primary, the newest note first. */
