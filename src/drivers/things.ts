@@ -128,7 +128,10 @@ const rows: {readonly [Type in ResourceConfig['type']]: Row<ResourceOf<Type>>} =
     holds: ({names}) => names.map((name) => named('HAST resource', name)),
     live: ['workerMs'],
   },
-  'disk.drbd': {holds: ({name}) => [named('DRBD resource', name)], live: ['connectMs', 'below']},
+  'disk.drbd': {
+    holds: ({name}) => [named('DRBD resource', name)],
+    live: ['connectMs', 'below', 'autoTakeover'],
+  },
   'fs.flag': {holds: ({name}) => [named('flag', name, 'service')], live: []},
   'fs.directory': {
     holds: ({path}) => [named('folder', normal(path), 'service')],
@@ -136,7 +139,7 @@ const rows: {readonly [Type in ResourceConfig['type']]: Row<ResourceOf<Type>>} =
   },
   'fs.volume': {
     holds: ({path}) => [named('folder', normal(path), 'service')],
-    live: ['user', 'group', 'mode', 'name', 'folders'],
+    live: ['user', 'group', 'mode', 'name', 'folders', 'isLocal', 'staysBehind'],
   },
   'fs': {holds: mount, live: ['statMs', 'owner']},
   'fs.origin': {holds: ({copy}) => [named('original of the dataset', copy.src)], live: 'all'},

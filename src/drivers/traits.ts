@@ -6,6 +6,7 @@
 
 import {parseAddress} from '../base/common/ip-address.ts';
 import {clientInCommand, type Client} from '../base/common/clients.ts';
+import {landsInPlace} from '../base/common/copy-receivers.ts';
 import type {DiskSource} from '../base/common/disk-source.ts';
 import {familyOf, resourceFamilies, type ResourceFamily} from '../base/common/families.ts';
 import type {DataCopyResource, ResourceConfig, ResourceOf} from './types.ts';
@@ -96,8 +97,13 @@ interface CopyTraits<Config> {
   readonly hasStandbys?: true;
   /** True if such an instance may come back from a crash without writes that it had confirmed. */
   losesInCrash?(resource: Config): boolean;
-  /** The scheduled transfers that bring the data on which it starts. */
-  startsOn?(resource: Config): {readonly rid: ResourceId; readonly targets: readonly string[]};
+  /**
+   * The scheduled transfers that bring the data on which it starts. Without targets, the cluster
+   * only records which node has written last, and the driver decides whether another may start.
+   */
+  startsOn?(
+    resource: Config,
+  ): {readonly rid: ResourceId; readonly targets: readonly string[]} | undefined;
   /** True if a takeover loses the writes since the last copy, and only an operator may do so. */
   needsOrder?(resource: Config): boolean;
 }
@@ -126,13 +132,6 @@ export type Provided = {readonly folder: string} | 'devices' | 'anything';
 
 /** An array copies without the nodes, and knows by itself which side may be written. */
 const byArray = ({rid}: ResourceConfig) => ({rid, targets: []});
-
-/** False for a backup: the files arrive in another folder than the one that the service uses. */
-function landsInPlace({src, dst}: ResourceOf<'task.rsync'>): boolean {
-  const folderOf = (path: string): string =>
-    path.replace(path.endsWith('/') || path === dst ? /\/+$/ : /\/+[^/]*$/, '');
-  return src.every((path) => folderOf(path) === dst.replace(/\/+$/, ''));
-}
 
 /**
  * A server hangs if it has answered no check for so long since the first of them began. It gets
@@ -178,7 +177,11 @@ const traits: {readonly [Type in ResourceConfig['type']]?: Traits<ResourceOf<Typ
   'disk.drbd': {mirrors: true},
   'fs.flag': {guardReach: 'always', provides: () => null},
   'fs.directory': {guardReach: 'always', provides: ({path}) => ({folder: path})},
-  'fs.volume': {guardReach: 'always', provides: ({path}) => ({folder: path})},
+  'fs.volume': {
+    guardReach: 'always',
+    provides: ({path}) => ({folder: path}),
+    startsOn: ({rid, staysBehind}) => staysBehind && {rid, targets: []},
+  },
   'fs': {
     storedOn: ({device}) => (device.startsWith('/dev/') ? [{kind: 'device', path: device}] : []),
     mount: ({mountPoint, device, fsType, options}) => ({
@@ -206,6 +209,8 @@ const traits: {readonly [Type in ResourceConfig['type']]?: Traits<ResourceOf<Typ
     isCopy: true,
     handsOver: true,
     startsOn: ({copy}) => (landsInPlace(copy) ? copy : {rid: copy.rid, targets: []}),
+    needsOrder: ({autoTakeover, copy}) =>
+      !autoTakeover && landsInPlace(copy) && copy.targets.includes('nodes'),
     startsAfter: 'fs',
   },
   // The server, and rpcbind, which a client of version 3 asks before it mounts.

@@ -22,6 +22,7 @@ import {isComplete, isRival, type CopyRecord} from '../base/common/copy-record.t
 import type {NodeName} from '../base/common/ids.ts';
 import type {Bid} from '../base/common/roles.ts';
 import {isAcross} from '../config/times/sites.ts';
+import {whyDataStaysBehind} from '../state/copies.ts';
 import {isAlive, acceptsNoServices, type PeerRuntime} from '../state/peer.ts';
 import type {ServiceRuntime} from '../state/service.ts';
 import {claimOf, type Engine} from '../state/state.ts';
@@ -76,6 +77,8 @@ function refuseIfReplicaStale(question: PromotionCheck, record: CopyRecord): Ref
   const {engine, service, copying} = question;
   const {node} = engine;
   const {writer} = record;
+  const barred = writer === node ? null : refuseIfDataStaysBehind(question, writer);
+  if (barred !== null) return barred;
   // No replication is needed between two nodes that share their storage.
   if (writer !== node && !copying.feeds.some((feed) => feed.reaches(writer, node))) return null;
   const isPrimaryReachable = livingPeer(question, writer) !== null;
@@ -88,6 +91,19 @@ function refuseIfReplicaStale(question: PromotionCheck, record: CopyRecord): Ref
   if (isPrimaryReachable && copying.kind === 'scheduled') return null;
   if (writer === node) return refuseIfCrashLostWrites(question, record);
   return refuseIfIncomplete(question, record) ?? refuseIfBehindPrimary(question, writer);
+}
+
+/**
+ * Refuses if a driver has found that its data does not reach this node, as for a local volume. If
+ * the last primary is reachable, the driver refuses the start instead, which sends the service back
+ * at once. That would be too late for a mirror, which is promoted before the volume starts.
+ */
+function refuseIfDataStaysBehind(question: PromotionCheck, writer: NodeName): Refusal | null {
+  const {service, copying} = question;
+  if (copying.kind !== 'mirror' && livingPeer(question, writer) !== null) return null;
+  const checks = [...service.ready.answers.values()].map(({check}) => check);
+  const why = whyDataStaysBehind(copying, checks);
+  return why === null ? null : dataLossRefusal('copy-behind', why);
 }
 
 /**

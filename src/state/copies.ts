@@ -20,6 +20,7 @@ import type {CopyRecord, Quorum} from '../base/common/copy-record.ts';
 import type {NodeName, ResourceId} from '../base/common/ids.ts';
 import type {CopyReport} from '../heartbeat/types.ts';
 import type {Positions} from './positions.ts';
+import type {Check} from '../base/common/readiness.ts';
 
 /**
  * The kinds of replication:
@@ -203,4 +204,17 @@ export interface CopiesRuntime {
    * left the replicas.
    */
   isInterrupted: boolean;
+}
+
+/**
+ * Returns the detail of a node's readiness check that has found data which cannot reach that node,
+ * such as that of a local volume. Returns null if there is no such check.
+ */
+export function whyDataStaysBehind(
+  copying: Copying | null,
+  checks: readonly Check[],
+): string | null {
+  const isBarring = ({about, bars}: Check): boolean =>
+    bars === true && !!copying?.feeds.some(({kind, rid}) => kind === 'scheduled' && rid === about);
+  return checks.find(isBarring)?.detail ?? null;
 }

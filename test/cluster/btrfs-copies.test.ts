@@ -88,6 +88,10 @@ describe.skipIf(!isHere)('a service on copies of btrfs', () => {
     // What only node2 had is kept beside it.
     const former = '/run/data/.ha/web.sync.1/former/file';
     expect(await pair.node('node2').must(['cat', former])).toBe('one\ntwo\nthree\n');
+    await waitFor('node1 shows what node2 keeps', async () => {
+      const {stdout} = await pair.ha('node1', 'status', '--json');
+      return stdout.includes('KEPT_DATA') && stdout.includes('web.sync.1/former');
+    });
     expect(pair.doubleOwners()).toEqual([]);
   });
 });

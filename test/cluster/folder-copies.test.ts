@@ -55,9 +55,11 @@ describe.skipIf(!isHere)('a service on copies of folders', () => {
     await pair.must('node2', 'sync', 'resync', 'web', '--rid', 'sync#1', '--force');
     expect(await files('node1')).toBe('a b');
 
-    // A takeover goes on without the last writes, and leaves them where they are.
+    // A takeover would lose the last writes, so it needs an operator. They stay where they are.
     await sh('node2', 'touch /run/web/c');
     await pair.powerOff('node2');
+    await pair.untilState('node1', 'START_FAILED');
+    await pair.must('node1', 'start', 'web', '--node', 'node1', '--force', '--yes');
     await pair.untilState('node1', 'STARTED');
     await pair.node('node2').powerOn();
     await boot(pair, pair.node('node2'));

@@ -57,6 +57,13 @@ relay = relay1
 cmd = /opt/pdu/outlet 4 off
 `;
 
+it('names the key that a failover on rsync needs, but does not write it', async () => {
+  const sync = '[sync#1]\nsrc = /srv/web/\ndst = /srv/web\ntarget = nodes\n';
+  const imported = await read(folderOf({'cluster.conf': cluster, 'web.conf': web + sync}));
+  expect(textsOf(imported)).toEqual(naming('[sync#1]', 'auto_takeover'));
+  expect(textOfBundle(imported.services[0]!)).not.toContain('auto_takeover');
+});
+
 describe('the cluster', () => {
   it('keeps its name, nodes and heartbeats', async () => {
     const imported = await read(folderOf({'cluster.conf': cluster, 'web.conf': web}));

@@ -18,3 +18,16 @@ export function copyReceivers(
   const main = nodes.filter((node) => toMain && !drpnodes.includes(node));
   return [...main, ...(toOthers ? drpnodes : [])].filter((node) => node !== from);
 }
+
+/** False for a backup: rsync puts the files into another folder than the one that the service uses. */
+export function landsInPlace({
+  src,
+  dst,
+}: {
+  readonly src: readonly string[];
+  readonly dst: string;
+}): boolean {
+  const folderOf = (path: string): string =>
+    path.replace(path.endsWith('/') || path === dst ? /\/+$/ : /\/+[^/]*$/, '');
+  return src.every((path) => folderOf(path) === dst.replace(/\/+$/, ''));
+}

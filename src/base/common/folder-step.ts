@@ -8,8 +8,13 @@
 export type FolderStep =
   /** Asks where the files in `dst` came from. Only `names` in it count, if there are any. */
   | {readonly kind: 'look'; readonly dst: string; readonly names: readonly string[]}
-  /** A transfer is writing to `dst`. This is repeated for as long as it does. */
-  | {readonly kind: 'open'; readonly dst: string; readonly round: string}
+  /** Asks whether there is room to keep the files that a transfer replaces in `dst`. */
+  | {readonly kind: 'room'; readonly dst: string}
+  /**
+   * A transfer is writing to `dst`. This is repeated for as long as it does. `keeps` is set if the
+   * transfer moves the files that it replaces into `keptFolderOf(dst)`.
+   */
+  | {readonly kind: 'open'; readonly dst: string; readonly round: string; readonly keeps?: boolean}
   | {
       readonly kind: 'close';
       readonly dst: string;
@@ -25,6 +30,9 @@ export type FolderStep =
   | {readonly kind: 'last'; readonly epoch: number}
   /** Asks when the service last ran on that node. */
   | {readonly kind: 'ran'};
+
+/** The directory for the kept files of `dst`. It is outside `dst`, where no transfer reaches. */
+export const keptFolderOf = (dst: string): string => `${dst.replace(/\/+$/, '')}.ha-kept`;
 
 /** A folder remembers the latest round of this many sources. */
 export const roundsMax = 16;

@@ -131,7 +131,7 @@ export const agentCodes = {
     severity: 'warning',
     sentence:
       'When DRBD loses its peer, it keeps writing without first marking the peer as outdated. ' +
-      'A takeover might lose these writes.',
+      'A takeover might lose these writes, so it needs an operator unless auto_takeover = yes.',
     remedy:
       'Add the fence-peer handler from docs/reference/hooks.md to the DRBD resource on both ' +
       'nodes, then run "drbdadm adjust all".',

@@ -335,9 +335,9 @@ const serviceCodes = {
     'Write netns = bridge.',
   ),
   HA_CONF_VOLUME: warning(
-    'A volume is a local directory on each node, so its data does not move with the service.',
+    "Nothing carries a volume's data to the other nodes, so they are not ready for the service.",
     "Mount one of the service's file systems on that directory, or copy the directory with " +
-      '[sync#N].',
+      '[sync#N]. For scratch data, write shared = no.',
   ),
   HA_CONF_STANDBY: error(
     'standby = yes runs a resource on all nodes. The resource must be safe to run that way, ' +

@@ -5,6 +5,7 @@ import {impliedLaunchers, appKind} from '../../drivers/app/forking/type.ts';
 import {isSettings, withReservationsSettled} from './implied-reservations.ts';
 import type {OpenSection, ReadOptions, ResourceDraft, ResourceKind} from '../declare/kind.ts';
 import {withPlugs, reportSharedNames} from './plugs.ts';
+import {withVolumesChecked} from './volumes.ts';
 import {checkRequirements} from './requirements.ts';
 import type {ScsiReservation} from '../../drivers/disk/scsireserv/type.ts';
 import {kindOf, type ResourceConfig} from '../../drivers/types.ts';
@@ -66,7 +67,8 @@ export function draftsOf(source: DraftSource, options: ReadOptions): readonly Re
     ...heedTags(resource),
     parallel: source.parallel(resource, options.node),
   }));
-  const resources = withPlugs(withPrimaries(tagged, options.report), refused, options.report);
+  const plugged = withPlugs(withPrimaries(tagged, options.report), refused, options.report);
+  const resources = withVolumesChecked(plugged, options);
   reportSharedNames(resources, options.report);
   checkRequirements(resources, refused, options.report);
   const checked = withStandbyChecked(resources, {

@@ -14,7 +14,6 @@ export function withPlugs(
 ): readonly ResourceConfig[] {
   const volumes = resources.filter((one) => one.type === 'fs.volume');
   const addresses = resources.filter((one) => one.type === 'ip.netns');
-  for (const volume of volumes) reportFixed(volume, resources, report);
   for (const address of addresses) {
     if (!refused.includes(address.container)) reportLost(address, resources, report);
   }
@@ -89,31 +88,6 @@ function mounted(
   const message = `${rid} mounts ${quote(first)}, but the service has no volume of that name`;
   report('HA_CONF_BAD_VALUE', place, message, `The volumes are: ${known}.`);
   return option;
-}
-
-/**
- * Reports a volume whose data would stay behind in a failover: it is neither on a file system of
- * the service, nor replicated by rsync.
- */
-function reportFixed(
-  {rid, path, place}: ResourceOf<'fs.volume'>,
-  resources: readonly ResourceConfig[],
-  report: Report,
-): void {
-  const moves = resources.some(
-    (one) => one.type === 'fs' && `${path}/`.startsWith(`${one.mountPoint}/`),
-  );
-  const isCopied = resources.some(
-    (one) =>
-      one.type === 'task.rsync' &&
-      one.src.some((src) => `${path}/`.startsWith(`${src.replace(/\/+$/, '')}/`)),
-  );
-  if (moves || isCopied) return;
-  const message =
-    `${rid} is stored in ${path} on each node's local disk, so its data stays behind when the ` +
-    'service moves';
-  const hint = `Add an [fs#N] section with mnt = ${path}, or replicate the data with [sync#N].`;
-  report('HA_CONF_VOLUME', place, message, hint);
 }
 
 function reportLost(

@@ -6,10 +6,11 @@
 
 import type {CopyBase} from './config/copy.ts';
 import type {NodeName} from '../../base/common/ids.ts';
+import type {KeptCopy} from '../../base/common/overwrite.ts';
 import type {Progress} from '../../base/common/progress.ts';
 import type {TrialOrder} from '../../base/common/trial.ts';
 import {confirmEnd} from '../worker/worker-runs.ts';
-import {defineDriver, done, neutral, unmeasured} from '../kit.ts';
+import {defineDriver, done, neutral, restOf, unmeasured} from '../kit.ts';
 import type {DefinedDriver, DriverContext, DriverHost, ResourceConfig} from '../kit.ts';
 import type {StepOutcome} from '../kit.ts';
 import {callsKillTarget} from '../kit/calls-kill-target.ts';
@@ -97,6 +98,8 @@ export interface CopyWays<Config> {
    * not supported.
    */
   tryOut?(resource: Config, act: TrialOrder, context: DriverContext): Promise<StepOutcome>;
+  /** The old data that is set aside on this node. Absent in drivers that set none aside. */
+  kept?(resource: Config, context: DriverContext): Promise<readonly KeptCopy[]>;
   /** Maximum number of parallel transfers, one per node. */
   readonly nodesMax: number;
 }
@@ -128,7 +131,10 @@ export function createCopier<Config extends CopyConfig>(
     label: (resource) => ways.label(resource),
     describe: ({rid}, action) =>
       action === 'start' ? [] : [`cancel the transfer of ${rid}, if one is running`],
-    probe: async () => neutral('replication has no up or down state'),
+    async probe({resource, context}) {
+      const kept = (await ways.kept?.(resource, restOf(context))) ?? [];
+      return {...neutral('replication has no up or down state'), ...(kept.length > 0 && {kept})};
+    },
     ready: async () => unmeasured('a start does not run it'),
     // The next transfer makes up for one that was ended.
     killTarget: async ({resource, context}) => ({

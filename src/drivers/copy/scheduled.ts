@@ -83,7 +83,7 @@ export function neverWholeText(
   );
 }
 
-/** Adds to the answer of ZFS or btrfs that only an operator may accept the loss. */
+/** Adds to a readiness result that only an operator may accept the loss. */
 export function byOrder(found: Readiness, autoTakeover: boolean): Readiness {
   if (autoTakeover || found.word !== 'ready' || found.copy?.lacks?.ms === undefined) return found;
   return {...found, detail: `${found.detail}, so it needs "ha start --force"`};

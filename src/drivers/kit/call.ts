@@ -6,7 +6,7 @@
 
 import type {ClaimState} from '../../base/common/claim-state.ts';
 import {shellWord} from '../../base/common/shell-word.ts';
-import type {ArrayConfig, RsyncResource} from '../types.ts';
+import type {ArrayConfig, ResourceOf, RsyncResource} from '../types.ts';
 import type {SearchTimes} from '../../config/times/address-search.ts';
 import type {HostFacts} from '../../config/host-facts.ts';
 import type {ResourceConfig} from '../../config/types.ts';
@@ -65,7 +65,10 @@ export interface DriverHost {
   readonly hostIds?: () => ReadonlyMap<string, HostId>;
   /** The part of the daemon that moves copied folders with their service. */
   readonly folders?: () => {
-    takeOver(copy: RsyncResource, context: DriverContext): Promise<Omit<StepOutcome, 'durationMs'>>;
+    takeOver(
+      step: ResourceOf<'fs.handover'>,
+      context: DriverContext,
+    ): Promise<Omit<StepOutcome, 'durationMs'>>;
     /** Returns what became of the last changes. */
     handOver(copy: RsyncResource, context: DriverContext): Promise<string>;
     ready(copy: RsyncResource, context: DriverContext): Promise<Readiness>;

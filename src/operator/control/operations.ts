@@ -60,7 +60,8 @@ const dst = only(text(pathCharsMax), 'an absolute path', (path) => path.startsWi
 const folderStep: Field<FolderStep> = object({
   kind: cases({
     look: {dst, names: texts(1_024, pathCharsMax)},
-    open: {dst, round: sum},
+    room: {dst},
+    open: {dst, round: sum, keeps: optional(flag)},
     close: {dst, round: sum, rounds: texts(roundsMax, sumCharsMax), whole: count()},
     refused: {text: text(pathCharsMax)},
     last: {epoch: count()},

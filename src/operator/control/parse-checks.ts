@@ -64,6 +64,7 @@ const check = object({
   loses: ifFits(mapped(anyText, (text) => text.slice(0, textCharsMax))),
   isProof: isSet,
   isMendedByMove: isSet,
+  bars: isSet,
 });
 
 /** The checks of one service in the answer. Null if they are missing or damaged. */

@@ -35,6 +35,14 @@ describe('[sync#N] with rsync', () => {
     expect(inherited).toMatchObject({runMs: 300_000, schedule: {entries: [{text: '02:00'}]}});
   });
 
+  test('runs every minute if the service can start on the replica', () => {
+    const inPlace = 'src = /srv/web/\ndst = /srv/web\ntarget = nodes\n';
+    const texts = [read(inPlace), read(inPlace, 'sync_schedule = 02:00\n')].map(
+      ({resource}) => resource?.schedule.entries[0]?.text,
+    );
+    expect(texts).toEqual(['@1', '02:00']);
+  });
+
   test('gives a stop more time if it has to remove snapshots', () => {
     expect(read(`${ends}options = -L\n`).resource).toMatchObject({snap: false, stopMs: 5_000});
     expect(read(`${ends}snap = true\n`).resource).toMatchObject({snap: true, stopMs: 60_000});
@@ -72,5 +80,8 @@ describe('the hand-over of copied folders', () => {
 
   test('leaves the checksum as version 0.2 computes it', () => {
     expect(service().digest).toBe('e30dd8a70e495b29');
+    // Version 0.6 ignores this key, so it can be added before the upgrade.
+    const files = {'cluster.conf': twoLinks, 'web.conf': `${text}auto_takeover = yes\n`};
+    expect(accept(files).services[0]!.digest).toBe('e30dd8a70e495b29');
   });
 });

@@ -16,6 +16,8 @@ import {createRegistry, type DriverRegistry} from '../../drivers/all-drivers.ts'
 import type {Grounds} from '../../../src/failover/grounds.ts';
 import type {DriverContext, StepOutcome} from '../../../src/failover/types.ts';
 import {type NodeName, nodeName} from '../../../src/base/common/ids.ts';
+import type {KeptCopy} from '../../../src/base/common/overwrite.ts';
+import type {HandOverResource} from '../../../src/drivers/copy/rsync/type.ts';
 import type {Readiness} from '../../../src/base/common/readiness.ts';
 import type {ReasonCode} from '../../../src/base/common/reasons.ts';
 import {accept} from '../../config/support.ts';
@@ -29,6 +31,7 @@ export class FolderRig {
   /** Lines for the section, and after it. `HOME` stands for the node's folder. */
   keys = 'target = nodes';
   dst = 'HOME';
+  autoTakeover = 'yes';
   sites = 'nodes = node1 node2 node3';
   /** The nodes that have asked for a new check of their readiness. */
   readonly rechecks: string[] = [];
@@ -51,7 +54,7 @@ export class FolderRig {
       if [ -e ${this.base}/cut ] && ! echo "$*" | grep -q -e --existing; then
         : >${this.base}/data/$node/half; exit 12
       fi
-      exec $(echo "$@" | sed "s,/data/node.,/data/$node,")\n`;
+      exec $(echo "$@" | sed "s,/data/node.,/data/$node,g")\n`;
     writeFileSync(join(this.base, 'shell'), shell, {mode: 0o755});
   }
 
@@ -125,6 +128,18 @@ export class FolderRig {
     return driver.ready(resource, {...context, isElsewhere: true});
   }
 
+  /** What the probe of the section reports as kept on that node. */
+  async kept(node: string): Promise<readonly KeptCopy[]> {
+    const {resource, context} = await this.#handOver(node);
+    const {copy} = resource as HandOverResource;
+    return (await this.#nodes.get(node)!.registry.driverFor(copy).probe(copy, context)).kept ?? [];
+  }
+
+  /** The replication record names `node` as the last writer, although its start has failed. */
+  recordFailedStart(node: string): void {
+    this.#runs.set(node, {node: nodeName(node), epoch: this.#epoch});
+  }
+
   /** `node` hears the record of `other`. */
   meet(node: string, other: string): void {
     this.#runs.set(node, this.#runs.get(other)!);
@@ -169,7 +184,8 @@ export class FolderRig {
     const [node, home] = [nodeName(name), this.folder(name)];
     const text =
       `[DEFAULT]\n${this.sites}\n[app#1]\nstart = /bin/true\n[sync#1]\nsrc = HOME/\n` +
-      `dst = ${this.dst}\noptions = -q -e ${this.base}/shell\n${this.keys}\n`;
+      `dst = ${this.dst}\noptions = -q -e ${this.base}/shell\n` +
+      `auto_takeover = ${this.autoTakeover}\n${this.keys}\n`;
     const cluster = '[cluster]\nnodes = node1 node2 node3\n[hb#1]\ntype = multicast\niface = e0\n';
     const config = accept({'cluster.conf': cluster, 'web.conf': text.replaceAll('HOME', home)});
     const registry = createRegistry({node, folders: () => copies});

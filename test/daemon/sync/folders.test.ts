@@ -1,11 +1,13 @@
 /** Copied folders know their origin, and move with their service. */
 
-import {existsSync, mkdirSync, readFileSync, renameSync, rmSync} from 'node:fs';
+import {execFileSync} from 'node:child_process';
+import {existsSync, mkdirSync, readFileSync, renameSync, rmSync, writeFileSync} from 'node:fs';
 import {join} from 'node:path';
 import {setTimeout as sleep} from 'node:timers/promises';
 import {afterEach, beforeEach, describe, expect, test} from 'vitest';
 import {exitCodes} from '../../../src/base/common/exit-codes.ts';
 import {nodeName} from '../../../src/base/common/ids.ts';
+import {eventually} from '../../eventually.ts';
 import {FolderRig} from './folder-rig.ts';
 
 const {done, unsafe} = exitCodes;
@@ -131,6 +133,124 @@ describe.skipIf(!hasRsync)('a copy of folders', {timeout: 60_000}, () => {
     rmSync(join(rig.folder('node1'), 'a'));
     expect(await sync()).toBe(unsafe);
     expect(rig.files('node2')).toEqual(first);
+  });
+});
+
+describe.skipIf(!hasRsync)('a source that was restored', {timeout: 60_000}, () => {
+  const sh = (line: string): string =>
+    execFileSync('sh', ['-ec', line], {cwd: rig.base}).toString();
+  const keptOn = (node: string): string =>
+    sh(`cd data; find . -path './${node}.ha-kept/*' -type f | sort | xargs -r cat`);
+
+  /** Replicates `late` after a backup of node1, and then restores that backup in place. */
+  async function restoredAfter(late: Readonly<Record<string, string>>): Promise<void> {
+    sh("find data/node1 -exec touch -d '1 hour ago' {} +; cp -a data/node1 backup");
+    await copied();
+    rig.write('node1', late);
+    sh("find data/node1 -mmin -30 -exec touch -d '1 minute ago' {} +");
+    expect(await sync()).toBe(done);
+    sh('rsync -a --delete backup/ data/node1/');
+  }
+
+  test.each([{'sub/new': 'late'}, {a: 'late'}])('leaves %o in a kept directory', async (late) => {
+    await restoredAfter(late);
+    await rig.reboot('node2');
+    expect(await sync()).toBe(done);
+    expect([rig.files('node2'), keptOn('node2')]).toEqual([first, 'late']);
+    // Later transfers neither reach the kept files nor add to them.
+    rig.write('node1', {a: 'another'});
+    expect(await sync()).toBe(done);
+    expect(keptOn('node2')).toBe('late');
+    await eventually(async () => expect((await rig.kept('node2'))[0]?.bytes).toBeGreaterThan(0));
+    rmSync((await rig.kept('node2'))[0]!.paths[0]!, {recursive: true});
+    expect(await rig.kept('node2')).toEqual([]);
+  });
+
+  test('is noticed by the last transfer of a switchover, also among many files', async () => {
+    const many = Array.from({length: 1_000}, (_, at) => [`${'x'.repeat(99)}/${at}`, '']);
+    await restoredAfter({'sub/new': 'late'});
+    rig.write('node1', Object.fromEntries(many));
+    await rig.stop('node1', 'operator-order');
+    expect(keptOn('node2')).toBe('late');
+    sh("touch -d '1 hour ago' data/node2/x*/* data/node2/x*; cp -a data/node2 second");
+    await rig.start('node2');
+    await sync();
+    rig.write('node2', {a: 'later'});
+    await sync();
+    await rig.reboot('node1');
+    sh('rsync -a --delete second/ data/node2/');
+    expect(await sync()).toBe(done);
+    expect(keptOn('node1')).toBe('later');
+  });
+
+  test('goes on keeping files after an interrupted transfer', async () => {
+    await restoredAfter({a: 'late', b: 'later'});
+    rig.cutTransfers();
+    expect(await sync()).toBe(exitCodes.failed);
+    // New writes hide the times by which the restore was noticed.
+    sh('rm cut data/node2/half; touch data/node1/a data/node1');
+    await rig.reboot('node2');
+    expect(await sync()).toBe(done);
+    expect(keptOn('node2')).toBe('latelater');
+  });
+
+  test('changes nothing without room to keep them, unless that is forced', async () => {
+    await restoredAfter({a: 'late'});
+    for (let at = 0; at < 100; at += 1)
+      mkdirSync(`${rig.folder('node2')}.ha-kept/${at}`, {recursive: true});
+    expect(await sync()).toBe(unsafe);
+    expect(rig.files('node2')).toEqual({...first, a: 'late'});
+    expect(await rig.refusals('node1')).toEqual(foreign);
+    expect((await rig.sync('force')).exit).toBe(done);
+    expect([rig.files('node2'), keptOn('node2')]).toEqual([first, '']);
+  });
+
+  test('is not suspected after ordinary changes, or because of excluded files', async () => {
+    rig.keys += '\nexclude = own';
+    await copied();
+    writeFileSync(join(rig.folder('node2'), 'own'), 'x');
+    for (const line of [
+      'echo x >>a',
+      'mv sub other',
+      'rm other/b',
+      'mv a other/c',
+      'rm -r other/c',
+    ]) {
+      rig.write('node1', {stays: line});
+      sh(`cd data/node1; ${line}`);
+      expect(await sync(), line).toBe(done);
+    }
+    expect(existsSync(`${rig.folder('node2')}.ha-kept`)).toBe(false);
+  });
+});
+
+describe.skipIf(!hasRsync)('a takeover that would lose files', {timeout: 60_000}, () => {
+  const gone = [nodeName('node1')];
+
+  test.each([
+    ['without auto_takeover', 'no', ''],
+    ['from an overdue replica', 'yes', 'sync_max_delay = 0'],
+  ])('needs --force %s', async (_title, autoTakeover, keys) => {
+    [rig.autoTakeover, rig.keys] = [autoTakeover, `${rig.keys}\n${keys}`];
+    await copied();
+    await rig.stop('node1', 'lease-lost');
+    expect(await rig.start('node2', {gone})).toBe('failed');
+    expect(await rig.start('node2')).toBe('failed');
+    rig.recordFailedStart('node2');
+    expect(await rig.start('node2', {gone})).toBe('failed');
+    expect(await rig.start('node2', {gone, forced: true})).toBe('done');
+  });
+
+  test('needs no consent on the last writer, or after a complete last transfer', async () => {
+    rig.autoTakeover = 'no';
+    await copied();
+    await rig.stop('node1', 'lease-lost');
+    await rig.reboot('node1');
+    expect(await rig.start('node1', {gone: [nodeName('node2')]})).toBe('done');
+    await rig.stop('node1', 'shutdown');
+    expect(await rig.start('node2', {gone})).toBe('done');
+    await rig.stop('node2', 'resource-failed');
+    expect(await rig.start('node1')).toBe('done');
   });
 });
 

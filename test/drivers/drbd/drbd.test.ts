@@ -21,6 +21,7 @@ const disk: DrbdDisk = {
   type: 'disk.drbd',
   name: 'r0',
   connectMs: 0,
+  autoTakeover: true,
   startMs: 60_000,
   stopMs: 60_000,
   probeMs: 30_000,
@@ -175,6 +176,28 @@ describe.skipIf(!canEmulate)('a disk of DRBD', {timeout: 120_000}, () => {
     expect(await act('node2', 'start', alone)).toMatchObject({kind: 'done'});
     const seen = await probe('node2');
     expect(seen).toMatchObject({state: 'up', impaired: true});
+  });
+
+  it.each([
+    ['', 'not-ready', 'failed'],
+    ['protocol A; fencing resource-and-stonith;', 'ready', 'done'],
+  ])('is taken over without consent only with the handler: %j', async (net, word, kind) => {
+    await pair.end();
+    pair = await DrbdPair.start(folder, {net, fencePeer: 'exit 7; ha hook drbd fence-peer'});
+    const {autoTakeover: _, ...plain} = disk;
+    const start = (node: DrbdNode, told: Told) =>
+      driverOf(node).start(plain, contextFor(plain, {deadlineMs: 60_000, ...told}));
+    await settle('node1', 'node2');
+    // A switchover needs no consent, because the replicas are connected.
+    expect((await start('node2', agreed)).kind).toBe('done');
+    await settle('node2');
+    await start('node1', agreed);
+    const found = await driverOf('node2').ready(plain, asking(contextFor(plain)));
+    const loss = net === '' ? {isMendedByMove: true} : {copy: {lacks: null}};
+    expect(found).toMatchObject({word, ...loss});
+    pair.kernels.off.add('node1');
+    expect((await start('node2', alone)).kind).toBe(kind);
+    expect((await start('node2', {...alone, forced: true})).kind).toBe('done');
   });
 
   it('is forced past a copy that nobody can mark as old, once its node is out', async () => {

@@ -4,7 +4,8 @@ import {existsSync, readFileSync, rmSync, writeFileSync} from 'node:fs';
 import {afterEach, beforeEach, describe, expect, it} from 'vitest';
 import {baseDefaults} from '../../../src/config/declare/base.ts';
 import type {HastDisk} from '../../../src/drivers/disk/hast/type.ts';
-import {CaughtUp, createHastDriver} from '../../../src/drivers/disk/hast/driver.ts';
+import {CaughtUp} from '../../../src/drivers/disk/hast/caught-up.ts';
+import {createHastDriver} from '../../../src/drivers/disk/hast/driver.ts';
 import {parseHastList} from '../../../src/drivers/disk/hast/hastctl-text.ts';
 import type {ProbeOutcome, StepOutcome} from '../../../src/failover/types.ts';
 import {nodeName, resourceId} from '../../../src/base/common/ids.ts';
@@ -186,7 +187,8 @@ describe('the other copy', () => {
       return caughtUp.lacking([{name: 'd1', reading, hasDevice: true}]).length > 0;
     };
     expect(lacks('complete', 1_000)).toBe(true);
-    expect([lacks('complete', 3), lacks('complete', 1_000)]).toEqual([false, false]);
+    // The first few extents may be the rest of the synchronization.
+    expect([3, 3, 1_000].map((bytes) => lacks('complete', bytes))).toEqual([true, false, false]);
     expect([lacks('degraded', 3), lacks('complete', 1_000)]).toEqual([true, true]);
     expect(lacks('complete', 0)).toBe(false);
     // Cut and joined again between two looks.
@@ -196,6 +198,21 @@ describe('the other copy', () => {
 });
 
 describe('a stop', () => {
+  it('waits a limited time for asynchronous writes, which a takeover would lose', async () => {
+    await act('node2', 'stop');
+    const stopWith = async (queuedBytes: number): Promise<readonly string[]> => {
+      await act('node1', 'start');
+      await eventually(async () => expect((await ready()).word).toBe('ready'));
+      for (const node of ['node1', 'node2'] as const) pair.setFaults(node, {queuedBytes});
+      expect(await ready()).toMatchObject({word: 'ready', copy: {lacks: null}});
+      const context = contextFor(disk(), {deadlineMs: 16_000});
+      expect(await driverOf('node1').stop(disk(), context)).toMatchObject({kind: 'done'});
+      return context.lines.filter((line) => line.includes('may lack'));
+    };
+    expect(await stopWith(0)).toEqual([]);
+    expect(await stopWith(4_096)).toHaveLength(1);
+  }, 90_000);
+
   it('is refused while something uses a device, or nobody can tell', async () => {
     await act('node1', 'start');
     pair.setTexts('node1', '/dev/hast/d1 on /data (ufs, local)', null);

@@ -56,6 +56,27 @@ describe.skipIf(!hasBtrfs)('a copy of btrfs', {timeout: 240_000}, () => {
     expect(await drive('node1', 3, start)).toMatchObject({kind: 'done'});
     expect(await read('node1')).toBe('one\ntwo\nthree\n');
     expect(await pair.at('node1', 'cat .ha/web.sync.1/former/file')).toBe('one\ntwo\n');
+    await drive('node1', 3, ['copy sync#1 node2']);
+    for (const node of ['node1', 'node2'] as const) {
+      expect(await drive(node, 3, ['probe sync#1'])).not.toHaveProperty('kept');
+    }
+  });
+
+  test.each([
+    ['node1', 'btrfs subvolume delete srv/web && btrfs subvolume snapshot backup srv/web'],
+    ['node2', 'echo one >srv/web/file && btrfs subvolume delete .ha/web.sync.1/sent/*'],
+  ] as const)('keeps the newer data on %s if the source is restored', async (node, restore) => {
+    await pair.at('node1', 'btrfs subvolume snapshot srv/web backup && echo two >>srv/web/file');
+    await drive('node1', 1, [...start, 'copy sync#1 node2']);
+    await pair.at('node1', restore);
+    const twice = ['copy sync#1 node2', 'copy sync#1 node2'];
+    expect(await drive('node1', 1, twice)).toMatchObject({kind: 'done'});
+    expect(await pair.at(node, 'cat .ha/web.sync.1/kept.*/file')).toBe('one\ntwo\n');
+    expect(await drive(node, 1, ['probe sync#1'])).toMatchObject({
+      kept: [{paths: [naming('kept.')]}],
+    });
+    await pair.at(node, 'rm -r .ha/web.sync.1/kept.*');
+    expect(await drive(node, 1, ['probe sync#1'])).not.toHaveProperty('kept');
   });
 
   test('is refused as original if it is old, unless that was ordered', async () => {

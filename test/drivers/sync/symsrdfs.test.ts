@@ -194,6 +194,15 @@ test('a split pair has diverged once each side has tracks that the other lacks',
   expect([await seen([7, 0]), await seen([7, 3])]).toEqual([undefined, true]);
 });
 
+test('a resync overwrites writes on R2 only with --force', async () => {
+  await set({state: 'Split', writable: ['a', 'b'], written: [0, 3]});
+  expect(await verb(first, 'update')).toEqual(naming(/^failed: /, 'ha sync resync web --force'));
+  expect(await sent()).toEqual([]);
+  const how = {intent: 'update', scheduled: false, dryRun: false} as const;
+  await first.run(resource, context({forced: true}), how);
+  expect(await sent()).toEqual(['establish']);
+});
+
 test('a start makes a write-protected disk writable, or fails', async () => {
   const flag = `${folder.path}/sys/block/sdq/ro`;
   mkdirSync(dirname(flag), {recursive: true});

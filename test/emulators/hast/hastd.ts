@@ -25,6 +25,8 @@ interface Faults {
   readonly hangs?: boolean;
   /** How many writes the disk of each running worker has failed. */
   readonly failedWrites?: number;
+  /** If set, the mode is `async`, and the primary has confirmed this many bytes without sending them. */
+  readonly queuedBytes?: number;
 }
 
 /** sbin/hastd/secondary.c: hastd_secondary() waits for twice HAST_KEEPALIVE. */
@@ -164,9 +166,9 @@ class Resource {
     const works = this.worker !== null;
     const bytes = works && metadata !== null ? metadata.extentsize : 0;
     const isPrimary = this.role === 'primary';
-    const dirty = isPrimary && metadata !== null ? metadata.dirty.length * bytes : 0;
     const status = this.replica.isConnected ? 'complete' : 'degraded';
-    const {old = false, failedWrites = 0} = faults();
+    const {old = false, failedWrites = 0, queuedBytes} = faults();
+    const dirty = isPrimary ? (metadata?.dirty.length ?? 0) * bytes + (queuedBytes ?? 0) : 0;
     const failed = works ? failedWrites : 0;
     return [
       `${name}:`,
@@ -176,7 +178,7 @@ class Resource {
       `  extentsize: ${bytes} (${bytes / 1024}KB)`,
       `  keepdirty: ${isPrimary ? 64 : 0}`,
       `  remoteaddr: ${remote}`,
-      `  replication: ${replication}`,
+      `  replication: ${queuedBytes === undefined ? replication : 'async'}`,
       ...(works ? [`  status: ${status}`] : []),
       `  dirty: ${dirty} (${dirty / 1024}KB)`,
       '  statistics:',

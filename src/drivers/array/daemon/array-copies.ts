@@ -12,6 +12,7 @@ import {unmetOf} from '../../../failover/conditions.ts';
 import {isSelected} from '../../../failover/selection.ts';
 import {exitCodes} from '../../../base/common/exit-codes.ts';
 import type {NodeName, ServiceName} from '../../../base/common/ids.ts';
+import {verdictOnCopy} from '../../../base/common/overwrite.ts';
 import type {SyncVerb} from '../../../base/common/sync-verbs.ts';
 import {
   copyActionOf,
@@ -227,6 +228,7 @@ function refusal(
       return {exit: exitCodes.done, text: `${text}: this scheduled run was skipped`};
     return {exit: exitCodes.unsafe, text: `${text}. To stop it: ha stop ${name}`};
   }
-  if (!['revert', 'recover'].includes(intent) || order.force || order.dryRun) return null;
+  if (!['revert', 'recover'].includes(intent) || order.dryRun) return null;
+  if (verdictOnCopy(order.force ? 'given-up' : 'unknown', null) === 'overwrite') return null;
   return {exit: exitCodes.unsafe, text: `${lossOf(resource, intent)}. To continue, add --force`};
 }

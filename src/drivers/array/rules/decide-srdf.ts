@@ -3,6 +3,7 @@
  * command. If the group is in a state that is not handled here, every action is refused.
  */
 
+import {verdictOnCopy} from '../../../base/common/overwrite.ts';
 import type {CopyIntent} from './copy-types.ts';
 import {wordOf, type SrdfSight} from './srdf-pairs.ts';
 
@@ -35,15 +36,15 @@ export type SrdfDecision =
 
 /** Returns the next step: send a command, wait, or finish with a result. */
 export function decideSrdf(sight: SrdfSight, order: SrdfOrder): SrdfDecision {
-  const {side, state, writable} = sight;
+  const {side} = sight;
   if (side === null) return refuse('not an SRDF group: its type is neither RDF1 nor RDF2');
-  const decision = tables[order.intent]({side, state, writable, word: wordOf(sight)}, order);
+  const decision = tables[order.intent]({...sight, side, word: wordOf(sight)}, order);
   if (decision.kind !== 'run' || !order.ran.includes(decision.words.join(' '))) return decision;
   // Prevents an endless loop if the array reports success but its state does not change.
-  return refuse(`still ${state}, although "${decision.words.join(' ')}" reported success`);
+  return refuse(`still ${sight.state}, although "${decision.words.join(' ')}" reported success`);
 }
 
-interface Known {
+interface Known extends Pick<SrdfSight, 'isSecondWritten'> {
   readonly side: 'R1' | 'R2';
   readonly state: string;
   /** The state in lower case and without spaces. */
@@ -136,9 +137,24 @@ const start: Table = (known, order) =>
 const update: Table = (known, order) => {
   if (['synchronized', 'syncinprog'].includes(known.word)) return done(known);
   const isApart = ['split', 'suspended'].includes(known.word);
-  if (known.side === 'R1' && isApart) return run(known, 'establish');
-  return unfit(known, order);
+  return known.side === 'R1' && isApart
+    ? overwrite(known, order, 'establish')
+    : unfit(known, order);
 };
+
+/**
+ * Sends a command that copies R1 over R2, unless R2 may have writes of its own. Without a count of
+ * its changed tracks, that is assumed of a split pair, in which R2 is writable.
+ */
+function overwrite(known: Known, {forced, service}: SrdfOrder, command: string): SrdfDecision {
+  const mayBeWritten = known.isSecondWritten ?? known.word === 'split';
+  const surplus = forced ? 'given-up' : mayBeWritten ? 'unknown' : 'none';
+  if (verdictOnCopy(surplus, null) === 'overwrite') return run(known, command);
+  return refuse(
+    `${known.side} on this node, and the pair state is ${known.state}; R2 may have writes that ` +
+      `R1 lacks. To discard them, run on a node that uses R1: ha sync resync ${service} --force`,
+  );
+}
 
 const tables: Readonly<Record<CopyIntent, Table>> = {
   start,
@@ -154,7 +170,7 @@ const tables: Readonly<Record<CopyIntent, Table>> = {
   },
   resume: (known, order) => {
     if (['synchronized', 'syncinprog'].includes(known.word)) return done(known);
-    return known.word === 'suspended' ? run(known, 'resume') : unfit(known, order);
+    return known.word === 'suspended' ? overwrite(known, order, 'resume') : unfit(known, order);
   },
   swap: (known, order) => {
     if (known.side === 'R2') {

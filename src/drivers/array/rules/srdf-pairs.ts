@@ -24,6 +24,11 @@ export interface SrdfSight {
   readonly writable: boolean | null;
   /** Set if each side has tracks that the other lacks. A side out of reach reports none. */
   readonly isDiverged?: true;
+  /**
+   * Whether R2 has tracks that R1 lacks, which an `establish` would overwrite. Absent if the array
+   * does not report that.
+   */
+  readonly isSecondWritten?: boolean;
   /** The paths of the group's devices on this host. */
   readonly devices: readonly string[];
 }
@@ -62,8 +67,11 @@ export function readSrdf(group: string, pairs: string): Result<SrdfSight, string
   const isWhole = own.length === found.length && states.size === 1;
   const owes = (end: string, key: string): boolean =>
     found.some((pair) => Number(textOf(pair, end, key)) > 0);
-  const isDiverged = owes('Source', 'r2_invalids') && owes('Target', 'r1_invalids');
+  const isSecondWritten = owes('Target', 'r1_invalids');
+  const isCounted = found.every((pair) => /^\d+$/.test(textOf(pair, 'Target', 'r1_invalids')));
+  const isDiverged = owes('Source', 'r2_invalids') && isSecondWritten;
   return ok({
+    ...((isCounted || isSecondWritten) && {isSecondWritten}),
     ...(isDiverged && {isDiverged}),
     side: sides[textOf(about.value, 'DG', 'DG_Info', 'type')] ?? null,
     mode: one('mode'),

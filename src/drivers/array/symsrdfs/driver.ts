@@ -103,7 +103,7 @@ async function bring(
 ): Promise<Untimed> {
   const {resource, context} = act;
   const ran: string[] = [];
-  const forced = intent === 'start' && context.forced === true;
+  const forced = context.forced === true;
   for (;;) {
     const sight = await look(act);
     const fail = (text: string): Untimed => (ran.length === 0 ? refused(text) : unsure(text));

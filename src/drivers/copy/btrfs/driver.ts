@@ -16,6 +16,7 @@ import {betweenTriggers} from '../freeze.ts';
 import {runJoined, slowStage, type Stage} from '../joined.ts';
 import {nameOf, withConnection, type Place} from '../place.ts';
 import {renameCommand} from '../../../base/os/linux/snapshot-commands.ts';
+import {keepIfReplaced, keepIfUnknown, KeptSubvolumes} from './kept.ts';
 import {noteRun} from './run-number.ts';
 import {lossHere} from './standing.ts';
 import {
@@ -35,6 +36,7 @@ import {
 const nodesMax = 4;
 
 export function createBtrfsCopyDriver(host: DriverHost): Copier<BtrfsCopyResource> {
+  const kept = new KeptSubvolumes();
   return createCopier(host, 'task.btrfs', {
     label: ({src, targets}) => `btrfs of ${src.label}:${src.path} to ${targets.join(', ')}`,
     noteUse: (resource, context) => noteRun(actOf(host, resource, context)),
@@ -44,6 +46,7 @@ export function createBtrfsCopyDriver(host: DriverHost): Copier<BtrfsCopyResourc
     end: (resource, context) => keepHere(actOf(host, resource, context)),
     forecast: (resource, node, context) => foresee(actOf(host, resource, context), node),
     lossHere: (resource, context) => lossHere(actOf(host, resource, context)),
+    kept: (resource, context) => kept.of(actOf(host, resource, context)),
     nodesMax,
   });
 }
@@ -63,7 +66,7 @@ export async function takeSnapshot(job: BtrfsJob, isFinal: boolean): Promise<Unt
   if (!subvolumes.has(src.path)) {
     return refused(`${src.path} is not a subvolume of ${src.label} on ${job.host.node}`, 'absent');
   }
-  const below = [...subvolumes].find(
+  const below = [...subvolumes.keys()].find(
     (path) => path.startsWith(`${src.path}/`) && !isSnapshot(path.slice(src.path.length)),
   );
   if (below !== undefined) {
@@ -76,7 +79,9 @@ export async function takeSnapshot(job: BtrfsJob, isFinal: boolean): Promise<Unt
   }
   const name = pointName(Date.now(), run ?? job.context.epoch, isFinal);
   const folder = `${top}/${folderOf(job)}`;
-  const made = await order(job, null, ['mkdir', '-p', `${folder}/sent`]);
+  const made =
+    (await keepIfReplaced(job, store)) ??
+    (await order(job, null, ['mkdir', '-p', `${folder}/sent`]));
   if (made !== null) return refused(made);
   const argv = ['btrfs', 'subvolume', 'snapshot', '-r', `${top}/${src.path}`];
   const take = (): Promise<string | null> => order(job, null, [...argv, `${folder}/sent/${name}`]);
@@ -120,7 +125,7 @@ async function copyOnce(
   if (typeof ends === 'string') return refused(ends);
   const {source, goal, common} = ends;
   if (common !== goal) {
-    const fault = await send(job, place, ends);
+    const fault = (await keepIfUnknown(job, place, ends)) ?? (await send(job, place, ends));
     if (fault !== null) return {...failed(fault), asOfMs: common?.timeMs ?? null};
   }
   // A transfer counts as successful only if the receiver now lists the snapshot.

@@ -20,6 +20,7 @@ import {byOrder, scheduledReadiness, reportCopied, senderOf, withoutSender} from
 import {callAt} from '../place.ts';
 import {renameCommand} from '../../../base/os/linux/snapshot-commands.ts';
 import {copyTo, keepHere, takeSnapshot} from './driver.ts';
+import {mustKeep} from './kept.ts';
 import {writeRun} from './run-number.ts';
 import {absentText, standingOf} from './standing.ts';
 import {drop, lookAt, order, type BtrfsJob, type CopyPoint, type Store} from './store.ts';
@@ -156,13 +157,14 @@ async function install(job: BtrfsJob, store: Store, copy: CopyPoint): Promise<st
   const isThere = subvolumes.has(path);
   const hasOthers =
     (store.isFormerUnsent && subvolumes.has(former)) ||
-    [...subvolumes].some((one) => one.startsWith(`${former}/`));
+    [...subvolumes.keys()].some((one) => one.startsWith(`${former}/`));
+  const isKept = mustKeep(hasOthers ? 'unknown' : 'none');
   const isSent = [...store.common].some((name) => name.endsWith(`.e${store.run}.final`));
   const link = `${top}/${folder}/unsent`;
   const mark = isSent ? ['rm', '-f', link] : ['ln', '-sfn', 'former', link];
   return (
-    (isThere && hasOthers ? await keepForeign(job, store, former) : null) ??
-    (await drop(job, null, store, isThere && !hasOthers ? [fresh, former] : [fresh])) ??
+    (isThere && isKept ? await keepForeign(job, store, former) : null) ??
+    (await drop(job, null, store, isThere && !isKept ? [fresh, former] : [fresh])) ??
     (await order(job, null, made)) ??
     (isThere ? await order(job, null, mark) : null) ??
     (isThere

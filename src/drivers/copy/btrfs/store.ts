@@ -6,6 +6,7 @@
  * - `received/NAME.whole`: complete snapshots from another node
  * - `run`: a symbolic link that stores the epoch in which the subvolume was last used
  * - `to.NODE`: a symbolic link that stores the name of the last snapshot that NODE has received
+ * - `former`, `former.eN`, `kept.NAME`: old data that was set aside (kept.ts)
  *
  * The sender adds `.whole` when both ends have reported success. A received snapshot without
  * `.whole` is incomplete.
@@ -37,13 +38,19 @@ export interface CopyPoint {
   readonly isReceived: boolean;
 }
 
+/** The UUID of a subvolume, and that of the subvolume of which it is a snapshot, or `-`. */
+export interface Lineage {
+  readonly uuid: string;
+  readonly parent: string;
+}
+
 export interface Store {
   /** The mount point of the top-level subvolume. */
   readonly top: string;
   /** The folder with the snapshots and links, relative to the top-level subvolume. */
   readonly folder: string;
   /** The paths of all subvolumes, relative to the top-level subvolume. */
-  readonly subvolumes: ReadonlySet<string>;
+  readonly subvolumes: ReadonlyMap<string, Lineage>;
   /** The complete snapshots. The oldest comes first. */
   readonly points: readonly CopyPoint[];
   /**
@@ -104,7 +111,7 @@ export async function lookAt(
   }
   const folder = folderOf(job);
   const {mountPoint} = top;
-  const listed = ['btrfs', 'subvolume', 'list', '-u', '-R', mountPoint];
+  const listed = ['btrfs', 'subvolume', 'list', '-q', '-u', '-R', mountPoint];
   const linked = ['find', `${mountPoint}/${folder}`, '-maxdepth', '1', '-type', 'l'];
   const [list, links] = await Promise.all([
     callAt(job, place, {argv: listed, action: 'status', outputBytesMax: 16 * 1_024 * 1_024}),
@@ -138,13 +145,14 @@ function readLinks(text: string): Pick<Store, 'run' | 'common' | 'isFormerUnsent
 }
 
 function readSubvolumes(text: string, folder: string): Pick<Store, 'subvolumes' | 'points'> {
-  const subvolumes = new Set<string>();
+  const subvolumes = new Map<string, Lineage>();
   const found: {readonly point: CopyPoint; readonly number: number}[] = [];
   for (const line of text.split('\n')) {
-    const [, number, received = '', own = '', path] =
-      /^ID (\d+) .*received_uuid (\S+)\s+uuid (\S+)\s+path (.+)$/.exec(line) ?? [];
+    const [, number, parent = '', received = '', own = '', path] =
+      /^ID (\d+) .*?parent_uuid (\S+)\s+received_uuid (\S+)\s+uuid (\S+)\s+path (.+)$/.exec(line) ??
+      [];
     if (path === undefined) continue;
-    subvolumes.add(path);
+    subvolumes.set(path, {uuid: own, parent});
     const point = pointOf(path, folder);
     if (point === null) continue;
     const id = received === '-' ? own : received;
@@ -170,7 +178,7 @@ function pointOf(path: string, folder: string): Omit<CopyPoint, 'path' | 'id'> |
 
 /** Subvolumes whose transfer was not completed. */
 export function brokenIn({subvolumes, folder}: Store): readonly string[] {
-  return [...subvolumes].filter(
+  return [...subvolumes.keys()].filter(
     (path) => path.startsWith(`${folder}/received/`) && !path.endsWith(whole),
   );
 }
@@ -185,7 +193,9 @@ export async function drop(
   paths: readonly string[],
 ): Promise<string | null> {
   const isMeant = (one: string): boolean => paths.some((path) => `${one}/`.startsWith(`${path}/`));
-  const all = [...subvolumes].filter(isMeant).toSorted((one, two) => two.length - one.length);
+  const all = [...subvolumes.keys()]
+    .filter(isMeant)
+    .toSorted((one, two) => two.length - one.length);
   if (all.length === 0) return null;
   return order(job, place, [
     'btrfs',

@@ -28,7 +28,7 @@ export interface CopyBase extends ResourceBase {
 }
 
 /** The default schedule, the same as in OpenSVC. */
-const scheduleDefault = '04:00-06:00@121';
+const scheduleDefault: string = '04:00-06:00@121';
 /**
  * The start timeout of a replication resource, ms. It is a placeholder, because these resources are
  * never started. It is tiny so that it hardly adds to the service's start timeout, which is the sum
@@ -44,7 +44,7 @@ export const copyTimeKeys = {
   }),
   sync_schedule: key.schedule(
     'The default schedule for all `[sync#N]` sections. Set it in `[DEFAULT]`.',
-    {scoped: true, default: nightly(), otherwise: scheduleDefault},
+    {scoped: true, default: scheduleOf(scheduleDefault), otherwise: scheduleDefault},
   ),
   sync_max_delay: key.duration(
     'A replica or snapshot that is older than this is reported. A number without a unit means ' +
@@ -52,6 +52,12 @@ export const copyTimeKeys = {
     {range: [0, '365d'], bare: 'm', default: '1d3h', scoped: true},
   ),
 };
+
+export const autoTakeoverKey = key.boolean(
+  'If `yes`, the service fails over automatically to a replica that is younger than ' +
+    '`sync_max_delay`. The last writes are then lost.',
+  {default: false, ownOnly: true},
+);
 
 export const targetKey = key.tags(
   'The nodes that receive the data: `nodes`, `drpnodes`, or `local` for this node.',
@@ -129,7 +135,7 @@ export function targetsOf(
   return null;
 }
 
-function nightly(): Schedule {
-  const parsed = parseSchedule(scheduleDefault);
+export function scheduleOf(text: string): Schedule {
+  const parsed = parseSchedule(text);
   return parsed.ok ? parsed.value : {entries: []};
 }

@@ -3,7 +3,7 @@
 import {parseRetention, type KeepRule} from '../../../base/common/retention.ts';
 import {quote} from '../../../config/findings/findings.ts';
 import type {ReadOptions, Reading} from '../../../config/declare/kind.ts';
-import {copyTimeKeys, type CopyBase} from './copy.ts';
+import {autoTakeoverKey, copyTimeKeys, type CopyBase} from './copy.ts';
 import {key} from '../../../config/read/key.ts';
 
 export const sendKeys = {
@@ -17,11 +17,7 @@ export const sendKeys = {
       'sender (`keep_src`) and on the receivers (`keep_dst`).',
     {scoped: true},
   ),
-  auto_takeover: key.boolean(
-    'If `yes`, the service fails over automatically to a replica that is younger than ' +
-      '`sync_max_delay`. The last writes are then lost.',
-    {default: false, ownOnly: true},
-  ),
+  auto_takeover: autoTakeoverKey,
   presnap_trigger: key.command(
     'A command that runs before the snapshot is taken, for at most a minute. If it fails, ' +
       'nothing is sent.',

@@ -9,7 +9,7 @@
  */
 
 import type {DataCopyResource} from '../../types.ts';
-import type {RsyncResource} from '../rsync/type.ts';
+import type {HandOverResource, RsyncResource} from '../rsync/type.ts';
 import type {ServiceConfig} from '../../../config/types.ts';
 import type {Request} from '../../../operator/control/types.ts';
 import {settled} from '../../../base/host/faults.ts';
@@ -248,9 +248,10 @@ export class DataCopies {
     return this.#folders.standing.ready({service, resource});
   }
 
-  /** A step of the service's start: refuses if a planned move has not brought all data here. */
-  takeOver(resource: RsyncResource, context: DriverContext): Promise<Untimed> {
-    return this.#folders.moves.start({service: context.service, resource}, context);
+  /** A step of the service's start: refuses if data is missing, and nobody has accepted that. */
+  takeOver({copy, autoTakeover}: HandOverResource, context: DriverContext): Promise<Untimed> {
+    const {service} = context;
+    return this.#folders.moves.start({service, resource: copy}, context, autoTakeover);
   }
 
   /**
@@ -425,8 +426,8 @@ export class DataCopies {
     const key = `${keyOf(copy)}@${name}`;
     const begunMs = this.#ports.wallMs();
     const about = {service: service.name, rid: resource.rid, to: name};
-    const work = (): Promise<CopyOutcome> =>
-      this.#ports.copierOf(resource).copy(resource, node, context, ({text, share}) => {
+    const work = (how: DataCopyResource = resource): Promise<CopyOutcome> =>
+      this.#ports.copierOf(resource).copy(how, node, context, ({text, share}) => {
         this.#status.noteProgress(key, text);
         this.#ports.news.take({...about, text, phase: 'running'});
         tell?.({text: `${resource.rid}: ${name}: ${text}`, share});

@@ -10,6 +10,8 @@ import {inWorker} from '../../worker/worker-runs.ts';
 import {actOf, call, Deadline, failed, outcomeOf} from '../../kit.ts';
 import type {DriverHost, StepOutcome} from '../../kit.ts';
 import {createCopier, type Copier, type CopyOutcome, type Replaced} from '../copier.ts';
+import {KeptCopies, namesOf} from '../kept.ts';
+import {keptFolderOf} from '../../../base/common/folder-step.ts';
 import type {PlaceJob} from '../place.ts';
 import {
   damageOf,
@@ -72,6 +74,7 @@ interface Snapshots {
 
 export function createRsyncDriver(host: DriverHost): Copier<RsyncResource> {
   const running = new Map<string, Snapshots>();
+  const kept = new KeptCopies();
   const keyOf = ({resource, context}: PlaceJob): string =>
     `${context.service.name}/${resource.rid}`;
 
@@ -108,6 +111,7 @@ export function createRsyncDriver(host: DriverHost): Copier<RsyncResource> {
         : [],
     replaced: (resource, node, context) =>
       listReplaced(actOf(host, resource, context), resource, node),
+    kept: async ({dst}) => kept.describe(keptFolderOf(dst), await namesOf(keptFolderOf(dst))),
     // All transfers read the same disks, so they run one at a time.
     nodesMax: 1,
   });

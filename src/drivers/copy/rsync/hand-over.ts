@@ -7,6 +7,7 @@ import type {HandOverResource} from './type.ts';
 import {defineDriver, done, neutral, restOf, unknown} from '../../kit.ts';
 import type {DefinedDriver, DriverHost, Untimed} from '../../kit.ts';
 import {originKillTarget} from '../../kit/calls-kill-target.ts';
+import {byOrder} from '../scheduled.ts';
 import {settled} from '../../../base/host/faults.ts';
 
 const alone: Untimed = {...done('no daemon runs the transfers'), untouched: true};
@@ -22,11 +23,12 @@ export function createHandOverDriver(host: DriverHost): DefinedDriver<HandOverRe
         : `# send the last changes in ${copy.src.join(' ')} to the other nodes`,
     ],
     probe: async () => neutral('this resource only acts when the service starts or stops'),
-    ready: async ({resource: {copy}, context}) =>
-      folders?.().ready(copy, restOf(context)) ?? unknown(alone.detail),
+    ready: async ({resource: {copy, autoTakeover}, context}) =>
+      folders === undefined
+        ? unknown(alone.detail)
+        : byOrder(await folders().ready(copy, restOf(context)), autoTakeover),
     killTarget: async ({resource: {copy}, context}) => originKillTarget(host, copy, context),
-    start: async ({resource: {copy}, context}) =>
-      folders?.().takeOver(copy, restOf(context)) ?? alone,
+    start: async ({resource, context}) => folders?.().takeOver(resource, restOf(context)) ?? alone,
     async stop({resource: {copy}, context}) {
       if (folders === undefined) return alone;
       const detail = await settled(

@@ -7,8 +7,10 @@ import {splitWords, plainWords} from '../../../config/read/words.ts';
 import type {ResourceBase} from '../../../config/declare/base.ts';
 import type {commonKeys} from '../../../config/section/common-keys.ts';
 import {
+  autoTakeoverKey,
   copyTimeKeys,
   readCopy,
+  scheduleOf,
   targetExample,
   targetKey,
   targetsOf,
@@ -26,6 +28,7 @@ import {
 import type {Values} from '../../../config/declare/values.ts';
 import {key} from '../../../config/read/key.ts';
 import type {Settings} from '../../../config/read/settings.ts';
+import {landsInPlace} from '../../../base/common/copy-receivers.ts';
 
 type PlainKeys = Pick<typeof keys, 'src' | 'dst' | 'dstfs' | 'reset_options' | 'bwlimit' | 'snap'>;
 
@@ -42,6 +45,11 @@ export interface RsyncResource extends CopyBase, Settings<PlainKeys> {
 
 /** The default stop timeout with `snap = yes`, ms. The stop must also remove the snapshots. */
 const snapStopMsDefault = 60_000;
+/**
+ * The default schedule of a replica on which the service can start. A backup keeps the nightly
+ * default, because it would be useless if every deletion reached it within a minute.
+ */
+const everyMinute = scheduleOf('@1');
 /** Matches the options that make rsync follow symbolic links. */
 const followsLinks = /^(?:-[a-zA-Z]*[Lk]|--copy-(?:unsafe-|dir)?links$)/;
 
@@ -77,7 +85,12 @@ const keys = {
     'If `yes`, the files are read [from an LVM or btrfs snapshot](#copy-from-a-snapshot).',
     {default: false, scoped: true},
   ),
+  auto_takeover: autoTakeoverKey,
   ...copyTimeKeys,
+  sync_schedule: {
+    ...copyTimeKeys.sync_schedule,
+    otherwise: `@1, or ${copyTimeKeys.sync_schedule.otherwise} for a backup`,
+  },
   sync_timeout: key.duration('The timeout for one transfer to one node.', {
     range: ['1s', '1d'],
     default: '1h',
@@ -120,7 +133,7 @@ function readRsync(
   settings: Settings<typeof keys>,
   reading: Reading<typeof keys>,
 ): Fields<RsyncResource> | null {
-  const {src, dst, dstfs, resetOptions, bandwidth, snap} = settings;
+  const {src, dst, dstfs, resetOptions, bandwidth, snap, autoTakeover} = settings;
   const {values, base, report} = reading;
   const targets = targetsOf(values, report);
   if (targets === null || !isSafeEnd(settings, values, report)) return null;
@@ -130,8 +143,11 @@ function readRsync(
     const message = `with the option ${following}, rsync would follow symlinks out of the snapshot`;
     return reading.refuse('snap', {message, hint: 'Write snap = no, or remove the option.'});
   }
+  const isLocal = targets.every((one) => one === 'local');
+  const isScheduled = values.has('schedule') || values.has('sync_schedule');
   const copy: RsyncResource = {
     ...readCopy(reading, settings.syncTimeoutMs, snap ? snapStopMsDefault : undefined),
+    ...(!isScheduled && !isLocal && landsInPlace(settings) && {schedule: everyMinute}),
     type: 'task.rsync',
     src,
     dst,
@@ -143,9 +159,10 @@ function readRsync(
     bandwidth,
     snap,
   };
-  if (targets.every((one) => one === 'local')) return copy;
-  const implied = {...impliedBy(copy, base), type: 'fs.handover', standby: false, copy} as const;
-  return {...copy, implied: implied satisfies HandOverResource};
+  if (isLocal) return copy;
+  const own = {type: 'fs.handover', standby: false, copy, autoTakeover} as const;
+  const implied: HandOverResource = {...impliedBy(copy, base), ...own};
+  return {...copy, implied};
 }
 
 /**
@@ -155,6 +172,8 @@ function readRsync(
 export interface HandOverResource extends ResourceBase {
   readonly type: 'fs.handover';
   readonly copy: RsyncResource;
+  /** If true, the service may fail over automatically to a replica that lacks the last changes. */
+  readonly autoTakeover: boolean;
 }
 
 export const handOverKind: ResourceKind<HandOverResource> = defineType({

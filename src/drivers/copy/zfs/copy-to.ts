@@ -3,6 +3,7 @@
  * and protects the common snapshot from deletion.
  */
 
+import {verdictOnCopy} from '../../../base/common/overwrite.ts';
 import {plural} from '../../../base/common/plural.ts';
 import {holdTag, markOf} from './rules/copy-names.ts';
 import {markProperty} from '../../disk/zpool/rules/copy-mark.ts';
@@ -94,12 +95,20 @@ async function copyInRounds(job: CopyJob, place: Place, snapshot?: string): Prom
 }
 
 /**
+ * True if the receiver may lose writes that the source lacks. They are not set aside, because a
+ * renamed dataset would need a full transfer and twice the space. So an operator has to decide.
+ */
+function mayDiscard({context: {forced}}: CopyJob): boolean {
+  return verdictOnCopy(forced === true ? 'given-up' : 'unknown', null) === 'overwrite';
+}
+
+/**
  * A node that returns after a failover may still hold its dataset for the original. Its changes
  * must not go into the dataset that the service has used since, which would also become read-only.
  */
 async function newerThere(job: CopyJob, place: Place, ends: Ends): Promise<string | null> {
   const {src, dst, source, target} = ends;
-  if (job.context.forced === true || target?.datasets[0]!.copyOf !== null) return null;
+  if (mayDiscard(job) || target?.datasets[0]!.copyOf !== null) return null;
   const theirs = await standingOf(job, place, {dataset: dst, tree: target});
   if (typeof theirs === 'string') return theirs;
   if (theirs.last === null) return null;
@@ -182,7 +191,7 @@ async function rollBack(
   ends: Ends,
   {path, common}: Pick<DatasetPlan, 'path' | 'common'>,
 ): Promise<string | null> {
-  if (job.context.forced !== true || common === null) return null;
+  if (!mayDiscard(job) || common === null) return null;
   const target = ends.target?.datasets.find((one) => one.path === path);
   const last = target?.points.find(({kind, guid}) => kind === 'snapshot' && guid === common.guid);
   if (last === undefined) return null;

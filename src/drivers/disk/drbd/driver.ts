@@ -19,6 +19,7 @@ import {command, lookAt as lookAtAll, refusedByPeer, setUp} from './drbdadm.ts';
 import {isAlone, judgeDrbd, describeDrbd, isConnected} from './judge.ts';
 import {decidePromotion, passing, syncing, type PromotionFacts} from './promotion.ts';
 import {withReplicas, type DrbdPeer, type DrbdReading, type PeerPart} from './reading.ts';
+import {refusedTakeover, withTakeoverLoss} from './takeover-loss.ts';
 import {copyReadiness, type LastRun} from '../../../base/common/copy-readiness.ts';
 import type {CopyFate} from '../../../base/common/copy-fate.ts';
 
@@ -87,7 +88,7 @@ async function ready(act: Act<DrbdDisk>, splits: Set<string>): Promise<Readiness
   if (typeof reading === 'string') return unknown(reading);
   if (reading !== null && !isAlone(reading.peers)) splits.delete(name);
   const run = lastRunOf(act.host, act.context);
-  return drbdReadiness(reading, {name, run, isSplit: splits.has(name)});
+  return withTakeoverLoss(act, drbdReadiness(reading, {name, run, isSplit: splits.has(name)}));
 }
 
 async function probe(
@@ -209,6 +210,8 @@ async function tryOnce(
   if (decision.kind !== 'promote') {
     return {outcome: refused(decision.why, decision.code), isFinal: decision.kind === 'refuse'};
   }
+  const unaccepted = await refusedTakeover(act, reading);
+  if (unaccepted !== null) return {outcome: unaccepted, isFinal: true};
   const plain = ['primary', name];
   const forced = ['primary', '--force', name];
   const outcome = await command(act, 'start', decision.force ? forced : plain);

@@ -122,7 +122,7 @@ function isMarked({copies}: DrbdPeer): boolean {
 /** Transient disk states. */
 export const passing: readonly (string | null)[] = ['Attaching', 'Negotiating'];
 /** Replication states in which this node receives data, or will do so soon. */
-export const syncing = /^(?:SyncTarget|PausedSyncT|StartingSyncT|WFBitMapT|WFSyncUUID)$/;
+export const syncing = /^(?:SyncTarget|PausedSyncT|StartingSyncT|WFBitMapT|WFSyncUUID|Behind)$/;
 
 function judgeVolume(own: DrbdVolume, reading: DrbdReading, facts: PromotionFacts): Promotion {
   const {name, isProved, forced, isGone} = facts;

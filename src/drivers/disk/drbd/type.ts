@@ -31,6 +31,11 @@ const keys = {
       'provides this disk to be a `standby` resource.',
     {scoped: true, ownOnly: true},
   ),
+  auto_takeover: key.boolean(
+    'If `yes`, the service fails over automatically even without the ' +
+      '[fence handler](reference/hooks.md#drbd-fencing). The last writes may then be lost.',
+    {default: false, ownOnly: true},
+  ),
   addr: note,
   port: note,
   network: note,
@@ -38,9 +43,14 @@ const keys = {
   template: note,
 };
 
-export interface DrbdDisk extends Resource<'disk.drbd', Omit<typeof keys, 'disk'>> {
+export interface DrbdDisk extends Resource<
+  'disk.drbd',
+  Omit<typeof keys, 'disk' | 'auto_takeover'>
+> {
   /** The key `disk`, if it is written. */
   readonly below?: string;
+  /** Set if a takeover without the fence handler needs no operator. */
+  readonly autoTakeover?: true;
 }
 
 export const drbdKind: ResourceKind<DrbdDisk> = defineType({
@@ -48,13 +58,14 @@ export const drbdKind: ResourceKind<DrbdDisk> = defineType({
   olderSections: ['drbd'],
   holdsData: true,
   keys,
-  read({disk, ...settings}, {base, values, report}) {
+  read({disk, autoTakeover, ...settings}, {base, values, report}) {
     if (base.standby) {
       const name = values.has('standby') ? 'standby' : 'always_on';
       const why = 'the passive replica is always kept up to date';
       report('HA_CONF_NOT_USED', values.placeOf(name), `${name} has no effect for DRBD: ${why}`);
     }
-    return {...settings, standby: false, ...(disk !== null && {below: disk})};
+    const below = disk !== null && {below: disk};
+    return {...settings, standby: false, ...below, ...(autoTakeover && {autoTakeover})};
   },
   needs: ({name}) => ({programs: ['drbdadm', 'drbdsetup'], drbd: [name]}),
   checkHost,

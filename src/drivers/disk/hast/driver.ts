@@ -5,7 +5,7 @@
  * received data on the local disk. It then runs `hastctl role primary`. That command returns too
  * early, so the start also waits until every HAST resource is primary and has its device.
  *
- * A stop makes all HAST resources secondary. The stop is refused while a file system or a ZFS pool
+ * A stop lets asynchronous writes reach the peer, and makes all HAST resources secondary. The stop is refused while a file system or a ZFS pool
  * still uses one of them.
  */
 
@@ -14,17 +14,17 @@ import type {HastDisk} from './type.ts';
 import {listBytesMax} from '../../../base/common/limits.ts';
 import {Places} from '../../../base/common/places.ts';
 import {answer, call, defineDriver, done, failed, formatDuration, notReady} from '../../kit.ts';
-import {refused, sentence, succeeded, unknown, unsure} from '../../kit.ts';
+import {refused, sentence, stepOf, succeeded, unknown, unsure} from '../../kit.ts';
 import type {Act, DefinedDriver, DriverHost, ProbeOutcome, Readiness, Untimed} from '../../kit.ts';
 import {isDueToFollow, lastRunOf} from '../../kit/last-run.ts';
+import {withWritesInFlight} from '../in-flight.ts';
 import {SyncProgress} from '../sync-progress.ts';
 import {FailedWrites} from './failed-writes.ts';
 import {hastctlArgv, lookAt, setRole, workersOf, type HastAct} from './hastctl.ts';
 import {damageOf, isAtRest, judgeSights, type HastSight} from './judge.ts';
 import {SplitBrains} from './split-brain.ts';
 import {usersOf} from './device-users.ts';
-import type {Hint} from '../../../base/common/hint.ts';
-import {isWhole} from './hastctl-text.ts';
+import {CaughtUp} from './caught-up.ts';
 import {copyReadiness, type LastRun} from '../../../base/common/copy-readiness.ts';
 
 /**
@@ -35,6 +35,8 @@ const pauseMsMin = 10;
 const pauseMsMax = 200;
 /** hastd queues only 8 connections (sbin/hastd/proto_uds.c), and an operator needs some too. */
 const callsMax = 4;
+/** A stop waits this many ms for asynchronous writes. hastd itself gives its peer up after 20 s. */
+const drainMsMax = 25_000;
 
 /** What the daemon remembers about the replicas, because hastd does not report it. */
 interface Memory {
@@ -187,6 +189,7 @@ async function stop(act: HastAct): Promise<Untimed> {
   if (typeof sights === 'string') return refused(sights);
   const used = await usersNow(act, sights);
   if (used !== null) return refused(used, 'busy');
+  await untilSent(act, sights);
   const names = sights.filter((sight) => !isAtRest(sight)).map(({name}) => name);
   const faults = await setRoles(act, 'secondary', names);
   if (faults !== null) return stoppedAnyway(act, faults);
@@ -195,6 +198,26 @@ async function stop(act: HastAct): Promise<Untimed> {
     isLost: () => false,
     lost: '',
   });
+}
+
+/**
+ * Waits until the peer has the writes that hastd has confirmed with `replication async`. A change
+ * of role drops those that are still queued. Both replicas would then count as current, so the next
+ * primary would overwrite them (sbin/hastd/secondary.c). If the connection breaks instead, hastd
+ * records that the peer is behind.
+ */
+async function untilSent(act: HastAct, before: readonly HastSight[]): Promise<void> {
+  const isSending = ({reading}: HastSight): boolean =>
+    reading?.role === 'primary' &&
+    reading.replication === 'async' &&
+    reading.status === 'complete' &&
+    reading.dirtyBytes !== 0;
+  if (!before.some(isSending)) return;
+  const {kind, detail} = await untilAll(
+    stepOf(act, Math.min(drainMsMax, act.context.deadline.leftMs / 2)),
+    {isDone: (now) => !now.some(isSending), isLost: () => false, lost: ''},
+  );
+  if (kind !== 'done') act.context.log(`the other node may lack the last writes: ${detail}`);
 }
 
 /**
@@ -284,36 +307,6 @@ async function untilAll(act: HastAct, waiting: Waiting): Promise<Untimed> {
   }
 }
 
-// Tracks for each primary HAST resource whether the peer's replica is up to date. hastd does not
-// report this: its status `complete` only means that the nodes are connected. A replica becomes up
-// to date when the nodes are connected and almost no data is left to send. It stays up to date
-// until the connection is lost.
-
-/** The hastd events which mean that the peer's replica is missing data. */
-const cuts = new Set(['disconnect', 'syncstart', 'syncintr']);
-
-export class CaughtUp {
-  readonly #names = new Set<string>();
-
-  /**
-   * Marks the peer's replica as outdated when hastd reports one of the events in `cuts`. Probes
-   * alone would miss a short disconnect.
-   */
-  heed({source, words: [event = '', name = '']}: Hint): void {
-    if (source === 'hast' && cuts.has(event)) this.#names.delete(name);
-  }
-
-  /** Returns the primary resources whose replica on the peer is missing or incomplete. */
-  lacking(sights: readonly HastSight[]): readonly HastSight[] {
-    return sights.filter(({name, reading}) => {
-      if (reading === null || reading.role !== 'primary' || reading.status !== 'complete') {
-        this.#names.delete(name);
-      } else if (isWhole(reading)) this.#names.add(name);
-      return reading?.role === 'primary' && !this.#names.has(name);
-    });
-  }
-}
-
 // Says whether the local HAST replicas could be started on. A secondary does not know what it
 // lacks, so that is taken from the report of the active node.
 
@@ -341,5 +334,10 @@ export function hastReadiness(
     return copyReadiness(vague, isDueToFollow(run) ? 'cut' : 'flowing', {why});
   }
   const known = run.isAhead ? {isWhole: false} : {isWhole: true, lacks: {}};
-  return copyReadiness({...vague, ...known}, 'flowing', {why});
+  const found = copyReadiness({...vague, ...known}, 'flowing', {why});
+  const has = (mode: string): boolean => paired.some(({replication}) => replication === mode);
+  if (has('async')) return withWritesInFlight(found, {mode: 'async', confirms: 'before-sending'});
+  if (has('memsync'))
+    return withWritesInFlight(found, {mode: 'memsync', confirms: 'when-received'});
+  return found;
 }

@@ -6,6 +6,7 @@
 
 import type {DirectoryResource} from './type.ts';
 import type {VolumeResource} from '../volume/type.ts';
+import {refusedVolume, unreadyVolume} from '../volume/left-behind.ts';
 import {emptyKillTarget} from '../../../base/common/kill-target.ts';
 import {call, commandLine, defineDriver, done, failed, neutral, onOwnStorage} from '../../kit.ts';
 import {ready, refusal, refused, runStep, sentence, succeeded, unlessProvided} from '../../kit.ts';
@@ -85,7 +86,10 @@ async function faultInside(act: Act<Folder>): Promise<string | null> {
 }
 
 async function folderReady(act: Act<Folder>): Promise<Readiness> {
-  const {path} = act.resource;
+  const {resource} = act;
+  const {path} = resource;
+  const unready = resource.type === 'fs.volume' ? await unreadyVolume({...act, resource}) : null;
+  if (unready !== null) return unready;
   const covered = onOwnStorage(act, path);
   if (covered !== null) return covered;
   const fault = await faultOf(act);
@@ -100,6 +104,9 @@ async function probe(act: Act<Folder>): Promise<ProbeOutcome> {
 }
 
 async function start(act: Act<Folder>): Promise<Untimed> {
+  const {resource} = act;
+  const left = resource.type === 'fs.volume' ? await refusedVolume({...act, resource}) : null;
+  if (left !== null) return left;
   const fault = await faultOf(act);
   if (fault !== null) return refused(fault);
   for (const argv of commandsOf(act.resource)) {

@@ -21,6 +21,10 @@ export interface VolumeResource extends ResourceBase, Owner {
    * mode as `path`.
    */
   readonly folders: readonly string[];
+  /** Set by `shared = no`, with which the user accepts that each node has its own data. */
+  readonly isLocal?: true;
+  /** Set if the volume is not local, and no resource of the service carries it to other nodes. */
+  readonly staysBehind?: true;
 }
 
 const note = {type: 'text', scoped: true, fate: 'unused'} as const;
@@ -45,6 +49,11 @@ const keys = {
   group: ownerKeys.group,
   // The folder's mode comes from `dirperm`, not `perm`. In OpenSVC, a volume's `perm` is for files.
   dirperm: ownerKeys.perm,
+  shared: key.boolean(
+    'If `no`, the volume is scratch space that each node has for itself, so the service may ' +
+      'move without its data.',
+    {...own, default: true},
+  ),
   access: note,
   configs: note,
   format: note,
@@ -63,7 +72,7 @@ export const volumeKind: ResourceKind<VolumeResource> = defineType({
   holdsData: true,
   inClone: () => true,
   keys,
-  read({user, group, mode, ...written}, {values, service, cluster, refuse}) {
+  read({user, group, mode, shared, ...written}, {values, service, cluster, refuse}) {
     const hasMode = isMode('dirperm', mode, refuse);
     const name = written.name ?? volumeName(service, values.name);
     const path = (written.path ?? volumePath(name, cluster)).replace(/\/+$/, '');
@@ -76,8 +85,9 @@ export const volumeKind: ResourceKind<VolumeResource> = defineType({
     }
     if (!hasMode) return null;
     const folders = words.map((one) => one.replace(/^\/+|\/+$/g, ''));
+    const local = !shared && {isLocal: true as const};
     // The volume starts after the file system that contains its folder.
-    return {user, group, mode, type: 'fs.volume', name, path, folders, startOrder: path};
+    return {user, group, mode, type: 'fs.volume', name, path, folders, ...local, startOrder: path};
   },
   needs: (resource) => ({programs: ['mkdir', 'find', ...ownerPrograms(resource)]}),
 });

@@ -15,6 +15,7 @@ import {
   containersWithoutNetwork,
 } from '../../../config/check/opensvc-meanings.ts';
 import {pauseImage} from '../../../drivers/container/image/config/pause-image.ts';
+import {landsInPlace} from '../../../base/common/copy-receivers.ts';
 import {encodeEdit} from '../../../config/io/encode-edit.ts';
 
 export interface ServiceSource {
@@ -76,7 +77,24 @@ export function convertService(source: ServiceSource): {
   for (const rewrite of source.hadDaemon ? rewritesOf(file) : []) write(rewrite);
   const name = definingFile(bundle)?.path ?? '';
   for (const rewrite of keptMeanings(name, file, source.hadDaemon)) write(rewrite);
+  notes.push(...rsyncNotes(file).map((note) => changed(`${bundle.service}: ${note}`)));
   return {bundle: withText(bundle, text, source.text), notes};
+}
+
+/**
+ * Describes the defaults that differ for a service that runs on rsync replicas. The importer does
+ * not write `auto_takeover`, because only the user can accept the loss of data.
+ */
+function rsyncNotes(file: IniView): readonly string[] {
+  return file.family('sync').flatMap(({section: {name}}) => {
+    const [src, dst] = [file.words(name, 'src'), file.get(name, 'dst')];
+    const isRsync = (file.get(name, 'type') ?? 'rsync') === 'rsync';
+    if (!isRsync || dst === null || src.length === 0 || !landsInPlace({src, dst})) return [];
+    return [
+      `[${name}] copies every minute unless it has a schedule. After a failure, a start on its ` +
+        'replica needs --force, unless you accept the loss with auto_takeover = yes',
+    ];
+  });
 }
 
 /** What to write for `orchestrate`, so that the service is no more automatic than it was. */

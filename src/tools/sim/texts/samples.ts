@@ -89,7 +89,7 @@ const table: {readonly [Type in ResourceConfig['type']]: Sample<ResourceOf<Type>
   'disk.drbd': {section: 'disk', keys: 'type=drbd;res=r%', holds: ({name}) => `DRBD ${name}`},
   'fs.flag': {section: 'fs', keys: 'type=flag'},
   'fs.directory': {section: 'fs', keys: 'type=directory;path=/srv/folder%'},
-  'fs.volume': {section: 'volume', keys: 'name=volume%'},
+  'fs.volume': {section: 'volume', keys: 'name=volume%;shared=no'},
   'fs': {
     section: 'fs',
     keys: 'type=ext4;dev=/dev/disk%;mnt=/srv/mount%',
@@ -145,7 +145,10 @@ const table: {readonly [Type in ResourceConfig['type']]: Sample<ResourceOf<Type>
   },
   'task': {section: 'task', keys: 'command=/opt/job%;schedule=@10'},
   'task.container': {section: 'task', keys: 'type=docker;image=job%'},
-  'task.rsync': {section: 'sync', keys: 'src=/srv/tree%/;dst=/srv/tree%;target=nodes'},
+  'task.rsync': {
+    section: 'sync',
+    keys: 'src=/srv/tree%/;dst=/srv/tree%;target=nodes;auto_takeover=yes',
+  },
   'task.zfs': {section: 'sync', keys: 'type=zfs;src=local/d%;dst=local/d%;target=nodes'},
   'task.btrfs': {section: 'sync', keys: 'type=btrfs;src=local:d%;target=nodes'},
   'task.snapshot': {section: 'sync', keys: 'type=zfssnap;dataset=local/d%;keep=3'},

@@ -11,6 +11,7 @@ import type {DriverContext} from '../../../../failover/types.ts';
 import {exitCodes} from '../../../../base/common/exit-codes.ts';
 import type {FolderStep} from '../../../../base/common/folder-step.ts';
 import type {NodeName} from '../../../../base/common/ids.ts';
+import {verdictOnCopy} from '../../../../base/common/overwrite.ts';
 import {err, ok, type Result} from '../../../../base/common/result.ts';
 import type {NewNames} from '../../../../base/common/new-names.ts';
 import type {DataCopy} from '../copy-targets.ts';
@@ -42,11 +43,11 @@ export interface Sync {
     context: DriverContext,
     dryRun: boolean,
   ): Promise<Result<readonly string[], Hindrance>>;
-  /** Runs a transfer that `check` has allowed. */
+  /** Runs a transfer that `check` has allowed. `work` gets the resource with the options for it. */
   send(
     node: NodeName | null,
     context: DriverContext,
-    work: () => Promise<CopyOutcome>,
+    work: (resource: DataCopyResource) => Promise<CopyOutcome>,
   ): Promise<CopyOutcome>;
 }
 
@@ -84,6 +85,7 @@ export class Folders {
     // The round begins with the first transfer, because a trigger may provide the source.
     let begun: Promise<Result<Round, string>> | null = null;
     let round: Round;
+    const keeping = new Set<NodeName | null>();
     return {
       isLast: whole > 0,
       check: async (node, context, dryRun) => {
@@ -98,14 +100,21 @@ export class Folders {
         const found = await this.#sender.foreign(transfer, replaced);
         if (!found.ok) return found;
         if (found.value === null) return ok([]);
+        const surplus = context.forced === true ? 'given-up' : 'unknown';
+        const verdict = verdictOnCopy(surplus, found.value.room);
+        if (verdict === 'keep') {
+          keeping.add(node);
+          return ok([]);
+        }
         if (dryRun) return ok(listOf(copy, found.value, this.#ports.node));
-        if (context.forced !== true) return err(await this.#sender.refuse(transfer, found.value));
+        if (verdict === 'ask') return err(await this.#sender.refuse(transfer, found.value));
         context.log(
           `because of --force, ${node ?? 'this node'} loses its own files in ${resource.dst}`,
         );
         return ok([]);
       },
-      send: (node, context, work) => this.#sender.send({copy, node, round, context}, whole, work),
+      send: (node, context, work) =>
+        this.#sender.send({copy, node, round, context}, {whole, keeps: keeping.has(node)}, work),
     };
   }
 
@@ -158,7 +167,9 @@ export class Folders {
         signal,
       );
     }
-    const deadline = Deadline.in(answerMs + (step.kind === 'look' ? resource.runMs : 0));
+    const deadline = Deadline.in(
+      answerMs + (['look', 'room'].includes(step.kind) ? resource.runMs : 0),
+    );
     const answer = await askPeer(this.#ports, node, question, {deadline, signal});
     return signal.aborted ? cancelled : answer;
   }

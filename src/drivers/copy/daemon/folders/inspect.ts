@@ -13,7 +13,7 @@ const lookMs = 10_000;
 /** The longest list of changed files, in bytes. With a longer one, all files count as changed. */
 const changedBytesMax = 256 * 1_024;
 
-function look<Value>(name: string, ask: () => Promise<Value>): Promise<Value | null> {
+export function look<Value>(name: string, ask: () => Promise<Value>): Promise<Value | null> {
   return inTime({name, deadlineMs: lookMs, late: null}, () => ask().catch(() => null));
 }
 
@@ -58,21 +58,32 @@ async function isEmptyFolder(path: string): Promise<boolean> {
  * The folder on this node that corresponds to `dst` on a receiver. Null if the sources are spread
  * over several folders.
  */
-export function homeOf({src, dst}: RsyncResource): string | null {
-  const homes = new Set(
-    src.map((path) => (path.endsWith('/') || path === dst ? join(path, '.') : dirname(path))),
+export function homeOf(resource: RsyncResource): string | null {
+  const homes = homesOf(resource);
+  return homes.length === 1 ? homes[0]! : null;
+}
+
+/** The folders on this node whose entries a transfer puts into `dst`. */
+export function homesOf({src, dst}: RsyncResource): readonly string[] {
+  const homes = src.map((path) =>
+    path.endsWith('/') || path === dst ? join(path, '.') : dirname(path),
   );
-  return homes.size === 1 ? [...homes][0]! : null;
+  return [...new Set(homes)];
+}
+
+/** True if the options make rsync choose other names in `dst` than those in the source folders. */
+export function isRelative({options}: RsyncResource): boolean {
+  return options.some((word) => /^(?:-[a-zA-Z]*R|--relative$|--files-from)/.test(word));
 }
 
 /** The entries of `dst` that a transfer writes to. Empty if it may write to all of `dst`. */
-export function namesIn({src, options}: RsyncResource): readonly string[] {
-  const isRelative = options.some((word) => /^(?:-[a-zA-Z]*R|--relative$|--files-from)/.test(word));
+export function namesIn(resource: RsyncResource): readonly string[] {
+  const {src} = resource;
   const isContent = src.some((path) => /\/\.?$/.test(path));
-  return isRelative || isContent ? [] : src.map((path) => basename(path));
+  return isRelative(resource) || isContent ? [] : src.map((path) => basename(path));
 }
 
-interface Search {
+export interface Search {
   readonly folder: string;
   /** The entries of the folder that are searched. If there are none, all of it is. */
   readonly names: readonly string[];
@@ -88,6 +99,26 @@ interface Search {
  * inode's change time, which no program can set. Null if there is too much, or if it can not tell.
  */
 export async function changedIn(search: Search): Promise<readonly string[] | null> {
+  const found = await findIn(search, '-cnewer', changedBytesMax);
+  if (found === null || found.isCut) return null;
+  // The sender knows a single file by the name of its source, which may be another one.
+  return found.isFolder || found.names.length === 0 ? found.names : null;
+}
+
+interface Found {
+  readonly names: readonly string[];
+  /** True if there are more. One of the names may then be garbled. */
+  readonly isCut: boolean;
+  /** False if the search was for a single file. */
+  readonly isFolder: boolean;
+}
+
+/** Lists the entries that pass a test of find(1) for `sinceMs`. Null if the search has failed. */
+export async function findIn(
+  search: Search,
+  test: '-cnewer' | '-newer',
+  outputBytesMax: number,
+): Promise<Found | null> {
   const {folder, names, sinceMs, scratch, deadlineMs, signal} = search;
   const isFolder = await look(`kind ${folder}`, async () => (await stat(folder)).isDirectory());
   if (isFolder === null) return null;
@@ -97,20 +128,17 @@ export async function changedIn(search: Search): Promise<readonly string[] | nul
     if ((await look(`entry ${path}`, () => lstat(path))) !== null) tops.push(path);
   }
   if (!isFolder || names.length === 0) tops.push(folder);
-  if (tops.length === 0) return [];
+  if (tops.length === 0) return {names: [], isCut: false, isFolder};
   const mark = join(scratch, `folders.${randomUUID()}.tmp`);
   try {
     await writeFile(mark, '', {mode: 0o600});
     await utimes(mark, sinceMs / 1_000, sinceMs / 1_000);
-    const argv = ['find', '-H', ...tops, '-xdev', '-cnewer', mark, '-print0'];
-    const found = await run({argv, deadlineMs, signal, outputBytesMax: changedBytesMax});
-    const {kind, code, stdout} = found;
-    if (kind !== 'exited' || code !== 0 || Buffer.byteLength(stdout) >= changedBytesMax)
-      return null;
+    const argv = ['find', '-H', ...tops, '-xdev', test, mark, '-print0'];
+    const {kind, code, stdout} = await run({argv, deadlineMs, signal, outputBytesMax});
+    if (kind !== 'exited' || code !== 0) return null;
     const paths = stdout.split('\0').filter((path) => path !== '');
-    // The sender knows a single file by the name of its source, which may be another one.
-    if (!isFolder && paths.length > 0) return null;
-    return paths.map((path) => relative(folder, path));
+    const isCut = Buffer.byteLength(stdout) >= outputBytesMax;
+    return {names: paths.map((path) => relative(folder, path)), isCut, isFolder};
   } finally {
     await rm(mark, {force: true});
   }

@@ -1,8 +1,8 @@
 /**
  * Moves copied folders with their service. After a planned stop the last changes are sent, and a
- * node that did not get them refuses to start the service. A takeover after a failure starts with
- * the files that are there, unless no transfer was ever whole. What only the failed node has stays
- * on that node.
+ * node that did not get them refuses to start the service. A takeover after a failure loses the
+ * changes since the last transfer, so it needs `auto_takeover` or `--force`. What only the failed
+ * node has stays on that node.
  */
 
 import {copyReceivers} from '../../../../base/common/copy-receivers.ts';
@@ -12,7 +12,7 @@ import type {DriverContext} from '../../../../failover/types.ts';
 import {exitCodes} from '../../../../base/common/exit-codes.ts';
 import type {NodeName, ServiceName} from '../../../../base/common/ids.ts';
 import type {ReasonCode} from '../../../../base/common/reasons.ts';
-import {isWhole} from '../../zfs/rules/judge-promotion.ts';
+import {isWhole, judgePromotion, type Promotion} from '../../zfs/rules/judge-promotion.ts';
 import {copyTargets} from '../copy-targets.ts';
 import type {End} from '../../../../daemon/sync/ports.ts';
 import {homeOf, placeOf} from './inspect.ts';
@@ -77,7 +77,7 @@ export class FolderMoves {
     await records.change(keyOf(copy), () => ({due: 0}));
   }
 
-  async start(copy: FolderCopy, context: DriverContext): Promise<Untimed> {
+  async start(copy: FolderCopy, context: DriverContext, autoTakeover: boolean): Promise<Untimed> {
     const {records, node} = this.#ports;
     const {service, resource} = copy;
     const from = context.forced === true ? null : await this.#standing.neverFrom(copy);
@@ -97,6 +97,9 @@ export class FolderMoves {
           `ha start ${service.name} --node ${node} --force`,
       );
     }
+    const loss = lack === null ? await this.#judgeLoss(copy, context, autoTakeover) : null;
+    if (loss?.ok === false) return refused(loss.text, 'outdated');
+    if (loss !== null) context.log(loss.text);
     // From now on, changes are the service's, even if a transfer has never said that it ended.
     const nowMs = Date.now();
     await records
@@ -106,7 +109,9 @@ export class FolderMoves {
       }))
       .catch((error: unknown) => context.log(`the start was not recorded: ${String(error)}`));
     const detail =
-      lack === null ? "using this node's files" : `${lack}; the operator has accepted this`;
+      lack === null
+        ? (loss?.text ?? "using this node's files")
+        : `${lack}; the operator has accepted this`;
     return {kind: 'done', detail, untouched: true};
   }
 
@@ -135,6 +140,27 @@ export class FolderMoves {
       await records.change(key, () => ({end: 'sent'}));
     }
     return ends.map(({text}) => text).join('; ');
+  }
+
+  /** Decides on a start without the last writes of a failed run. Null if none are missing. */
+  async #judgeLoss(
+    copy: FolderCopy,
+    {forced = false}: DriverContext,
+    autoTakeover: boolean,
+  ): Promise<Promotion | null> {
+    const missed = await this.#standing.missed(copy);
+    if (missed === null) return null;
+    return judgePromotion({
+      service: copy.service.name,
+      node: this.#ports.node,
+      dataset: missed.path,
+      wasOriginal: missed.asOfMs === null,
+      asOfMs: missed.asOfMs ?? 0,
+      nowMs: Date.now(),
+      forced,
+      allowed: autoTakeover,
+      maxDelayMs: copy.resource.maxDelayMs,
+    });
   }
 
   /** Says why this node may lack writes that a move should have brought. Null if it does not. */

@@ -53,6 +53,16 @@ export interface FolderSeen {
    * of the last transfer between the two nodes in ms, or null if there was none.
    */
   readonly formerAgeMs: number | null;
+  /** The entries that were modified last. Version 0.6 reports none. */
+  readonly newest: readonly Stamp[];
+  /** See `FolderRecord.isKeeping`. */
+  readonly isKeeping: boolean;
+}
+
+/** A file or directory, relative to its folder, and its modification time in ms since 1970. */
+export interface Stamp {
+  readonly name: string;
+  readonly ms: number;
 }
 
 /** How often a sender repeats `open`, ms. */

@@ -22,6 +22,8 @@ export interface FolderRecord {
   readonly rounds: readonly string[];
   /** The last epoch of which it has received all writes, or 0. */
   readonly whole: number;
+  /** True if a transfer that keeps the replaced files has begun, and none has finished since. */
+  readonly isKeeping?: boolean;
 }
 
 /** What this node knows about one `[sync#N]`. */

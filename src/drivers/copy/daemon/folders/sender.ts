@@ -4,28 +4,35 @@
  * - The receiver's folder was last written by a round that this source has sent or received.
  * - The file has not changed on the receiver since then.
  *
- * A transfer that only adds files needs neither.
+ * A transfer that only adds files needs neither. If the source has gone back in time, the receiver's
+ * files came from it, but exist nowhere else now (restored.ts).
  */
 
 import {createHash} from 'node:crypto';
 import {isDisasterNode} from '../../../../config/times/sites.ts';
 import {isWithin} from '../../../kit/mount-table.ts';
 import {printable} from '../../../../base/host/output.ts';
+import type {RsyncResource} from '../../rsync/type.ts';
+import {anyText, fits, list, number, object} from '../../../../base/common/fields.ts';
 import type {CopyOutcome, Replaced} from '../../copier.ts';
 import type {DriverContext} from '../../../../failover/types.ts';
 import type {CopyRefusal} from '../../../../base/common/copy-view.ts';
 import {exitCodes} from '../../../../base/common/exit-codes.ts';
 import {
   hasRound,
+  keptFolderOf,
   sourceOf,
   withRound,
   type FolderStep,
 } from '../../../../base/common/folder-step.ts';
 import type {NodeName} from '../../../../base/common/ids.ts';
+import type {Room} from '../../../../base/common/overwrite.ts';
 import {err, ok, type Result} from '../../../../base/common/result.ts';
 import {sourceAway} from '../copy-mounts.ts';
 import {homeOf, lookAtSource, namesIn, placeOf} from './inspect.ts';
 import {keyOf, openEveryMs, type FolderCopy, type FolderPorts, type FolderSeen} from './ports.ts';
+import type {Stamp} from './ports.ts';
+import {olderInSource, stampsMax, undoesAny} from './restored.ts';
 
 export interface Round {
   readonly name: string;
@@ -51,10 +58,15 @@ export interface Hindrance {
   readonly refusal?: CopyRefusal;
 }
 
-/** What a transfer would destroy that did not come from its source. */
+/** What a transfer would destroy that may exist nowhere else. */
 export interface Foreign {
   readonly why: string;
   readonly files: Replaced;
+  /**
+   * The room for keeping these files, if they came from the source. Otherwise it is null, because
+   * only an operator can tell which side has the right data.
+   */
+  readonly room: Room | null;
 }
 
 /** Two nodes mean the same transfer if their ages for it differ by less than this, ms. */
@@ -93,8 +105,8 @@ export class FolderSender {
   }
 
   /**
-   * Returns what the transfer would destroy that is not ours, or null. `replaced` asks rsync, which
-   * is only needed if the receiver's record leaves a doubt.
+   * Returns what the transfer would destroy that may exist nowhere else, or null. `replaced` asks
+   * rsync, which is only needed if the receiver's answer leaves a doubt.
    */
   async foreign(
     transfer: Transfer,
@@ -107,15 +119,30 @@ export class FolderSender {
     if (exit !== exitCodes.done) return err({exit: exitCodes.unsafe, text});
     const seen = readSeen(data);
     const doubt = this.#doubt(transfer, seen);
-    if (doubt === null && seen.changed?.length === 0) return ok(null);
+    const older = await olderInSource(copy.resource, seen.newest);
+    const mayBeRestored = older.length > 0 || seen.isKeeping;
+    if (doubt === null && seen.changed?.length === 0 && !mayBeRestored) return ok(null);
     const found = await replaced();
     if (typeof found === 'string') return err({exit: exitCodes.failed, text: found});
     const changed = doubt === null && seen.changed !== null ? new Set(seen.changed) : null;
     const names = found.names.filter((name) => changed?.has(name) ?? true);
     const {isCut} = found;
-    if (names.length === 0 && !isCut) return ok(null);
-    const why = doubt ?? 'they were written there, after the last transfer';
-    return ok({why, files: {names, isCut}});
+    if (names.length > 0 || (isCut && changed?.size !== 0)) {
+      const why = doubt ?? 'they were written there, after the last transfer';
+      return ok({why, files: {names, isCut}, room: null});
+    }
+    const isRestored =
+      isCut || seen.isKeeping || (await undoesAny(copy.resource, older, found.names));
+    return ok(isRestored ? await this.#newerThanSource(transfer, found) : null);
+  }
+
+  async #newerThanSource({copy, node, context}: Transfer, files: Replaced): Promise<Foreign> {
+    const {dst} = copy.resource;
+    const {data} = await this.#ports.tell(copy, node, {kind: 'room', dst}, context.signal);
+    const why =
+      `the source on ${this.#ports.node} is older, as after a restore, and there is no room to ` +
+      `keep them in ${keptFolderOf(dst)}`;
+    return {why, files, room: isRoom(data) ? data : null};
   }
 
   /** Describes the refusal, and lets the receiver show it too. */
@@ -136,12 +163,12 @@ export class FolderSender {
 
   /**
    * Runs a transfer, and has both ends record it. `whole` is the epoch of the service if nothing
-   * will be written after this transfer, otherwise 0.
+   * will be written after this transfer, otherwise 0. With `keeps`, it keeps the replaced files.
    */
   async send(
     {copy, node, round, context}: Transfer,
-    whole: number,
-    work: () => Promise<CopyOutcome>,
+    {whole, keeps}: {readonly whole: number; readonly keeps: boolean},
+    work: (resource: RsyncResource) => Promise<CopyOutcome>,
   ): Promise<CopyOutcome> {
     const {tell, records, closing} = this.#ports;
     const about = {dst: copy.resource.dst, round: round.name};
@@ -149,12 +176,16 @@ export class FolderSender {
       const {exit, text} = await tell(copy, node, step, context.signal);
       return exit === exitCodes.done ? null : text;
     };
-    const open = (): Promise<string | null> => fault({kind: 'open', ...about});
+    const open = (): Promise<string | null> =>
+      fault({kind: 'open', ...about, ...(keeps && {keeps})});
     let opening = open();
     const unopened = await opening;
     if (unopened !== null) return {kind: 'failed', detail: unopened, durationMs: 0};
     const timer = setInterval(() => void (opening = open()), openEveryMs);
-    const outcome = await work().finally(() => clearInterval(timer));
+    const kept = `${keptFolderOf(about.dst)}/${new Date(round.begunMs).toISOString()}`;
+    const how = keeps ? keepingIn(copy.resource, kept) : copy.resource;
+    if (keeps) context.log(`the source is older than the replica, whose files are kept in ${kept}`);
+    const outcome = await work(how).finally(() => clearInterval(timer));
     await opening;
     if (outcome.kind === 'unknown') {
       // rsync was killed, and its other half may still write for a moment. A stop may be waiting.
@@ -210,12 +241,22 @@ export class FolderSender {
   }
 }
 
+/** Returns the resource with options that move each deleted or replaced file into `folder`. */
+function keepingIn(resource: RsyncResource, folder: string): RsyncResource {
+  return {...resource, options: [...resource.options, '--backup', `--backup-dir=${folder}`]};
+}
+
+const isRoom = fits<Room>(object({neededBytes: number, freeBytes: number}));
+const areStamps = fits<readonly Stamp[]>(list(object({name: anyText, ms: number})));
+
 /** What is not understood counts as unknown. */
 function readSeen(data: unknown): FolderSeen {
-  const {from, changed, formerAgeMs} = (data ?? {}) as Record<string, unknown>;
+  const {from, changed, formerAgeMs, newest, isKeeping} = (data ?? {}) as Record<string, unknown>;
   return {
     from: typeof from === 'string' ? from : null,
     changed: Array.isArray(changed) ? changed.map(String) : null,
     formerAgeMs: typeof formerAgeMs === 'number' ? formerAgeMs : null,
+    newest: areStamps(newest) ? newest.slice(0, stampsMax) : [],
+    isKeeping: isKeeping === true,
   };
 }

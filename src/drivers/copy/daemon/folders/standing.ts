@@ -17,6 +17,12 @@ interface Home {
   readonly folder: FolderRecord | undefined;
 }
 
+/** A folder that may lack writes, and the time of its data, or null if that is not known. */
+interface Missed {
+  readonly path: string;
+  readonly asOfMs: number | null;
+}
+
 /** How long after a transfer its sender may take to say how old the data is, ms. */
 const toldMsMax = 5_000;
 const lookMs = 20;
@@ -53,6 +59,28 @@ export class FolderStanding {
     const from = senderOf(this.scheduled(copy))?.node ?? null;
     const home = from === null ? null : await this.#homeOf(copy);
     return home !== null && (await this.#isDiverged(copy, home)) ? from : null;
+  }
+
+  /** Returns null unless the folder may lack the last writes of the service's last run. */
+  async missed(copy: FolderCopy): Promise<Missed | null> {
+    const home = await this.#homeOf(copy);
+    if (home === null) return null;
+    const run = senderOf(this.scheduled(copy));
+    if (run === null) return this.#missedBefore(copy, home);
+    if ((home.folder?.whole ?? 0) >= run.epoch) return null;
+    const held = await this.#held(copy, home, run);
+    return {path: home.path, asOfMs: held.kind === 'whole' ? held.asOfMs : null};
+  }
+
+  /**
+   * A start that was refused here still makes this node the last writer if it had already promoted
+   * a mirrored disk. The folder is then still the replica that the last scheduled transfer left.
+   */
+  async #missedBefore(copy: FolderCopy, {path, folder}: Home): Promise<Missed | null> {
+    const {records, node, lastRun} = this.#ports;
+    if (lastRun(copy.service.name)?.node !== node || folder?.whole !== 0) return null;
+    const {isOwn} = await records.of(keyOf(copy));
+    return isOwn === true ? null : {path, asOfMs: folder.cleanMs};
   }
 
   scheduled({service, resource}: FolderCopy): Scheduled {

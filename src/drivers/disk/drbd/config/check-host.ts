@@ -1,11 +1,9 @@
-/**
- * Checks `[disk#N]` with `type = drbd` against drbd.conf, as `drbdadm dump` prints it: one option
- * per line, with the common options before those of the resource.
- */
+/** Checks `[disk#N]` with `type = drbd` against drbd.conf. */
 
 import type {Report} from '../../../../config/findings/findings.ts';
 import type {HostFacts} from '../../../../config/host-facts.ts';
 import type {ResourceBase} from '../../../../config/declare/base.ts';
+import {hasFenceHandler, optionIn} from './dump.ts';
 
 /**
  * The handler that drbd.conf needs. The kernel calls it through drbdadm, with a PATH that lacks
@@ -24,8 +22,7 @@ export function checkHost(resources: readonly Disk[], {drbd}: HostFacts, report:
 }
 
 function checkDisk({rid, name, place}: Disk, text: string, report: Report): void {
-  const asksUs = optionIn(text, 'fence-peer')?.includes('hook drbd fence-peer') === true;
-  if (!asksUs || optionIn(text, 'fencing') !== 'resource-and-stonith') {
+  if (!hasFenceHandler(text)) {
     const message =
       `${rid}: DRBD resource ${name} needs "fencing resource-and-stonith" ` +
       `and the handler "ha hook drbd fence-peer"`;
@@ -43,16 +40,4 @@ function checkDisk({rid, name, place}: Disk, text: string, report: Report): void
       'so both nodes could become primary';
     report('HA_CONF_DRBD_ROLES', place, message);
   }
-}
-
-/**
- * Returns the value of an option. Null if the option is not set. If it is set twice, the last value
- * applies, because `drbdadm dump` prints the options of the resource after the common ones.
- */
-function optionIn(text: string, key: string): string | null {
-  const values = text.split('\n').flatMap((line) => {
-    const [, word, value = ''] = /^\s*([\w-]+)\s*(.*);\s*$/.exec(line) ?? [];
-    return word === key ? [value] : [];
-  });
-  return values.at(-1) ?? null;
 }
