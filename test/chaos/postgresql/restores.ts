@@ -43,7 +43,7 @@ export async function mergeKeptData({machines, clients}: Database): Promise<numb
       const read = ['runuser', '-u', 'postgres', '--', 'sh', '-c', readKept, folder];
       const kept = new Set((await machine.node.must(read)).match(/\d+$/gm));
       const stored = new Set((await clients.query(serviceAddress, 'table numbers')).split('\n'));
-      const rows = [...kept.difference(stored)].join();
+      const rows = [...kept].filter((number) => !stored.has(number)).join();
       await clients.query(serviceAddress, `insert into numbers select unnest('{${rows}}'::int8[])`);
       await machine.type(`rm -r ${folder}`);
       count += 1;

@@ -142,15 +142,15 @@ describe('the confirmed position', () => {
     isAwaited: true,
   }));
   const pageEnd = {position: 8_192, segmentBytes: 2 ** 20};
-  test.each<[string, Partial<PgStatus>, string, number, number | undefined]>([
-    ['what a lone primary has flushed', {}, '', 0, 100],
-    ['what the better of two standbys has', {}, 'bc', 1, 70],
-    ['what both standbys have', {}, 'bc', 2, 50],
-    ['nothing while the standby is away', {}, 'd', 1, undefined],
-    ['nothing while the standby is on the old timeline', forked, 'c', 1, undefined],
-    ['nothing within a record', {...pageEnd, inserted: 8_192 + 32}, '', 0, undefined],
-    ['a record that fills its page', {...pageEnd, inserted: 8_192 + 24}, '', 0, 8_192],
-  ])('is %s', (_, changes, copies, acks, offset) => {
+  test.each<[string, Partial<PgStatus>, [string, number], number | undefined]>([
+    ['what a lone primary has flushed', {}, ['', 0], 100],
+    ['what the better of two standbys has', {}, ['bc', 1], 70],
+    ['what both standbys have', {}, ['bc', 2], 50],
+    ['nothing while the standby is away', {}, ['d', 1], undefined],
+    ['nothing while the standby is on the old timeline', forked, ['c', 1], undefined],
+    ['nothing within a record', {...pageEnd, inserted: 8_192 + 32}, ['', 0], undefined],
+    ['a record that fills its page', {...pageEnd, inserted: 8_192 + 24}, ['', 0], 8_192],
+  ])('is %s', (_, changes, [copies, acks], offset) => {
     const awaited = {copies: copies.split('').map(nodeName), acks};
     expect(confirmedPositionOf(look({standbys, ...changes}), awaited)?.offset).toBe(offset);
   });
