@@ -38,7 +38,7 @@ const context: DriverContext = {
 };
 
 /** A start or a stop of these does nothing, and looks at nothing. */
-const incurious: readonly string[] = ['task', 'task.btrfs', 'task.snapshot', 'task.zfs'];
+const incurious: readonly string[] = ['task', 'task.snapshot', 'task.zfs'];
 
 describe('a driver that throws', () => {
   const places: string[] = [];
