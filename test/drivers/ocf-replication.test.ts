@@ -6,6 +6,7 @@ import type {Room} from '../../src/base/common/overwrite.ts';
 import type {Roles} from '../../src/base/common/roles.ts';
 import {Board} from '../../src/drivers/app/ocf/board.ts';
 import type {Agent} from '../../src/drivers/app/ocf/promotable/agent.ts';
+import type {Candidate} from '../../src/drivers/app/ocf/promotable/candidate.ts';
 import {promotionBar} from '../../src/drivers/app/ocf/promotable/promotion-bar.ts';
 import {Replication} from '../../src/drivers/app/ocf/promotable/replication.ts';
 import {clearForOverwrite} from '../../src/drivers/app/ocf/promotable/resynchronisation.ts';
@@ -18,6 +19,7 @@ import type {
   Storage,
 } from '../../src/drivers/app/ocf/promotable/servers/server.ts';
 import {checkStandby} from '../../src/drivers/app/ocf/promotable/standby-check.ts';
+import {Supervisor} from '../../src/drivers/app/ocf/promotable/supervisor.ts';
 import type {OcfResource} from '../../src/drivers/app/ocf/type.ts';
 import {actOf} from '../../src/drivers/kit.ts';
 import {accept, twoLinks} from '../config/support.ts';
@@ -184,3 +186,16 @@ test.each([
     expect([contains(applied, noted), contains(noted, end)]).toEqual([hasAll, hasNoMore]);
   },
 );
+
+test('a starting Redis is not queried, because it is a primary for a moment', async () => {
+  const storage = {beforeStart: async () => ({})} as unknown as Storage;
+  const state = async () => states.get(node1) ?? {fault: 'it is not running'};
+  const candidate = {term: '1', primary: () => null} as unknown as Candidate;
+  const supervisor = new Supervisor(on(node1, {storage, state}), candidate);
+  const after = await supervisor.before(act(), 'start');
+  states.set(node1, at(1, {isPrimary: true}));
+  expect(await supervisor.state(act())).toHaveProperty('fault');
+  states.set(node1, at(0));
+  if (typeof after !== 'string') await after(true);
+  expect(await supervisor.state(act())).toEqual(at(0));
+});

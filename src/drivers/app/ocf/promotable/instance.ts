@@ -130,8 +130,8 @@ export class Instance {
     const lists = this.#lists(act, [{operation, node}]);
     const result = await this.#agent.call(act, operation, lists);
     this.#code = null;
+    await after?.(result?.code === 0);
     if (result === null) return unsure(busy, 'timed-out');
-    await after?.(result.code === 0);
     if (result.code === 0) {
       if (operation === 'start') board.set(`reboot ${node} #followed`, seesPrimary ? known : null);
       if (operation === 'promote') this.#candidate.promoted(act);

@@ -37,6 +37,11 @@ export class Replication {
   readonly server: Server;
   readonly agent: Agent;
   readonly node: NodeName;
+  /**
+   * True while the agent starts a Redis server. That server is a primary until the agent demotes
+   * it, and its position during that moment would look like a write that no other node has.
+   */
+  isStarting = false;
 
   constructor(server: Server, agent: Agent, node: NodeName) {
     this.server = server;
@@ -56,7 +61,8 @@ export class Replication {
     return new Replication(redis, agent, node);
   }
 
-  own(act: OcfAct): Promise<ServerState | NoState> {
+  async own(act: OcfAct): Promise<ServerState | NoState> {
+    if (this.isStarting) return {fault: 'the server is starting'};
     return this.server.state(stepOf(act, queryMs));
   }
 

@@ -89,8 +89,12 @@ export class Supervisor {
     const isForGood = primary !== null && act.resource.promotable?.notifies !== true;
     this.#cleared = isContained || isForGood ? term : null;
     this.held = primary === null || this.#cleared !== null ? null : '';
-    // The first query ties the history of the files to the new process.
-    return async () => void (await replication.own(act));
+    replication.isStarting = !isState(running);
+    return async () => {
+      replication.isStarting = false;
+      // The first query ties the history of the files to the new process.
+      await replication.own(act);
+    };
   }
 
   async #beforeStop(act: OcfAct, step: OcfAct): Promise<After> {
