@@ -3,6 +3,7 @@
 import {execFileSync} from 'node:child_process';
 import {readdir, readFile, rm} from 'node:fs/promises';
 import {describe, expect, onTestFinished, test} from 'vitest';
+import {historyName} from '../../../src/drivers/app/postgresql/rules/wal.ts';
 import {asOwner, canRun, eventually, port, programs} from '../../drivers/postgresql/nodes.ts';
 import {World, type Node} from '../../drivers/postgresql/nodes.ts';
 
@@ -85,6 +86,43 @@ describe.skipIf(!canRun)('restored data', {timeout: 240_000}, () => {
     await one.crash();
     await one.must('start', 'instance');
     await world.promote(one);
+  });
+
+  test('that is forced twice gets two timelines, so neither passes for the other', async () => {
+    const [world, one, two] = await pair();
+    const timeline = 'select substr(pg_walfile_name(pg_current_wal_lsn()), 1, 8)::int';
+    const startOn = async (copy: string): Promise<void> => {
+      await blackout(world, two);
+      await asOwner('cp', '-a', `${one.data}-${copy}`, `${one.data}-copy`);
+      await restore(one);
+      await one.must('start', 'instance');
+    };
+    await asOwner('cp', '-a', one.data, `${one.data}-backup`);
+    await commit(world, one);
+    await startOn('backup');
+    await world.promote(one, {forced: true});
+    const first = Number(await one.sql(timeline));
+    await one.sql('set synchronous_commit = local', 'create table u()', 'select pg_switch_wal()');
+    await one.sql('set synchronous_commit = local', 'drop table u', 'checkpoint');
+    await eventually(async () => {
+      await one.probe('primary');
+      expect(world.confirmed?.era).toBe(first);
+    });
+    await asOwner('cp', '-a', one.data, `${one.data}-first`);
+
+    await startOn('backup');
+    await world.promote(one, {forced: true});
+    expect(Number(await one.sql(timeline))).toBe(first + 1);
+    world.out = [];
+    await two.must('start', 'instance');
+    await world.settle([two]);
+    await commit(world, one);
+
+    // This copy reaches further in the WAL than the last commit does. The empty file is what an
+    // interrupted promotion would have left.
+    await asOwner('touch', `${one.data}-first/pg_wal/${historyName(first + 1)}`);
+    await startOn('first');
+    await eventually(async () => expect(await one.act('start', 'primary')).toMatchObject(outdated));
   });
 
   test('that nobody has noticed overwrites no standby, even if its disk is full', async () => {

@@ -10,6 +10,7 @@ import {findPostmaster, halt, recoveryOf, type Postmaster} from './postmaster.ts
 import {standbyOverrides} from './rules/settings.ts';
 import {asPgFailure, Server, PgFailure} from './server.ts';
 import {surround} from './surroundings.ts';
+import {releaseTimelines} from './timeline-numbers.ts';
 import {removeShortFiles} from './timelines.ts';
 
 /** The command line setting that turns off `restore_command`. */
@@ -35,7 +36,7 @@ const replayMs = 60_000;
  * If the log shows no cause for a failure, one more attempt with plain logging is made to find it.
  */
 export async function launch(server: Server, asked: readonly string[] = []): Promise<Postmaster> {
-  await removeShortFiles(server);
+  await Promise.all([removeShortFiles(server), releaseTimelines(server)]);
   let settings = asked;
   let started = await launchWith(server, settings);
   for (const remedy of [limitsToRaise, archiveBypass]) {

@@ -23,9 +23,10 @@ import {isQueriedStatus, type PgReplicaStatus} from './rules/following.ts';
 import type {PrimaryMarker} from './rules/primary-marker.ts';
 import {states} from './rules/sqlstates.ts';
 import {streamsTo} from './rules/status.ts';
-import {promotionObstacle, mayKeepTimeline} from './rules/promotion.ts';
+import {lastUsedTimeline, mayKeepTimeline, promotionObstacle} from './rules/promotion.ts';
 import {asPgFailure, PgFailure, type Server} from './server.ts';
 import {foreignText} from './start.ts';
+import {reserveTimelines} from './timeline-numbers.ts';
 import {shortFiles} from './timelines.ts';
 
 /** The longest time for which the checkpoint before a shutdown may delay it. */
@@ -76,6 +77,7 @@ export async function promote(server: Server): Promise<string> {
   // A restart in place is given no record while the record is being changed. Commits then wait for
   // all standbys until the next probe.
   const awaited = context.record ?? allOf(server.others);
+  const lastTimeline = lastUsedTimeline(candidate, isForced);
   server.isTouched = true;
   memory.shutDownPrimary = memory.pendingRepair = null;
   // The primary marker (`mark`) is a file which records that this data has run as the primary (see
@@ -83,15 +85,15 @@ export async function promote(server: Server): Promise<string> {
   // timeline and flags of an earlier promotion, if this data has not followed anyone since.
   const mark = {
     epoch: Math.max(1, context.epoch),
-    timeline: own.mark?.timeline || (staysOnTimeline ? 0 : own.timeline + 1),
+    timeline: own.mark?.timeline || (staysOnTimeline ? 0 : lastTimeline + 1),
     isAlone: awaited.acks === 0 || own.mark?.isAlone === true,
     isForced: isForced || own.mark?.isForced === true,
-    writesSince: own.mark === null ? own.timeline + 1 : (own.mark.writesSince ?? own.timeline),
+    writesSince: own.mark === null ? lastTimeline + 1 : (own.mark.writesSince ?? own.timeline),
   };
   await writeMark(server, mark, {isPromotion: true});
   writeSettings(server, {awaited, ...(!staysOnTimeline && {isPromoting: true})});
   if (staysOnTimeline) await restartAsPrimary(server);
-  else await endRecovery(server, here ?? (await launch(server)), own);
+  else await endRecovery(server, here ?? (await launch(server)), own, lastTimeline);
   if (isQueriedStatus(own) && own.isRaised && downNodes.length === 0) {
     // A limit that was raised for the standby can only be lowered by a restart as the primary. A
     // takeover skips that restart to save time.
@@ -140,8 +142,14 @@ async function createPeerSlots(server: Server, here: Postmaster): Promise<void> 
 /**
  * Promotes a running standby. It first restarts the server if a truncated WAL segment must be
  * removed (see timelines.ts), and restarts it without the archive if `restore_command` hangs.
+ * The new timeline gets a higher number than `lastTimeline`.
  */
-async function endRecovery(server: Server, first: Postmaster, own: PgReplicaStatus): Promise<void> {
+async function endRecovery(
+  server: Server,
+  first: Postmaster,
+  own: PgReplicaStatus,
+  lastTimeline: number,
+): Promise<void> {
   let here = first;
   reload(here);
   // If the server accepts connections, the slots are created BEFORE the promotion, because the
@@ -154,10 +162,12 @@ async function endRecovery(server: Server, first: Postmaster, own: PgReplicaStat
     await halt(server);
     here = await launch(server);
   }
+  await reserveTimelines(server, own.timeline, lastTimeline);
   if (!(await requestPromotion(server, here))) {
     server.context.log('restore_command hangs, so the promotion continues without the archive');
     await halt(server);
     here = await launch(server, [withoutArchive]);
+    await reserveTimelines(server, own.timeline, lastTimeline);
     await requestPromotion(server, here);
   }
   if (!isQueriedStatus(own)) await createPeerSlots(server, here);

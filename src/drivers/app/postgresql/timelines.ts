@@ -8,11 +8,10 @@
  */
 
 import {dataBytes, list, readControl, type Control} from './files.ts';
-import {historyOf} from './rules/status.ts';
 import {pageAddressAt, segmentName} from './rules/wal.ts';
 import type {Server} from './server.ts';
+import {newestHistory} from './timeline-numbers.ts';
 
-const historyBytesMax = 2_000_000;
 const readBytes = 2 ** 20;
 
 /**
@@ -20,12 +19,7 @@ const readBytes = 2 ** 20;
  * can replay. The map starts with the last checkpoint's timeline, at position 0.
  */
 export async function timelinesOf(server: Server, control: Control, names: readonly string[]) {
-  const newest = names
-    .filter((name) => /^[0-9A-F]{8}\.history$/.test(name))
-    .toSorted()
-    .at(-1);
-  const text = newest && (await dataBytes(server, `pg_wal/${newest}`, 0, historyBytesMax));
-  const history = historyOf(text?.toString() ?? '');
+  const {newest, history} = await newestHistory(server, names);
   const begins = new Map([[control.timeline, 0]]);
   const own = history.findIndex(({timeline}) => timeline === control.timeline);
   // A timeline that forked off before the last checkpoint does not belong to this replica.

@@ -96,6 +96,16 @@ export function mayKeepTimeline(candidate: Candidate, isForcedWithNodesDown: boo
 }
 
 /**
+ * Returns the highest timeline number that a promotion must not use. Only a forced start can leave
+ * later timelines behind. If such a promotion was interrupted, the marker has the number it chose.
+ */
+export function lastUsedTimeline({own, others, missed}: Candidate, isForced: boolean): number {
+  const relatives = [...others.values()].filter(({system}) => system === own.system);
+  const later = isForced ? [missed?.era ?? 0, ...relatives.map(({timeline}) => timeline)] : [];
+  return Math.max(own.timeline, (own.mark?.timeline ?? 0) - 1, ...later);
+}
+
+/**
  * Returns the nodes that, by the record, may have acknowledged commits which this replica lacks.
  */
 function nodesAheadByRecord(candidate: Candidate, record: CopyRecord): readonly NodeName[] {

@@ -176,7 +176,7 @@ export function pgStatusQueries(role: string | null): readonly string[] {
     'isFull', ${isFull},
     'applied', case when reads then pg_last_wal_replay_lsn() else redo_lsn end - '0/0',
     'history', (select ${fileText(`'pg_wal/' || max(name)`)}
-      from pg_ls_waldir() where name like '%.history'),
+      from pg_ls_waldir() where name like '%.history' and size > 0),
     'checkpoint', redo_lsn - '0/0',
     'checkpointTimeline', timeline_id,
     'oldest', (select min(substr(name, 9) collate "C") from pg_ls_waldir()

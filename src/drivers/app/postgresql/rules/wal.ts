@@ -15,6 +15,10 @@ export function segmentName(timeline: number, position: number, segmentBytes: nu
   return parts.join('').toUpperCase();
 }
 
+/** Returns the name of the file that lists the ancestors of a timeline. */
+export const historyName = (timeline: number): string =>
+  `${timeline.toString(16).padStart(8, '0').toUpperCase()}.history`;
+
 /**
  * Returns the WAL address in the header of the page at `offset`, or null if the data ends before
  * it. The field is in this machine's byte order.
