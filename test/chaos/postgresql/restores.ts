@@ -26,10 +26,15 @@ ${restores.join('\n')}
 END`);
 }
 
-/** Runs crash recovery on a kept data directory, and prints its numbers. */
-const readKept = `rm -f "$0"/standby.signal "$0"/postmaster.pid
-echo 'copy numbers to stdout' |
-  /usr/lib/postgresql/15/bin/postgres --single -D "$0" -c config_file=/dev/null app`;
+/** Opens a kept data directory as the manual describes, and prints its numbers. */
+const readKept = `set -e; PATH=/usr/lib/postgresql/15/bin:$PATH
+touch "$0"/standby.signal
+pg_ctl start -s -D "$0" -l "$0"/reading.log -o "--config_file=/etc/postgresql/15/main/postgresql.conf \\
+  --data_directory=$0 --port=5433 --listen_addresses= --external_pid_file= \\
+  --primary_conninfo= --restore_command= --archive_mode=off"
+pg_ctl promote -s -D "$0"
+psql -p 5433 -c 'copy numbers to stdout' app
+pg_ctl stop -s -D "$0" -m immediate`;
 
 /**
  * Does what the alarm KEPT_DATA asks for: adds the rows that only a kept data directory has to the
