@@ -286,6 +286,16 @@ export function traitsOf({type}: Pick<ResourceConfig, 'type'>): Traits<ResourceC
   return traits[type] ?? {};
 }
 
+/**
+ * Returns true if a takeover would lose the writes since the last transfer, and therefore needs an
+ * operator's command.
+ */
+export function needsOrder(resources: readonly ResourceConfig[]): boolean {
+  return resources.some(
+    (one) => traitsOf(one).needsOrder?.(one) === true && !one.disabled && !one.optional,
+  );
+}
+
 export function storedOn(resource: ResourceConfig): readonly DiskSource[] {
   return traitsOf(resource).storedOn?.(resource) ?? [];
 }

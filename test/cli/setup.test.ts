@@ -117,6 +117,18 @@ describe('ha check', () => {
     }
   });
 
+  test('promises no takeover that would lose the writes since the last transfer', async () => {
+    const place = await initialised();
+    const sync = 'class = exclusive\n[sync#1]\nsrc = /srv/web/\ndst = /srv/web\ntarget = nodes\n';
+    const check = async (more: string): Promise<string> => {
+      const text = serviceConf.replace('\n\n', `\n${sync}${more}\n`);
+      writeFileSync(`${place.env['HA_CONF']!}/web.conf`, text);
+      return (await place.ha(['check'])).stdout;
+    };
+    expect(await check('')).toMatch(/stays\s+down/);
+    expect(await check('auto_takeover = yes')).toMatch(/moves\s+within/);
+  });
+
   test('without a service says it for each class', async () => {
     const place = new Place();
     await place.ha(['init', '--nodes', 'node1,node2']);

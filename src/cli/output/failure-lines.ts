@@ -6,6 +6,7 @@ import {classMeanings, classNeeds, sourceWords} from '../../base/common/proof.ts
 import type {Takeover} from '../../config/times/takeover.ts';
 import type {ServiceGrade} from '../../config/times/timeline.ts';
 import type {ClusterConfig} from '../../config/types.ts';
+import {needsOrder} from '../../drivers/traits.ts';
 import {diskName} from '../../operator/forecast/faults.ts';
 import {blank, dim, paragraph, strong, type Line} from '../../operator/status/lines.ts';
 import {formatWait} from '../../operator/status/model.ts';
@@ -49,6 +50,8 @@ export function fateOf(config: Config, grade: ServiceGrade): Fate {
   if (orchestrate !== 'ha') return down(`orchestrate = ${orchestrate}`);
   if (flex !== undefined && flex.max > 1) return {text: 'starts on another node', isDown: false};
   const fate = fateOfClass(config, grade);
+  if (!fate.isDown && needsOrder(service.resources))
+    return down('a takeover would lose the latest writes, so it needs "ha start --force"');
   if (fate.isDown || !isStrictPair(service)) return fate;
   const limit = 'but confirms no commits until the failed node is back (synchronous_strict)';
   return {...fate, text: `${fate.text}, ${limit}`};

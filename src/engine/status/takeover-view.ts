@@ -29,7 +29,7 @@ import type {ServiceRuntime} from '../../state/service.ts';
 import type {Engine} from '../../state/state.ts';
 import type {ServiceView} from '../../state/view-services.ts';
 import type {TakeoverView} from '../../state/view.ts';
-import {traitsOf} from '../../drivers/traits.ts';
+import {needsOrder} from '../../drivers/traits.ts';
 import type {NodeName} from '../../base/common/ids.ts';
 import {allMeans, type Means} from '../../config/times/takeover.ts';
 
@@ -47,7 +47,7 @@ export function forecastsOf(engine: Engine): Forecasts {
   const [reading, measured] = [new TurnEvidence(engine), measure(engine)];
   const isBlocked = (service: ServiceRuntime): boolean =>
     lacksSuccessor(engine, service) ||
-    needsOrder(service) ||
+    needsOrder(service.config.resources) ||
     isBlockedByThirdNode(engine, service, reading);
   return new Map(
     engine.services
@@ -106,7 +106,7 @@ export function noTakeoverView(
 ): Pick<ServiceView, 'noTakeover'> {
   if (!movesByItself(engine, service)) return {};
   if (engine.config.takeover === 'manual') return {noTakeover: 'manual'};
-  if (needsOrder(service)) return {noTakeover: 'old-copy'};
+  if (needsOrder(service.config.resources)) return {noTakeover: 'old-copy'};
   return lacksSuccessor(engine, service) ? {noTakeover: 'no-copy'} : {};
 }
 
@@ -123,16 +123,6 @@ function lacksSuccessor({node}: Engine, service: ServiceRuntime): boolean {
 /** Returns the forecast with the largest `size`. */
 function maxBy<T>(forecasts: readonly T[], size: (one: T) => number): T {
   return forecasts.reduce((left, right) => (size(right) > size(left) ? right : left));
-}
-
-/**
- * Returns true if a takeover would lose the writes since the last transfer, and therefore needs an
- * operator's command.
- */
-function needsOrder({config}: ServiceRuntime): boolean {
-  return config.resources.some(
-    (one) => traitsOf(one).needsOrder?.(one) === true && !one.disabled && !one.optional,
-  );
 }
 
 /**
