@@ -130,6 +130,23 @@ pairTest('Redis is demoted, restarted, stopped and started on every node', {}, a
   expect([keptOn(pair, 'node1'), keptOn(pair, 'node2')]).toEqual([[], []]);
 });
 
+pairTest('a standby that cannot reach its new primary is not shown as ready', {}, async (pair) => {
+  const redis = new Redis(pair);
+  await pair.start();
+  await redis.untilRoles('node1', 'node2');
+  await redis.write('a', 'node1', 'node2');
+  await redis.ask('node2', 'acl', 'setuser', 'default', '-psync', '-sync');
+  await pair.must('node1', 'switch', 'web');
+
+  const readiness = async () => {
+    const {instances} = (await askView(pair.node('node1'))).services[0]!;
+    return instances.find(({node}) => node === 'node1')!.readiness?.word;
+  };
+  await waitFor('node1 is behind', async () => (await readiness()) === 'behind');
+  await redis.ask('node2', 'acl', 'setuser', 'default', '+psync', '+sync');
+  await waitFor('node1 is ready', async () => (await readiness()) === 'ready');
+});
+
 const three = {nodes: ['node1', 'node2', 'node3'], links: 1};
 
 pairTest('the best score wins, at first and after a crash of Redis', three, async (pair) => {

@@ -128,9 +128,11 @@ export function chooseTarget(
     const unready = whyGroupUnready(engine, group, {node: peer.name, worst});
     const obstacle = firstObstacle(engine, group, peer);
     if (obstacle === null && unready === null) return nodes.indexOf(peer.name);
-    // A replica that is only behind catches up by itself, so `--force` is not suggested for it.
     const words = group.map((one) => unreadyOn(engine, one, peer.name)?.word);
-    if (obstacle === null && (words.includes('not-ready') || !words.includes('behind')))
+    // A replica that is only behind catches up by itself, so `--force` is not suggested for it.
+    // Nor is it for a database, whose standby is not promoted without the primary's last writes.
+    const mayForce = obstacle === null && service.ready.election === undefined;
+    if (mayForce && (words.includes('not-ready') || !words.includes('behind')))
       forceHint ||= `. To move it anyway: ha switch ${name} --to ${peer.name} --force`;
     reasons.push(obstacle ?? unready!);
   }

@@ -75,7 +75,9 @@ export class Instance {
     await this.#agent.loaded;
     if (act.resource.part === 'instance' && !this.#isActing)
       this.#supervisor?.watch(this.unasked(act));
-    const seen = await this.#monitor(act);
+    // An agent may wait for its new primary until its deadline, and `monitor` would queue behind it.
+    const direct = this.#isFollowing ? await this.#supervisor?.probeStandby(act) : null;
+    const seen = direct ?? (await this.#monitor(act));
     const {confirmed, ...findings} = this.#supervisor?.findings ?? {};
     if (act.resource.part === 'primary')
       return seen.role === 'standby'

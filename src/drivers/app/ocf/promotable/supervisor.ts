@@ -171,6 +171,8 @@ export class Supervisor {
     const {service} = act.context;
     const remedy = `ha restart ${service.name} --rid ${act.resource.rid} --node ${replication.node}`;
     if (replication.adrift !== null) return {...notReady(replication.adrift, remedy), bars: true};
+    if (roles.promoting !== null && roles.promoting !== replication.node)
+      return {word: 'behind', detail: `it does not follow ${roles.promoting} yet`};
     const bar = isVacant(roles) ? await this.#bar(act, silent) : null;
     return bar === null ? readiness : {...notReady(bar), bars: true};
   }
@@ -260,6 +262,13 @@ export class Supervisor {
     const {name} = act.context.service.current ?? act.context.service;
     setTimeout(() => act.host.recheck?.(name, act.resource.rid), busyRecheckMs).unref();
     return {...answer('up', own.fault), role, unserved: own.fault};
+  }
+
+  /** Probes the server without the agent. Returns null unless it answers as a standby. */
+  async probeStandby(act: OcfAct): Promise<ProbeOutcome | null> {
+    const own = await this.#replication.own(act);
+    if (!isState(own) || own.isPrimary) return null;
+    return {...answer('up', 'it is turning to the new primary'), role: 'standby'};
   }
 
   /** Notes that the agent's `monitor` has got an answer from the server. */
