@@ -1,7 +1,7 @@
 /** What a standby must have beside the WAL, on real servers. */
 
 import {existsSync} from 'node:fs';
-import {appendFile, copyFile, readFile, rm, writeFile} from 'node:fs/promises';
+import {appendFile, copyFile, readFile, rename, rm, writeFile} from 'node:fs/promises';
 import {describe, expect, test} from 'vitest';
 import {canRun, eventually, World, type Node} from '../../drivers/postgresql/nodes.ts';
 
@@ -162,7 +162,9 @@ describe.skipIf(!canRun)('a standby', {timeout: 400_000}, () => {
     await two.sql('insert into t values (1)');
     expect(await two.sql('show work_mem', 'show shop.key')).toBe("3MB\nit's");
     await impaired(two, path);
-    await writeFile(path, good.replace("'3MB'", "'5MB'"));
+    // A probe is running, and would take a file that has just been truncated for the correction.
+    await writeFile(`${path}.new`, good.replace("'3MB'", "'5MB'"));
+    await rename(`${path}.new`, path);
     await settled;
     await eventually(async () => {
       expect((await two.probe('primary')).impaired).toBeUndefined();
