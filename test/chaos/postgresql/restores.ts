@@ -28,12 +28,12 @@ END`);
 
 /** Opens a kept data directory as the manual describes, and prints its numbers. */
 const readKept = `set -e; PATH=/usr/lib/postgresql/15/bin:$PATH
-rm -f "$0"/postmaster.pid
-touch "$0"/standby.signal
+rm -f "$0"/postmaster.pid "$0"/standby.signal
+touch "$0"/recovery.signal
 pg_ctl start -s -D "$0" -l "$0"/reading.log -o "--config_file=/etc/postgresql/15/main/postgresql.conf \\
   --data_directory=$0 --external_pid_file=$0/pid --port=5433 --listen_addresses= \\
-  --hot_standby=off --primary_conninfo= --restore_command= --archive_mode=off"
-pg_ctl promote -s -D "$0"
+  --hot_standby=off --restore_command=false --archive_mode=off"
+until pg_isready -qp 5433; do sleep 0.1; done
 psql -p 5433 -c 'copy numbers to stdout' app
 pg_ctl stop -s -D "$0" -m immediate`;
 
