@@ -95,6 +95,16 @@ describe('a copy beside a primary that left timeline 1 at 100', () => {
     ['was marked, but never promoted', {mark: mark(4, {timeline: 2})}, {}, null],
     ['went on', {applied: 101, mark: mark(4)}, {}, 'rewind unconfirmed'],
     ['went on alone', {applied: 101, mark: alone}, {}, 'rewind unknown'],
+    [
+      'has missed a promotion before that of the primary',
+      {applied: 101, mark: mark(3)},
+      {
+        timeline: 3,
+        history: [...second.history, {timeline: 2, end: 200}],
+        mark: mark(5, {timeline: 3}),
+      },
+      'rewind unknown',
+    ],
     ['was passed over', {applied: 101}, {mark: mark(5, {isForced: true})}, 'rewind unknown'],
     ['was ahead of the promoted standby', {applied: 101}, {}, 'rewind unconfirmed'],
     [

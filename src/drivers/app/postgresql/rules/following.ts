@@ -116,11 +116,13 @@ function surplusOf(
     return 'confirmed';
   // A forced promotion may have left out any commit, and so may one that ha has not performed.
   if (primary.mark === null || primary.mark.isForced) return 'unknown';
+  // The marker says nothing about the promotions between this timeline and the primary's own.
+  const {writesSince = primary.mark.timeline} = primary.mark;
+  if (writesSince > own.timeline + 1) return 'unknown';
   // A former primary has confirmed only what a standby had, unless it has run without one.
   if (own.mark !== null) return own.mark.isAlone ? 'unknown' : 'unconfirmed';
   // A standby can be ahead of another standby that was promoted. But a primary sends only WAL that
   // it has flushed, so if the primary wrote this timeline itself, its data has gone back in time.
-  const {writesSince = primary.mark.timeline} = primary.mark;
   return writesSince > own.timeline ? 'unconfirmed' : 'unknown';
 }
 
