@@ -94,10 +94,10 @@ export const copies: readonly Defect[] = [
   },
   {
     name: 'a lone primary trusts its saved state after a reboot, although that may be restored',
-    file,
+    file: 'ownership/doubts.ts',
     find: 'service.copies.primaryBoot === engine.bootId',
     replace: 'service.copies.primaryBoot !== null',
-    by: {scenario: 'restored-state-lone-agent'},
+    by: {test: restoredTest, title: 'but not after a reboot'},
   },
   {
     name: 'a rewind overwrites the last copy of confirmed writes that a restored primary lacks',
