@@ -140,11 +140,15 @@ pairTest('a standby that cannot reach its new primary is not shown as ready', {}
 
   const readiness = async () => {
     const {instances} = (await askView(pair.node('node1'))).services[0]!;
-    return instances.find(({node}) => node === 'node1')!.readiness?.word;
+    return instances.find(({node}) => node === 'node1')!.readiness;
   };
-  await waitFor('node1 is behind', async () => (await readiness()) === 'behind');
-  await redis.ask('node2', 'acl', 'setuser', 'default', '+psync', '+sync');
-  await waitFor('node1 is ready', async () => (await readiness()) === 'ready');
+  await waitFor('the check of Redis finds node1 behind', async () =>
+    (await readiness())?.checks.some(({about, word}) => about === 'ocf#1' && word === 'behind'),
+  );
+  // SYNC stays forbidden. A standby falls back to it just after a refused PSYNC, and would then
+  // replicate without ever learning its position.
+  await redis.ask('node2', 'acl', 'setuser', 'default', '+psync');
+  await waitFor('node1 is ready', async () => (await readiness())?.word === 'ready');
 });
 
 const three = {nodes: ['node1', 'node2', 'node3'], links: 1};
