@@ -164,6 +164,15 @@ describe('the probe of a script', () => {
     expect(context.lines).toEqual([]);
   });
 
+  // This is what happens if a script is renamed between its execution and the start of its shell.
+  test.each(['/bin/sh', 'perl'])('finds nothing dead if %s cannot open it', async (interpreter) => {
+    const script = await folder.script('status', `exec ${interpreter} "$0.renamed"`);
+    const resource = scriptResource(script, {probe: 'status'});
+    const probe = await driverFor(resource).probe(resource, contextFor(resource));
+    expect(probe).toMatchObject({state: 'unknown', code: 'not-run', missing: true});
+    expect(probe.broken).toBeUndefined();
+  });
+
   test('that was not asked for answers nothing, and calls nothing', async () => {
     const resource = scriptResource(`${folder.path}/not-there`);
     expect(await driverFor(resource).probe(resource, contextFor(resource))).toEqual({

@@ -32,16 +32,29 @@ const lsbTexts: Readonly<Record<number, string>> = {
  */
 const usagePattern = /^\s*usage\b.*\b(?:start|stop)\b/im;
 
+/**
+ * Matches what dash, Python and Perl print if their script is missing, for example because its
+ * directory has just been renamed. They then exit with 2, which says nothing about the program.
+ */
+const missingScriptPattern =
+  /^\S+: 0: (?:cannot|Can't) open |^\S+: can't open file |^Can't open perl script /;
+
+/** Returns the result of a probe whose command was never executed, or null if it was. */
+function notRun({code, stderr}: Ran, text: string): ProbeOutcome | null {
+  const isMissing = code === 127 || (code === 2 && missingScriptPattern.test(stderr));
+  if (!isMissing && code !== 126) return null;
+  const detail = `${text} (the command was not found or not executable)`;
+  return {...answer('unknown', detail, 'not-run'), ...(isMissing && {missing: true})};
+}
+
 /** The result of a probe with one status command. */
 export function verdictOf(program: string, result: Ran, table: CodeTable): ProbeOutcome {
   const text = sentence(program, result);
   const {code} = result;
   if (result.kind !== 'exited' || code === null) return unanswered(result, text);
   if (code === 0) return answer('up', text);
-  if (code === 126 || code === 127) {
-    const detail = `${text} (the command was not found or not executable)`;
-    return {...answer('unknown', detail, 'not-run'), ...(code === 127 && {missing: true})};
-  }
+  const unrun = notRun(result, text);
+  if (unrun !== null) return unrun;
   if (usagePattern.test(`${result.stdout}\n${result.stderr}`)) {
     return answer('unknown', `${text}: the script does not support status`, 'unsupported');
   }
@@ -53,7 +66,7 @@ export function verdictOf(program: string, result: Ran, table: CodeTable): Probe
 
 /**
  * Converts an exit code to a state, using the configured table `retcodes`. If a code is not in the
- * table, or is 126 or 127, the state is unknown.
+ * table, or the command could not be run, the state is unknown.
  */
 export function verdictByCodes(
   program: string,
@@ -63,10 +76,12 @@ export function verdictByCodes(
   const text = sentence(program, result);
   const {kind, code} = result;
   if (kind !== 'exited' || code === null) return unanswered(result, text);
-  const state = code === 126 || code === 127 ? undefined : codes.get(code);
+  const unrun = notRun(result, text);
+  if (unrun !== null) return unrun;
+  const state = codes.get(code);
   if (state !== undefined) return answer(state, text);
   const detail = `${text}: exit code ${code} is not listed in the key "retcodes"`;
-  return {...answer('unknown', detail, 'exited'), ...(code === 127 && {missing: true})};
+  return answer('unknown', detail, 'exited');
 }
 
 /** The result of a probe whose command has no exit code. */

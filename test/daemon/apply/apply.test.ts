@@ -383,10 +383,6 @@ describe('ha apply', {timeout: 120_000}, () => {
   });
 
   test('asks before it removes a service that runs', async () => {
-    // If the script went just as a probe starts it, sh would exit with 2, which means "dead".
-    const unwatched = one.read('app.conf')!.replace('class = none', '$&\nmonitor = 0');
-    one.write('app.conf', unwatched);
-    expect((await one.report()).exit).toBe(0);
     renameSync(one.path('app.conf'), one.path('app.conf.old'));
     one.remove('app.d');
     expect(await one.report()).toMatchObject({exit: 107, result: 'unconfirmed'});
