@@ -25,6 +25,14 @@ export interface MachineOptions {
 
 const patienceMs = 240_000;
 
+/**
+ * The kernel parameters of every machine. Without `no_timer_check`, the kernel gives up on a busy
+ * host. The others save time. In particular, qemu reuses its translation of a program only at the
+ * same addresses, so `norandmaps` makes short programs about four times as fast.
+ */
+export const kernelWords =
+  'panic=-1 no_timer_check norandmaps mitigations=off cryptomgr.notests init_on_alloc=0';
+
 const begin = [
   'export PATH=/usr/local/sbin:/usr/local/bin:/usr/sbin:/usr/bin:/sbin:/bin',
   'stty -echo -onlcr </dev/console',
@@ -170,8 +178,7 @@ function qemuWords(image: Image, script: string): readonly string[] {
     '-initrd',
     image.memory,
     '-append',
-    // Where the host is busy the kernel finds its timer too slow, and gives up.
-    `console=ttyS0 panic=-1 quiet no_timer_check understudy.script=${script}`,
+    `console=ttyS0 quiet ${kernelWords} understudy.script=${script}`,
     ...share('root', '/', 'root'),
     ...share('modules', image.modules, 'modules'),
   ];

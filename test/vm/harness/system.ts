@@ -9,7 +9,7 @@ import {mkdir, readdir, rename, rm} from 'node:fs/promises';
 import {join} from 'node:path';
 import {fileURLToPath} from 'node:url';
 import {must, type CommandResult} from '../../cluster/harness/command.ts';
-import {Machine} from './machine.ts';
+import {kernelWords, Machine} from './machine.ts';
 import {online} from '../../online.ts';
 
 export interface System {
@@ -33,9 +33,7 @@ const processors = {
   amd64: {qemu: 'qemu-system-x86_64 -cpu qemu64,+ssse3,+sse4.1,+sse4.2,+popcnt', tty: 'ttyS0'},
   arm64: {qemu: 'qemu-system-aarch64 -machine virt -cpu cortex-a72', tty: 'ttyAMA0'},
 } as const;
-/** Where the host is busy the kernel would find its timer too slow, and give up. */
-const always = 'no_timer_check panic=-1 loglevel=1 systemd.show_status=0 net.ifnames=0';
-const faster = 'mitigations=off cryptomgr.notests init_on_alloc=0';
+const always = 'loglevel=1 systemd.show_status=0 net.ifnames=0';
 
 /** The folder with the files that the machine boots. They are made once, and kept. */
 export async function prepareSystem({name, architecture, packages}: System): Promise<string> {
@@ -90,7 +88,7 @@ export class SystemMachine {
       '-initrd',
       join(image, 'memory.img'),
       '-append',
-      [always, faster, orders, ...system.boot].join(' '),
+      [kernelWords, always, orders, ...system.boot].join(' '),
       '-drive',
       `file=${join(image, 'disk.img')},format=raw,if=none,id=root,snapshot=on`,
       '-device',
