@@ -113,10 +113,14 @@ test('a forced start makes restored data the newest', () => {
 test('a position that arrives late withdraws the bid of restored data', () => {
   const stage = pair('witness', '60s');
   const bid = () => stage.engine('node1').services[0]!.ready.election!.bids.get(nodeName('node1'));
-  play(stage, 'crash node1; crash node2; data-back node1 95s; state-back node1 95s');
+  const record = () => stage.engine('node1').services[0]!.replica.record;
+  play(stage, 'run 100s; crash node1; crash node2; data-back node1 120s; state-back node1 120s');
   play(stage, 'etcd node1 hang; boot node1; run 20s');
   expect(bid()).toMatchObject({isFinal: true, isBarred: false});
+  const restored = record();
   play(stage, 'etcd node1 ok; run 4s');
+  // A newer record would cause another check by itself.
+  expect(record()).toEqual(restored);
   expect(bid()).toMatchObject({isFinal: true, isBarred: true});
   const {instances} = stage.view('node1')!.services[0]!;
   expect(instances.find(({node}) => node === 'node1')!.copy?.word).toBe('incomplete');
