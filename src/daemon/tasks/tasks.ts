@@ -14,15 +14,13 @@ import {unmetOf} from '../../failover/conditions.ts';
 import {historyFileName} from '../../failover/io/run-history.ts';
 import type {RunEnd} from '../../failover/io/scheduler.ts';
 import type {ServiceProbe} from '../../failover/types.ts';
-import {formatDuration} from '../../base/common/duration.ts';
-import {alarmOf} from '../../base/common/problem-codes.ts';
-import {lastOkMs} from '../../base/common/schedule/last-ok.ts';
 import type {AlarmView} from '../../state/view.ts';
 import {exitCodes} from '../../base/common/exit-codes.ts';
 import type {NodeName, ResourceId, ServiceName} from '../../base/common/ids.ts';
 import {limits} from '../../base/common/limit-table.ts';
 import type {JobRun, TaskView} from '../../base/common/schedule/types.ts';
 import type {NewNames} from '../../base/common/new-names.ts';
+import {taskAlarm} from './task-alarm.ts';
 import {Timetable, type Entry} from './timetable.ts';
 import {askPeer, dataOf} from '../peers/ask-peer.ts';
 import {Deadline} from '../../base/os/deadline.ts';
@@ -182,11 +180,14 @@ export class Tasks {
 
   /** Only the node that runs a service has asked all others for their runs. */
   alarms(): readonly AlarmView[] {
+    const {history} = this.#timetable;
+    const nowMs = this.#ports.wallMs();
     return this.#tasks
       .filter(({service}) => this.#learned.get(service.name) === 'done')
-      .flatMap((task) =>
-        overdue(task, this.#timetable.history.lastOf(task.id), this.#ports.wallMs()),
-      );
+      .flatMap((task) => {
+        const runs = {last: history.lastOf(task.id), result: history.lastResultOf(task.id)};
+        return taskAlarm(task, runs, nowMs) ?? [];
+      });
   }
 
   /** Ends the running tasks. */
@@ -313,26 +314,6 @@ export class Tasks {
     if (service.flex !== undefined) return [];
     return service.nodes.filter((node) => node !== this.#ports.node);
   }
-}
-
-/** A task that has never succeeded gets its time, unless it has failed. */
-function overdue(task: Task, last: JobRun | null, nowMs: number): readonly AlarmView[] {
-  const {
-    rid,
-    knownMs,
-    resource,
-    service: {name: service},
-  } = task;
-  const maxMs = resource.maxAgeMs ?? Infinity;
-  const okMs = lastOkMs(last);
-  const failedMs = okMs === null && last?.ok === false ? last.begunMs : Infinity;
-  const dueMs = Math.min((okMs ?? knownMs) + maxMs, failedMs);
-  if (maxMs === Infinity || nowMs < dueMs) return [];
-  const since = okMs === null ? 'yet' : `since ${new Date(okMs).toISOString().slice(0, 16)}Z`;
-  const why = last?.ok === false ? `; the last run has failed: ${last.detail}` : '';
-  const text = `${rid} of ${service} has not succeeded ${since} (max_age ${formatDuration(maxMs)})`;
-  const remedies = [`ha schedule ${service}`, `ha run ${service} ${rid}`];
-  return [{...alarmOf('IMPAIRED', text + why, remedies), service, ageMs: nowMs - dueMs}];
 }
 
 function jobOf(service: string, rid: string): string {

@@ -17,6 +17,8 @@ const detailCharsMax = 200;
 
 export class RunHistory {
   readonly #runs: SavedMap<JobRun>;
+  /** The result that preceded a run which has not ended, by task. It is not saved. */
+  readonly #earlier = new Map<string, JobRun>();
   /** A run that began before a rename ends under the old name. */
   #names: NewNames = new Map();
 
@@ -33,6 +35,12 @@ export class RunHistory {
     return this.#runs.get(job) ?? null;
   }
 
+  /** Returns the last run whose result is known. While a task is running, that is the one before. */
+  lastResultOf(job: string): JobRun | null {
+    const last = this.lastOf(job);
+    return last?.ok === null ? (this.#earlier.get(job) ?? null) : last;
+  }
+
   /**
    * Records a run that this node or a peer reports. The report is ignored if a later run of the
    * task is already recorded. A report that a run has begun is also ignored if that run's result is
@@ -47,6 +55,8 @@ export class RunHistory {
     const okMs = Math.max(lastOkMs(known) ?? -1, lastOkMs(run) ?? -1);
     if (isOld && okMs === (lastOkMs(known) ?? -1)) return;
     const last = isOld ? known : run;
+    if (last.ok !== null) this.#earlier.delete(job);
+    else if (known !== undefined && known.ok !== null) this.#earlier.set(job, known);
     const before = last.ok !== true && okMs >= 0 && {okMs};
     void this.#runs.keep(job, {...last, ...before, detail: last.detail.slice(0, detailCharsMax)});
   }
@@ -57,6 +67,8 @@ export class RunHistory {
    */
   renew(job: string, run: JobRun): void {
     const okMs = lastOkMs(this.#runs.get(job));
+    const result = this.lastResultOf(job);
+    if (result !== null) this.#earlier.set(job, result);
     this.#runs.delete(job);
     this.note(job, okMs === null ? run : {...run, okMs: Math.min(okMs, run.begunMs)});
   }

@@ -170,7 +170,7 @@ test('a task with max_age alarms on all nodes, also after a move', {timeout: 90_
   await untilAll([]);
   const {begunMs} = (await taskOf(node1, rid)).last!;
 
-  // One failure is no alarm, and does not hide the age of the last backup.
+  // A failure is an alarm at once, and does not hide the age of the last backup.
   rmSync(`${site.path}/room`);
   await run();
   await node1.command({verb: 'switch', service: app, to: null});
@@ -178,7 +178,34 @@ test('a task with max_age alarms on all nodes, also after a move', {timeout: 90_
   const view = await node2.view();
   const age = (Date.parse(view.at) - begunMs) / 1_000;
   expect(metricsText(view)).toContain(`success_age_seconds{service="app",rid="${rid}"} ${age}\n`);
+  const since = `${new Date(begunMs).toISOString().slice(0, 16)}Z`;
+  await untilAll([naming(rid, since, 'exit code 1')]);
+  writeFileSync(`${site.path}/room`, '');
+  await node2.ask({op: 'run-task', node: null, actor: 'test', service: app, rid});
   await untilAll([]);
+  await eventually(async () => {
+    expect(Date.now() - (await taskOf(node2, rid)).last!.begunMs).toBeGreaterThan(1_000);
+  });
   await apply(backup.replace('1h', '1s'));
-  await untilAll([naming(rid, `${new Date(begunMs).toISOString().slice(0, 16)}Z`)]);
+  await untilAll([naming(rid, 'max_age 1s')]);
+});
+
+test('a scheduled task alarms from a failure until a run has succeeded', async () => {
+  const script = `test -e ${site.path}/room && until test -e ${site.path}/end; do sleep 0.1; done`;
+  const backup = `[task#backup]\ncommand = /bin/sh -c '${script}'\nschedule = @1s\n`;
+  site.writeConf('app.conf', serviceConf() + backup);
+  for (const daemon of [node1, node2]) await daemon.ask({op: 'reload', node: null, actor: 'test'});
+  const alarms = async () => (await node1.view()).alarms.filter(({code}) => code === 'IMPAIRED');
+  const raised = [{service: app, text: naming('task#backup', 'exit code 1')}];
+  await eventually(async () => expect(await alarms()).toMatchObject(raised));
+
+  writeFileSync(`${site.path}/room`, '');
+  const roomMs = Date.now();
+  await eventually(async () => {
+    const {last} = await taskOf(node1, 'task#backup');
+    expect(last!.begunMs).toBeGreaterThan(roomMs);
+  });
+  expect(await alarms()).toMatchObject(raised);
+  writeFileSync(`${site.path}/end`, '');
+  await eventually(async () => expect(await alarms()).toEqual([]));
 });
