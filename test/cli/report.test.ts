@@ -1,20 +1,22 @@
 /** `ha report`: one text that says all and gives away nothing. */
 
+import {randomBytes} from 'node:crypto';
 import {mkdirSync, writeFileSync} from 'node:fs';
 import {join} from 'node:path';
 import {describe, expect, test} from 'vitest';
 import {withoutSecrets} from '../../src/operator/status/without-secrets.ts';
 import {serviceName} from '../../src/base/common/ids.ts';
 import {twoLinks} from '../config/support.ts';
+import {naming} from '../naming.ts';
 import {healthy} from '../status/views.ts';
 import {Place, serve} from './cli.ts';
 
 const fence = '[fence#node1]\nagent = fence_ipmilan\nusername = ha\npassword = pa55word\n';
 
-function configured(): Place {
+function configured(more = fence): Place {
   const place = new Place();
   mkdirSync(join(place.directory, 'conf'));
-  writeFileSync(join(place.directory, 'conf/cluster.conf'), `${twoLinks}${fence}`, {mode: 0o600});
+  writeFileSync(join(place.directory, 'conf/cluster.conf'), `${twoLinks}${more}`, {mode: 0o600});
   writeFileSync(join(place.directory, 'conf/secret.key'), `1 ${'5a'.repeat(32)}\n`, {mode: 0o600});
   return place;
 }
@@ -30,6 +32,30 @@ describe('ha report', () => {
     }
     expect(stdout).toContain('username = ha\npassword = (left out)');
     expect(stdout).not.toMatch(/pa55word|5a5a/);
+  });
+
+  test('masks variables and webhooks wherever they appear, whatever their names are', async () => {
+    const place = configured('');
+    const service = `[env]
+db = SECRETreference
+data = /srv/shop
+[app#1]
+type = simple
+start = /bin/sleep 1000
+environment = DSN=https://SECRETdsn@errors.example/1 "MOTTO=SECRET words" MODE=production
+  AWS_SECRET_ACCESS_KEY=/wJalrSECRET DB_PW=abc
+[task#1]
+command = /usr/bin/curl https://hooks.example/T0/B0/SECREThook
+`;
+    writeFileSync(join(place.directory, 'conf/web.conf'), service, {mode: 0o600});
+    writeFileSync(join(place.directory, 'conf/secret.key'), `1 ${randomBytes(32).toString('hex')}\n`);
+    await serve(place, healthy());
+    const report = (await place.ha(['report'])).stdout;
+    expect(report).toContain('data = /srv/shop');
+    for (const output of [report, (await place.ha(['config', 'print'])).stdout]) {
+      expect(output).toEqual(naming('production', 'https://hooks.example/***'));
+      expect(output).not.toMatch(/SECRET[a-z ]|JalrSECRET|=abc/);
+    }
   });
 
   test('asks for the view once, however many services there are', async () => {
@@ -68,6 +94,8 @@ describe('a file without secrets', () => {
     ['  password = x\n  port = 1\n    2', '  password = (left out)\n  port = 1\n    2'],
     ['password = x\n  y=1\n  z', 'password = (left out)\n(left out)\n(left out)'],
     ['#password = x\nport = 1', '#password = (left out)\nport = 1'],
+    ['password = /9Kq+x', 'password = (left out)'],
+    ['environment = TOKEN=/x TOKEN_FILE=/x', 'environment = TOKEN=(left out) TOKEN_FILE=/x'],
     ['apikey = x', 'apikey = (left out)'],
     ['access_key@node1 = x', 'access_key@node1 = (left out)'],
     ['environment = A=1 PGPASSWORD=x B=2', 'environment = A=1 PGPASSWORD=(left out) B=2'],

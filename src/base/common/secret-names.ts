@@ -19,7 +19,7 @@ export function isSecretName(name: string): boolean {
  * array's proxy uses it as a password, and `webhook` because anyone who knows the URL can post to
  * the channel. `check_send` may log in.
  */
-const alsoHidden = /pwd|credential|uuid|webhook|check_?send|masterauth/;
+const alsoHidden = /pwd|(?<![a-z])pw(?![a-z])|credential|uuid|webhook|check_?send|masterauth/;
 /** Names that contain the word `key`, but whose values are public. */
 const isPublic = /^(?:host_?key|pr_?key|key_?id)$/;
 
@@ -33,10 +33,31 @@ export function isHiddenName(name: string): boolean {
 }
 
 /**
- * True if the value is an absolute path. Paths are not masked, because the path of a secret file
- * does not reveal the secret.
+ * True if the setting gives the path of a file, which does not reveal the secret in that file. The
+ * value alone cannot show this, because a random password may begin with a slash too.
  */
-export const isPath = (value: string): boolean => value.startsWith('/');
+export function namesFile(name: string, value: string): boolean {
+  return value.startsWith('/') && /(?:file|path|dir|directory|script)$/i.test(name);
+}
+
+/** A shorter value counts as a secret only if its name suggests one. */
+const unnamedCharsMin = 6;
+const commonWords = new Set([
+  ...'0 1 yes no on off true false none null auto default enabled disabled localhost'.split(' '),
+  ...'trace debug verbose info notice warn warning error production development'.split(' '),
+]);
+/** Upper case is left out, because a random key in base64 may also begin with a slash. */
+const pathOrAddress = /^(?:\/[a-z0-9_./-]*|\d{1,3}(?:\.\d{1,3}){3})$/;
+
+/**
+ * True if the value of a variable must be masked. Programs choose the names of their variables, so
+ * a name such as `DSN` does not show whether the value is a secret. Only trivial values are exempt,
+ * because they would also match unrelated text.
+ */
+export function mayBeSecret(name: string, value: string): boolean {
+  if (commonWords.has(value.toLowerCase()) || pathOrAddress.test(value)) return false;
+  return value.length >= unnamedCharsMin || isHiddenName(name);
+}
 
 /** A word of a command line, also in the quotes of a shell. */
 const argument = String.raw`("(?:[^"\\]|\\.)*"|'[^']*'(?:\\''[^']*')*|[^\s"'-]\S*)`;
@@ -71,7 +92,9 @@ const unnamed = [
 export function hideSecretWords(text: string, instead: string, isHidden = isHiddenName): string {
   const [masked] = instead.split(' ');
   const hide = (word: string, name: string, between: string, value: string): string =>
-    isHidden(name) && !isPath(value) && value !== masked ? `${name}${between}${instead}` : word;
+    isHidden(name) && !namesFile(name, value) && value !== masked
+      ? `${name}${between}${instead}`
+      : word;
   // Masks the value if the quotes enclose both name and value, as in `"PASSWORD=a b"`. The last
   // `replaceAll` below finds these pairs; it limits the name to 100 characters to keep the search
   // fast.
@@ -118,6 +141,6 @@ export function hideInOutput(line: string): string {
 /** The values of those variables whose names suggest a secret. */
 export function secretsAmong(variables: Iterable<readonly [string, string]>): readonly string[] {
   return [...variables].flatMap(([name, value]) =>
-    isHiddenInOutput(name) && !isPath(value) ? value : [],
+    isHiddenInOutput(name) && !namesFile(name, value) ? value : [],
   );
 }

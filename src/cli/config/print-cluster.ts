@@ -16,17 +16,24 @@ import type {
 } from '../../config/types.ts';
 import {exitCodes} from '../../base/common/exit-codes.ts';
 import {formatDuration} from '../../base/common/duration.ts';
-import {hideSecretWords, isHiddenName, isPath} from '../../base/common/secret-names.ts';
+import {hideSecretWords, isHiddenName, namesFile} from '../../base/common/secret-names.ts';
+import {withoutSecrets as withoutValues} from '../../base/host/output.ts';
 import {printable} from '../../operator/status/text.ts';
 import type {Invocation} from '../command-line/invocation.ts';
 import {printJson} from '../terminal/print.ts';
+import {commandSecrets} from './unnamed-secrets.ts';
 import {usableConfig} from './usable-config.ts';
 
 export async function printCluster(invocation: Invocation): Promise<number> {
   const {world, flags} = invocation;
   const loaded = await usableConfig(invocation);
   if (typeof loaded === 'number') return loaded;
-  const shown = withoutSecrets(loaded.config);
+  const known = commandSecrets(loaded.files.texts);
+  const services = loaded.config.services.map((service) => ({
+    ...service,
+    resources: service.resources.map((resource) => withoutKnown(resource, known)),
+  }));
+  const shown = withoutSecrets({...loaded.config, services});
   if (flags['json'] === true) printJson(world, plainOf(shown));
   else world.stdout.write(configText(shown));
   return exitCodes.done;
@@ -35,7 +42,7 @@ export async function printCluster(invocation: Invocation): Promise<number> {
 /** Hides secrets, because people paste this output into mails. */
 function withoutSecrets<Value>(value: Value, name = ''): Value {
   if (typeof value === 'string') {
-    const isSecret = isHiddenName(name) && value !== '' && !isPath(value);
+    const isSecret = isHiddenName(name) && value !== '' && !namesFile(name, value);
     return (isSecret ? hidden : hideSecretWords(value, hidden)) as Value;
   }
   if (value instanceof Map) {
@@ -49,6 +56,18 @@ function withoutSecrets<Value>(value: Value, name = ''): Value {
 }
 
 const hidden = '***';
+
+/** Masks the `known` secrets in the variables and command lines of a resource. */
+function withoutKnown<Value>(value: Value, known: readonly string[]): Value {
+  const mask = (item: unknown): unknown =>
+    typeof item === 'string' ? withoutValues(item, known) : withoutKnown(item, known);
+  if (value instanceof Map)
+    return new Map([...value].map(([key, one]) => [key, mask(one)])) as Value;
+  if (Array.isArray(value)) return value.map(mask) as Value;
+  if (!isObject(value)) return value;
+  const entries = Object.entries(value).map(([key, item]) => [key, withoutKnown(item, known)]);
+  return Object.fromEntries(entries) as Value;
+}
 
 /** Turns maps into objects, because JSON has no maps. */
 function plainOf(value: unknown): unknown {

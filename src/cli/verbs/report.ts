@@ -7,12 +7,14 @@ import {hostname, release, uptime} from 'node:os';
 import {exitCodes} from '../../base/common/exit-codes.ts';
 import {formatAge} from '../../base/common/duration.ts';
 import {hideSecretWords} from '../../base/common/secret-names.ts';
+import {withoutSecrets as withoutValues} from '../../base/host/output.ts';
 import {askView} from '../ask-daemon/ask.ts';
 import {HeardViews} from '../ask-daemon/heard-views.ts';
 import type {Program} from '../command-line/command-spec.ts';
 import type {Invocation, Verb} from '../command-line/invocation.ts';
 import {misuse} from '../command-line/usage.ts';
 import {loadConfiguration} from '../config/load-config.ts';
+import {commandSecrets, referenceSecrets} from '../config/unnamed-secrets.ts';
 import {leftOut, withoutSecrets} from '../../operator/status/without-secrets.ts';
 import type {Output, World} from '../terminal/process-context.ts';
 
@@ -33,8 +35,17 @@ async function report(asked: Invocation, program: Program): Promise<number> {
   const {paths} = asked;
   const world: World = {...asked.world, heard: new HeardViews()};
   const invocation = {...asked, world};
-  const say = (title: string, text: string): void =>
-    world.stdout.write(`==== ${title}\n${hideSecretWords(shorten(text).trimEnd(), leftOut)}\n\n`);
+  const {files, config} = await loadConfiguration(paths);
+  // A variable may hold the name of a node or a service, without which the report is unreadable.
+  const names: readonly string[] =
+    config?.services.flatMap((one) => [one.name, ...one.nodes]) ?? [];
+  const secrets = [...commandSecrets(files.texts), ...referenceSecrets(files.texts)].filter(
+    (value) => !names.includes(value),
+  );
+  const say = (title: string, text: string): void => {
+    const masked = hideSecretWords(shorten(withoutValues(text, secrets)).trimEnd(), leftOut);
+    world.stdout.write(`==== ${title}\n${masked}\n\n`);
+  };
   const at = new Date(world.wallMs()).toISOString();
   const system = `${world.platform} ${release()}, up for ${formatAge(uptime() * 1_000)}`;
   const node = paths.nodeName ?? hostname();
@@ -43,7 +54,7 @@ async function report(asked: Invocation, program: Program): Promise<number> {
   for (const line of [...whole, ...services.flatMap(ofService)]) {
     say(`ha ${line.join(' ')}`, await said(invocation, line, program));
   }
-  for (const [file, text] of (await loadConfiguration(paths)).files.texts) {
+  for (const [file, text] of files.texts) {
     if (text !== '' && !file.endsWith('/')) say(`${paths.conf}/${file}`, withoutSecrets(text));
   }
   return exitCodes.done;

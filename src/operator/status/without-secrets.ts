@@ -1,6 +1,6 @@
 /** Removes secrets from the text of a configuration file, so that the text can be shared. */
 
-import {hideSecretWords, isHiddenName, isPath} from '../../base/common/secret-names.ts';
+import {hideSecretWords, isHiddenName, namesFile} from '../../base/common/secret-names.ts';
 import {printableLines} from './text.ts';
 
 export const leftOut = '(left out)';
@@ -22,13 +22,14 @@ export function withoutSecrets(text: string): string {
     // secrets.
     const [, head = '', key, value = ''] =
       /^([\s#;]*)([^\s=:#;[]+)\s*[=:]\s*(.*)$/.exec(line) ?? [];
-    const isSecret = key !== undefined && isHiddenName(key.split('@', 1)[0] ?? '');
+    const name = key?.split('@', 1)[0] ?? '';
+    const isSecret = isHiddenName(name);
     const ownDepth = line.search(/\S|$/);
     // A line with a deeper indentation belongs to the value above it.
     const goesOn = depth !== null && ownDepth > depth;
     isHidden = isSecret || (goesOn && isHidden);
     if (!goesOn) depth = /^\s*(?:\[|$)/.test(line) ? null : ownDepth;
-    if (!isHidden || isPath(value)) return hideSecretWords(line, leftOut);
+    if (!isHidden || namesFile(name, value)) return hideSecretWords(line, leftOut);
     return isSecret ? `${head}${key} = ${leftOut}` : leftOut;
   });
   return printableLines(lines.join('\n'));
