@@ -6,7 +6,7 @@
 import {spawn, type ChildProcess} from 'node:child_process';
 import {once} from 'node:events';
 import {existsSync, readdirSync} from 'node:fs';
-import {mkdtemp, rm, writeFile} from 'node:fs/promises';
+import {mkdtemp, readFile, rm, writeFile} from 'node:fs/promises';
 import {tmpdir} from 'node:os';
 import {join} from 'node:path';
 import {afterAll, beforeAll, describe, expect, test} from 'vitest';
@@ -16,6 +16,9 @@ import {run} from '../../src/base/host/run.ts';
 import {whyNoPower, whyUnfit, type FenceMetadata} from '../../src/base/common/fence-agent.ts';
 import {offMsMax} from '../../src/base/common/fence-seconds.ts';
 import type {Result} from '../../src/base/common/result.ts';
+import {nodeName} from '../../src/base/common/ids.ts';
+import {SeenOn} from '../../src/config/times/fence-seen.ts';
+import {powerOf} from '../../src/drivers/fence/fence.ts';
 import {eventually} from '../eventually.ts';
 import {freePort} from '../free-port.ts';
 
@@ -147,6 +150,33 @@ exit 0
     expect((await call('off')).stdout).toContain('Already OFF');
     expect((await call('on')).code).toBe(0);
     expect((await call('status')).code).toBe(0);
+  });
+
+  test('reaches the controller through the daemon with no password among any arguments', async () => {
+    const spy = join(directory, 'ipmitool');
+    await writeFile(spy, `#!/bin/sh\necho "$@" >>${spy}.args\nexec ipmitool "$@"\n`, {mode: 0o755});
+    const powerWith = async (password: string): Promise<string> => {
+      const login = {lanplus: '1', cipher: '3', username: 'admin', password, ipmitool_path: spy};
+      const parameters = new Map(Object.entries({ip: '127.0.0.1', ipport: `${port}`, ...login}));
+      const method = {
+        kind: 'agent',
+        agent: 'fence_ipmilan',
+        parameters,
+        passwordFile: null,
+      } as const;
+      const times = {timeoutMs: 50_000, retries: 0, delayMs: null};
+      const place = {file: 'cluster.conf', line: 1};
+      const fence = {node: nodeName('node2'), level: 1, action: 'off', method, place} as const;
+      const ports = {log: () => undefined, signal: AbortSignal.any([]), seenOn: new SeenOn()};
+      return (await powerOf({...fence, ...times}, ports)).state;
+    };
+    expect([await powerWith('correct-horse'), await powerWith('wrong-horse')]).toEqual([
+      'on',
+      'unknown',
+    ]);
+    const args = await readFile(`${spy}.args`, 'utf8');
+    expect(args).toContain('chassis power status');
+    expect(args).not.toContain('horse');
   });
 
   test('ends with 1 where it does not know, and says why on standard error', async () => {

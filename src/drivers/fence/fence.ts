@@ -23,6 +23,7 @@ import {fenceMetadata} from '../../base/host/fence-metadata.ts';
 import {run, type RunResult} from '../../base/host/run.ts';
 import {readSecret} from '../../base/host/secret-file.ts';
 import {Deadline, formatDuration, sentence} from '../kit.ts';
+import {ipmiCall, plainCall, type AgentCall} from './agent-call.ts';
 
 export interface FencePorts {
   /** Writes lines to the log. They contain no secrets. */
@@ -305,9 +306,7 @@ interface Device {
  */
 async function reach(fence: FenceConfig, ports: FencePorts): Promise<Device | string> {
   const untilMs = performance.now() + fence.timeoutMs;
-  const why = await whyUnfit(fence, ports);
-  if (why !== null) return why;
-  const access = await accessOf(fence.method, fence.timeoutMs);
+  const access = await accessOf(fence, ports);
   if (typeof access === 'string') return access;
   return {
     call: async (action, ending = ports.signal) =>
@@ -319,22 +318,6 @@ async function reach(fence: FenceConfig, ports: FencePorts): Promise<Device | st
         restMs: Math.max(0, untilMs - performance.now()),
       }),
   };
-}
-
-/**
- * Uses a fence agent's metadata to check whether the agent can prove that a node is off. Returns
- * null if it can, otherwise the reason why the agent must not be used.
- */
-async function whyUnfit(
-  {method, timeoutMs}: FenceConfig,
-  ports: FencePorts,
-): Promise<string | null> {
-  if (method.kind === 'command') return null;
-  const {agent} = method;
-  // The metadata query gets the full fence timeout, because most agents are Python programs, which
-  // start slowly on a busy node.
-  const metadata = await fenceMetadata(agent, {deadlineMs: timeoutMs, signal: ports.signal});
-  return metadata.ok ? whyNoPower(agent, metadata.value) : metadata.error;
 }
 
 interface Called {
@@ -359,10 +342,13 @@ async function callOnce(order: {
     signal: ports.signal,
     // Disable Python warnings. Our messages quote the agent's last line of output, which should not
     // be such a warning.
-    environment: {HA_FENCE_NODE: node, HA_ACTION: action, PYTHONWARNINGS: 'ignore'},
-    ...(method.kind === 'agent'
-      ? {input: agentInput(method.parameters, action, access.password)}
-      : {}),
+    environment: {
+      ...access.agent?.environment,
+      HA_FENCE_NODE: node,
+      HA_ACTION: action,
+      PYTHONWARNINGS: 'ignore',
+    },
+    ...(access.agent && {input: `${[...access.agent.lines, `action=${action}`].join('\n')}\n`}),
   });
   const program = `${argv[0] ?? ''} ${action}`;
   const {secrets} = access;
@@ -377,46 +363,43 @@ function argvOf(method: FenceMethod, action: FenceAction): readonly string[] {
 }
 
 interface Access {
-  readonly password: string | null;
+  /** Null for a fence command. */
+  readonly agent: AgentCall | null;
   readonly secrets: readonly string[];
 }
 
 /**
- * Returns the password and the other secrets of an agent. The password is read at every use, so
- * that a new one needs no reload.
+ * Returns how the device is called, or why it must not be used, as when its agent cannot prove that
+ * a node is off. The password is read at every use, so that a new one needs no reload.
  */
-async function accessOf(method: FenceMethod, deadlineMs: number): Promise<Access | string> {
-  if (method.kind === 'command') return {password: null, secrets: []};
-  const secrets = [...method.parameters]
-    .filter(([name]) => isSecretName(name))
-    .map(([, value]) => value);
+async function accessOf(
+  {method, timeoutMs}: FenceConfig,
+  {signal}: FencePorts,
+): Promise<Access | string> {
+  if (method.kind === 'command') return {agent: null, secrets: []};
+  // The metadata query gets the full fence timeout, because most agents are Python programs, which
+  // start slowly on a busy node.
+  const metadata = await fenceMetadata(method.agent, {deadlineMs: timeoutMs, signal});
+  if (!metadata.ok) return metadata.error;
+  const unfit = whyNoPower(method.agent, metadata.value);
+  if (unfit !== null) return unfit;
+  const deadline = Deadline.in(timeoutMs);
+  const parameters = new Map(method.parameters);
+  const secrets = [...parameters].flatMap(([name, value]) => (isSecretName(name) ? value : []));
   const {passwordFile: path} = method;
-  if (path === null) return {password: null, secrets};
-  const fault = `${path}: its file system does not answer`;
-  const read = await Deadline.in(deadlineMs).race(readSecret(path), {ok: false, fault});
-  if (!read.ok) return read.fault;
-  return {password: read.text, secrets: [...secrets, read.text]};
+  if (path !== null) {
+    const fault = `${path}: its file system does not answer`;
+    const read = await deadline.race(readSecret(path), {ok: false, fault});
+    if (!read.ok) return read.fault;
+    parameters.set('password', read.text);
+    secrets.push(read.text);
+  }
+  const ipmi = await deadline.race(ipmiCall(parameters, metadata.value), null);
+  return {agent: ipmi ?? plainCall(parameters), secrets};
 }
 
-// The input and the exit codes of fence agents (FenceAgentAPI of Debian's fence-agents). The
-// parameters are written to standard input. `status` exits with 0 if the node is on, and with 2 if
-// it is off.
-
+/** `status` exits with 0 if the node is on, and with 2 if it is off. */
 type FenceAction = 'off' | 'on' | 'status';
-
-/**
- * Builds the agent's standard input. Secrets are passed only this way, because other users could
- * read arguments and environment variables.
- */
-function agentInput(
-  parameters: ReadonlyMap<string, string>,
-  action: FenceAction,
-  password: string | null,
-): string {
-  const lines = [...parameters].map(([name, value]) => `${name}=${value}`);
-  if (password !== null) lines.push(`password=${password}`);
-  return `${[...lines, `action=${action}`].join('\n')}\n`;
-}
 
 /**
  * Returns the power state that the exit code of `status` means. If the code is neither 0 nor 2, the
