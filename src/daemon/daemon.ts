@@ -41,7 +41,7 @@ import {Orders} from './loop/waiting-clients.ts';
 import type {PatchingPorts} from './patch/patching.ts';
 import type {DaemonSetup} from './setup.ts';
 import {Peers} from './peers/peers.ts';
-import {RevokedTokens} from './peers/revoked-tokens.ts';
+import {TokenExchange} from './peers/token-exchange.ts';
 import {openControl} from './requests/open-control.ts';
 import {ReaderTurns} from './requests/reader-turns.ts';
 import {Requests} from './requests/requests.ts';
@@ -73,7 +73,7 @@ export class Daemon {
   readonly #arbiter: Arbiter;
   readonly #sideProcesses: SideProcesses;
   readonly #peers: Peers;
-  readonly #tokens: RevokedTokens;
+  readonly #tokens: TokenExchange;
   readonly #tasks: NodeTasks;
   readonly #copies: Copies;
   readonly #applier: Applier;
@@ -123,7 +123,7 @@ export class Daemon {
       this.#services.announcements.announcer.heed(hint);
       this.#requests.heed(hint);
     });
-    this.#tokens = new RevokedTokens({...this.#sharedPorts(), conf: options.conf});
+    this.#tokens = new TokenExchange({...this.#sharedPorts(), conf: options.conf});
     const beside = {...this.#sharedPorts(), options, tokens: this.#tokens};
     this.#sideProcesses = new SideProcesses(beside, prepared.bootId);
     this.#arbiter = new Arbiter({node: this.#node, keys: () => this.#keys, give});
@@ -250,7 +250,7 @@ export class Daemon {
       'scheduling the tasks': () => this.#tasks.apply(),
       'configuring the sync resources': () => this.#copies.apply(),
       'comparing the files with the other nodes': () => this.#applier.look(),
-      'fetching the revoked HTTP tokens': () => this.#tokens.poll(),
+      'fetching the HTTP tokens': () => this.#tokens.poll(),
       'configuring the HTTP port and the alerts': () => this.#sideProcesses.apply(this.#config),
       "setting the service manager's watchdog": () => this.#setup.manager.follow(this.#config),
     });

@@ -11,5 +11,5 @@ export const webRows = [
   {code: 'HA_CONF_WEB_NAME', texts: web('names = https://ha.example.net/'), at: 'cluster.conf:14'},
   {code: 'HA_CONF_WEB_NAME', texts: web('names = *.example.net'), at: 'cluster.conf:14'},
   {code: 'HA_CONF_WEB_NAME', texts: web('names = ha.example.net:443'), at: 'cluster.conf:14'},
-  {code: 'HA_CONF_WEB_PLAIN', texts: web('listen = *:7780\norders = yes'), at: 'cluster.conf:15'},
+  {code: 'HA_CONF_WEB_PLAIN', texts: web('listen = *:7780\ntls = no'), at: 'cluster.conf:15'},
 ] as const;

@@ -3,7 +3,8 @@
 import {afterAll, beforeAll, describe, expect, test} from 'vitest';
 import {sumOf} from '../../src/operator/web/io/token-list.ts';
 import {outcome} from '../../src/operator/web/schema.ts';
-import {roles, tokenFile, tokensText} from '../../src/operator/web/tokens.ts';
+import {roles} from '../../src/operator/control/parse-tokens.ts';
+import {tokenFile, tokensText} from '../../src/operator/web/tokens.ts';
 import {Site, type TestDaemon} from '../daemon/harness.ts';
 import {naming} from '../naming.ts';
 import {TestWeb, webHookMs, webSection} from './harness.ts';

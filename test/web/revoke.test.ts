@@ -1,4 +1,4 @@
-/** Revoked and expired tokens, with two real daemons that each have their own files. */
+/** New, revoked and expired tokens, with two real daemons that each have their own files. */
 
 import {cpSync, readFileSync, writeFileSync} from 'node:fs';
 import {afterAll, beforeAll, expect, test} from 'vitest';
@@ -68,6 +68,18 @@ test('a revocation reaches the token of that name on the other node, and no othe
   expect((await look('ahead')).status).toBe(401);
 });
 
+async function add(name: string, {place}: TestDaemon = node1): Promise<string> {
+  const env = {HA_CONF: place.conf, HA_RUN: place.run, HA_NODE: place.node};
+  return (await new Place().ha(['web', 'token', 'add', name], {env})).stdout.trim();
+}
+
+test('a new token works on the other node at once, until it is revoked there', async () => {
+  const token = await add('frank');
+  expect((await look(token)).status).toBe(200);
+  expect(await remove('frank', node2)).toMatchObject({exit: 0, complete: true});
+  await eventually(async () => expect((await look(token)).status).toBe(401));
+});
+
 test('a node that cannot store the revocation is named, and stores it later', async () => {
   const path = `${node2.place.conf}/web-tokens.revoked`;
   writeFileSync(path, 'damaged\n');
@@ -83,11 +95,9 @@ test('a node that cannot store the revocation is named, and stores it later', as
 test(
   'a revocation without a local daemon reaches a token that only the other node has',
   async () => {
-    const {conf, run, node} = node2.place;
-    const env = {HA_CONF: conf, HA_RUN: run, HA_NODE: node};
-    const token = (await new Place().ha(['web', 'token', 'add', 'erin'], {env})).stdout.trim();
-    await eventually(async () => expect((await look(token)).status).toBe(200));
     await node1.kill();
+    const token = await add('erin', node2);
+    await eventually(async () => expect((await look(token)).status).toBe(200));
     expect(await remove('erin')).toMatchObject({exit: 5, complete: false});
     await node1.up();
     await eventually(async () => expect((await look(token)).status).toBe(401));
@@ -96,7 +106,7 @@ test(
 );
 
 test(
-  'a node that was down refuses the token from its first request on',
+  'a node that was down knows of new and revoked tokens from its first request on',
   async () => {
     await node2.kill();
     expect(await remove('carol')).toMatchObject({
@@ -105,12 +115,14 @@ test(
       revokedOn: ['node1'],
       pending: [{node: 'node2', state: 'unreachable'}],
     });
+    const token = await add('grace');
     web = await TestWeb.of(await node2.up());
+    expect((await look(token)).status).toBe(200);
     expect((await look('carol2')).status).toBe(401);
     expect((await look('dave2')).status).toBe(401);
     await eventually(async () => expect((await look('bob2')).status).toBe(200));
     const names = readFileSync(`${node2.place.conf}/web-tokens`, 'utf8').match(/\w+(?= look)/g);
-    expect(names).toEqual(['bob', 'old']);
+    expect(names).toEqual(['bob', 'old', 'grace']);
   },
   webHookMs,
 );

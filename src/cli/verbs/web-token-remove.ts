@@ -5,24 +5,13 @@
 
 import {hostname} from 'node:os';
 import {exitCodes} from '../../base/common/exit-codes.ts';
-import {readOrNull} from '../../base/common/fields.ts';
 import {isName, nodeName, type NodeName} from '../../base/common/ids.ts';
-import {tokenReport, type Revocation} from '../../operator/control/parse-revocations.ts';
-import type {TokenReport} from '../../operator/control/parse-revocations.ts';
+import type {Revocation} from '../../operator/control/parse-tokens.ts';
 import {printable} from '../../operator/status/text.ts';
-import {revokeIn, unrevoked, type TokenFiles} from '../../operator/web/io/token-files.ts';
-import {ask} from '../ask-daemon/ask.ts';
+import {mergeTokens, unrevoked, type TokenFiles} from '../../operator/web/io/token-files.ts';
 import type {Invocation} from '../command-line/invocation.ts';
 import {printJson} from '../terminal/print.ts';
-
-/** `older` is a daemon that is too old, and `failed` one that cannot use its token files. */
-interface Miss {
-  readonly state: 'unreachable' | 'older' | 'failed';
-  readonly detail: string;
-}
-type Answers = ReadonlyMap<NodeName, TokenReport | Miss>;
-
-const silenceMs = 6_000;
+import {askAll, askNode, type Answers, type Miss} from './ask-tokens.ts';
 
 export async function removeToken(
   invocation: Invocation,
@@ -47,40 +36,17 @@ export async function removeToken(
   }
   // The clock of the node that created a token may be ahead of this one.
   const revoke = {name, by, atMs: Math.max(world.wallMs(), earlier?.atMs ?? 0, ...created)};
-  const stored = await revokeIn(conf, [revoke]);
+  const stored = await mergeTokens(conf, {revoked: [revoke]});
   if (!stored.ok) {
     world.stderr.write(`ha: the token of ${name} was not removed: ${printable(stored.error)}\n`);
     return exitCodes.failed;
   }
   const [after] = await Promise.all([
-    askAll(invocation, others, revoke),
-    'state' in own ? null : askNode(invocation, null, revoke),
+    askAll(invocation, others, {revoke}),
+    'state' in own ? null : askNode(invocation, null, {revoke}),
   ]);
   report(invocation, {...revoke, isKnown}, 'state' in own ? null : after);
   return isKnown ? exitCodes.done : exitCodes.noSuch;
-}
-
-async function askNode(
-  invocation: Invocation,
-  node: NodeName | null,
-  revoke?: Revocation,
-): Promise<TokenReport | Miss> {
-  const question = {op: 'revoked-tokens', node, ...(revoke && {revoke})} as const;
-  const answer = await ask(invocation, question, {silenceMs});
-  if (!answer.ok) return {state: 'unreachable', detail: answer.error.message};
-  const {exit, text: detail, data} = answer.value;
-  if (exit === exitCodes.usage) return {state: 'older', detail};
-  const state = exit === exitCodes.configuration ? 'failed' : 'unreachable';
-  return (exit === exitCodes.done ? readOrNull(tokenReport, data) : null) ?? {state, detail};
-}
-
-async function askAll(
-  invocation: Invocation,
-  nodes: readonly NodeName[],
-  revoke?: Revocation,
-): Promise<Answers> {
-  const answers = await Promise.all(nodes.map((node) => askNode(invocation, node, revoke)));
-  return new Map(nodes.map((node, at) => [node, answers[at]!]));
 }
 
 /** `answers` is null if the local daemon could not pass the revocation on. */

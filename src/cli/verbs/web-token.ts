@@ -6,14 +6,16 @@ import {parseDuration} from '../../base/common/duration.ts';
 import {exitCodes} from '../../base/common/exit-codes.ts';
 import {isName} from '../../base/common/ids.ts';
 import {replaceManagedFile} from '../../base/host/replace-file.ts';
+import {roles, type Grant} from '../../operator/control/parse-tokens.ts';
 import {printable} from '../../operator/status/text.ts';
 import {tokenFilesIn, unrevoked, type TokenFiles} from '../../operator/web/io/token-files.ts';
 import {sumOf} from '../../operator/web/io/token-list.ts';
-import {hasExpired, isRole, readTokens, roles, timeText} from '../../operator/web/tokens.ts';
+import {hasExpired, isRole, readTokens, timeText} from '../../operator/web/tokens.ts';
 import {tokenFile, tokensText, type Holder} from '../../operator/web/tokens.ts';
 import type {Invocation} from '../command-line/invocation.ts';
 import {misuse} from '../command-line/usage.ts';
 import {printJson} from '../terminal/print.ts';
+import {askAll, askNode} from './ask-tokens.ts';
 import {removeToken} from './web-token-remove.ts';
 
 export async function webToken(given: Invocation): Promise<number> {
@@ -56,9 +58,10 @@ function list({world, flags}: Invocation, holders: readonly Holder[]): number {
 
 /** Creates a token. Only the token itself goes to stdout, so that a script can capture it. */
 async function add(
-  {world, command, flags}: Invocation,
+  invocation: Invocation,
   {conf, name, files}: {readonly conf: string; readonly name: string; readonly files: TokenFiles},
 ): Promise<number> {
+  const {world, command, flags} = invocation;
   const role = flags['role'] ?? 'look';
   if (typeof role !== 'string' || !isRole(role)) {
     return misuse(
@@ -91,7 +94,8 @@ async function add(
     (files.revoked.find((one) => one.name === name)?.atMs ?? 0) + 1,
   );
   const expiry = forMs === undefined ? null : {expiresMs: Math.ceil((nowMs + forMs) / 1e3) * 1e3};
-  const text = tokensText([...others, {name, role, sum: sumOf(token), createdMs, ...expiry}]);
+  const grant = {name, role, sum: sumOf(token), createdMs, ...expiry};
+  const text = tokensText([...others, grant]);
   const isFull = readTokens(text);
   if (!isFull.ok) {
     world.stderr.write(`ha: ${isFull.error}\n`);
@@ -101,8 +105,23 @@ async function add(
   const until = expiry === null ? '' : ` until ${timeText(expiry.expiresMs)}`;
   world.stderr.write(
     `This token gives ${name} the role "${role}"${until}. Save it now: it is not shown again.\n` +
-      `It is valid on this node. To use it on other nodes, copy the file ${tokenFile} to them.\n`,
+      `${await passOn(invocation, grant)}\n`,
   );
   world.stdout.write(`${token}\n`);
   return exitCodes.done;
+}
+
+/** Gives a new token to all nodes. Returns a sentence that says where it is valid. */
+async function passOn(invocation: Invocation, grant: Grant): Promise<string> {
+  const own = await askNode(invocation, null, {grant});
+  if ('state' in own)
+    return 'It is valid on this node, whose daemon will pass it on to the others once it runs.';
+  const others = own.nodes.filter((node) => node !== own.node);
+  const pending = [...(await askAll(invocation, others, {grant}))].flatMap(([node, answer]) => {
+    if ('state' in answer) return `${node} (${printable(answer.detail)})`;
+    return answer.grants?.some(({sum}) => sum === grant.sum) ? [] : `${node} (too many tokens)`;
+  });
+  return pending.length === 0
+    ? 'It is valid on all nodes.'
+    : `The daemons will pass it on to these nodes as soon as they can: ${pending.join(', ')}.`;
 }

@@ -95,7 +95,7 @@ export const safetyCodes = {
   ),
   HA_CONF_WEB_PLAIN: warning(
     'The HTTP port accepts unencrypted tokens over the network.',
-    'Write tls = yes into [web], or listen only on 127.0.0.1 behind a proxy with TLS.',
+    'Remove tls = no from [web], or listen only on 127.0.0.1 behind a proxy with TLS.',
   ),
   HA_CONF_SYSTEM_LACKS: error(
     "A resource requires a feature that this host's operating system does not have.",

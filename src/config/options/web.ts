@@ -2,6 +2,7 @@
 
 import {limits} from '../../base/common/limit-table.ts';
 import {nodeName, type NodeName} from '../../base/common/ids.ts';
+import {isLoopback} from '../../base/common/is-loopback.ts';
 import {quote, type Report} from '../findings/findings.ts';
 import type {IniSection} from '../read/ini.ts';
 import {key} from '../read/key.ts';
@@ -22,7 +23,11 @@ export const webKeys = {
   look: key.choice(
     'Who may read the state of the cluster. The health checks of load balancers never need a ' +
       '[token](web.md#tokens).',
-    {choices: ['everyone', 'token'], default: 'everyone', scoped: true},
+    {
+      choices: ['everyone', 'token'],
+      otherwise: 'other machines need a token for all but the metrics',
+      scoped: true,
+    },
   ),
   orders: key.boolean(
     'Whether clients with a token may send ' +
@@ -41,9 +46,12 @@ export const webKeys = {
     {scoped: true},
   ),
   tls: key.boolean(
-    'Whether the port uses TLS. If `certificate` is not set, each node generates [its own ' +
-      'certificate](web.md#tls).',
-    {otherwise: 'yes if `certificate` is set, otherwise no', scoped: true},
+    'With `yes` the port uses only TLS, and with `no` it accepts tokens without TLS. If ' +
+      '`certificate` is not set, each node generates [its own certificate](web.md#tls).',
+    {
+      otherwise: 'yes if `certificate` is set, otherwise TLS where other machines need a token',
+      scoped: true,
+    },
   ),
   certificate: key.path(
     "A PEM file with this node's certificate and its chain. A renewed file is picked up " +
@@ -59,7 +67,9 @@ export interface WebAddress {
   readonly port: number;
 }
 
-export interface WebConfig extends Pick<Settings<typeof webKeys>, 'user' | 'look' | 'orders'> {
+export interface WebConfig extends Pick<Settings<typeof webKeys>, 'user' | 'orders'> {
+  /** `local` lets only this machine read without a token, but leaves the metrics open. */
+  readonly look: 'everyone' | 'local' | 'token';
   readonly listen: readonly WebAddress[];
   /**
    * The host names that browsers may use for this node, in lower case. Its IP addresses are always
@@ -72,6 +82,8 @@ export interface WebConfig extends Pick<Settings<typeof webKeys>, 'user' | 'look
   readonly patroni?: string;
   /** The TLS certificate: given as files, or `own` if the node makes it. Null if TLS is off. */
   readonly tls: WebFiles | 'own' | null;
+  /** Set if the port also answers plain HTTP, for the requests that need no token. */
+  readonly alsoPlain?: true;
   readonly place: Place;
 }
 
@@ -87,7 +99,7 @@ export function defaultWeb(nodes: readonly string[]): WebConfig {
   return {
     listen: listenDefault,
     user: webKeys.user.default,
-    look: webKeys.look.default,
+    look: 'local',
     orders: webKeys.orders.default,
     ownNames: [],
     tls: null,
@@ -106,11 +118,16 @@ export function readWeb(
     const place = values.placeOf('listen', node);
     const listen = addressesIn(values.get('listen', node), place, report);
     const tls = tlsOf(values, node, report);
-    const needsToken = values.get('orders', node) || values.get('look', node) === 'token';
-    if (needsToken && tls === null && listen.some(({host}) => !isLoopback(host))) {
+    const look = values.get('look', node) ?? 'local';
+    const takesTokens = values.get('orders', node) || look !== 'everyone';
+    const lacksTls =
+      takesTokens && tls === null && listen.some(({host}) => !isLoopback(host ?? ''));
+    // Load balancers go on sending plain health checks to the same port.
+    const alsoPlain = lacksTls && values.get('tls', node) === null;
+    if (lacksTls && !alsoPlain) {
       const message =
         '[web] listens on the network without TLS, so others can read and use the access tokens';
-      report('HA_CONF_WEB_PLAIN', values.placeOf('orders', node), message);
+      report('HA_CONF_WEB_PLAIN', values.placeOf('tls', node), message);
     }
     const more = wordsIn(values.get('names', node) ?? '');
     for (const name of more.filter((one) => /[/*]|^[^:]*:\d*$/.test(one))) {
@@ -122,18 +139,17 @@ export function readWeb(
       ...(patroni !== null && {patroni}),
       listen,
       user: values.get('user', node),
-      look: values.get('look', node),
+      look,
       orders: values.get('orders', node),
       names: namesOf([...nodes, ...more]),
       ownNames: namesOf([node, ...more]),
       tls,
+      ...(alsoPlain && {tls: 'own', alsoPlain}),
       place,
     };
   };
   return new Map(nodes.map((node) => [nodeName(node), read(node)]));
 }
-
-const isLoopback = (host: string | null): boolean => /^(?:127\.|::1$)/.test(host ?? '');
 
 function tlsOf(
   values: Section<typeof webKeys>,

@@ -13,7 +13,7 @@ import type {DaemonOptions} from '../process/options.ts';
 import type {Alerts} from '../beside/alerts.ts';
 import type {ServingWriter} from '../beside/serving-writer.ts';
 import type {WebProcess} from '../beside/web-process.ts';
-import type {RevokedTokens} from '../peers/revoked-tokens.ts';
+import type {TokenExchange} from '../peers/token-exchange.ts';
 
 interface Ports {
   readonly node: NodeName;
@@ -21,7 +21,7 @@ interface Ports {
   readonly log: Pick<Log, 'info' | 'warn'>;
   readonly engine: () => Engine;
   readonly requests: () => {readonly fromClient: RequestHandler};
-  readonly tokens: Pick<RevokedTokens, 'caughtUp'>;
+  readonly tokens: Pick<TokenExchange, 'caughtUp'>;
 }
 
 export class SideProcesses {

@@ -17,7 +17,7 @@ import type {Feed} from './lazy.ts';
 import type {ReaderTurns} from './reader-turns.ts';
 import type {Log} from '../log/log.ts';
 import type {Orders} from '../loop/waiting-clients.ts';
-import type {RevokedTokens} from '../peers/revoked-tokens.ts';
+import type {TokenExchange} from '../peers/token-exchange.ts';
 import type {Copies} from '../sync/copies.ts';
 import type {NodeTasks} from '../tasks/create-tasks.ts';
 import type {Wake} from '../wake/wake.ts';
@@ -60,7 +60,7 @@ export interface RequestPorts {
    */
   peer(node: NodeName): PeerClient | null;
   readonly tasks: NodeTasks;
-  readonly tokens: Pick<RevokedTokens, 'answer'>;
+  readonly tokens: Pick<TokenExchange, 'answer'>;
   readonly wake: Pick<Wake, 'serve'>;
   readonly copies: Pick<Copies, 'serve'>;
   readonly applier: Pick<Applier, 'answer'>;

@@ -27,7 +27,7 @@ import {node, service, text, texts, type Field} from '../../base/common/fields.t
 import {checkedServicesMax} from './parse-checks.ts';
 import {command} from './parse-command.ts';
 import {patchOperations} from './parse-patch.ts';
-import {revocation} from './parse-revocations.ts';
+import {grant, revocation} from './parse-tokens.ts';
 import {aboutCharsMax, noteCharsMax, runDetailCharsMax} from './text-limits.ts';
 import {
   agentLineCharsMax,
@@ -195,10 +195,10 @@ export const operations = {
    */
   'alert-notes': {notes: optional(texts(limits.running.alertNotes.most, noteCharsMax))},
   /**
-   * Stores the revocation `revoke`, if there is one, and returns the node's `TokenReport`. A daemon
-   * sends the digest of its own list as `seen`. If that is new, the other node asks back.
+   * Stores `grant` and `revoke`, if they are present, and returns the node's `TokenReport`. A daemon
+   * sends the digest of its own lists as `seen`. If that is new, the other node asks back.
    */
-  'revoked-tokens': {seen: optional(sum), revoke: optional(revocation)},
+  'revoked-tokens': {seen: optional(sum), grant: optional(grant), revoke: optional(revocation)},
   ...applyOperations,
   ...patchOperations,
   'reload': {},

@@ -3,6 +3,7 @@
  * exposed to the network. So the gate, which is root, does not trust it, and checks every message.
  */
 
+import type {WebConfig} from '../../config/options/web.ts';
 import {isName} from '../../base/common/ids.ts';
 import {limits} from '../../base/common/limit-table.ts';
 import type {Result} from '../../base/common/result.ts';
@@ -178,7 +179,9 @@ export interface FrontSettings {
   readonly run: string | null;
   /** The certificate of the port. Null if TLS is not used. */
   readonly tls: TlsTexts | null;
-  readonly look: 'everyone' | 'token';
+  /** Set if the port also answers plain HTTP, for the requests that need no token. */
+  readonly alsoPlain?: true;
+  readonly look: WebConfig['look'];
   readonly orders: boolean;
   /** The service for which Patroni's health checks are answered. */
   readonly patroni?: string;

@@ -10,7 +10,7 @@
 import {isName, nodeName} from '../../base/common/ids.ts';
 import {limits} from '../../base/common/limit-table.ts';
 import {err, ok, type Result} from '../../base/common/result.ts';
-import type {Revocation} from '../control/parse-revocations.ts';
+import type {Revocation} from '../control/parse-tokens.ts';
 import {timeIn, timeText, tokenFile, type Holder} from './tokens.ts';
 
 export const revocationFile = `${tokenFile}.revoked`;

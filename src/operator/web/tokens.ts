@@ -10,12 +10,11 @@
 import {isName} from '../../base/common/ids.ts';
 import {limits} from '../../base/common/limit-table.ts';
 import {err, ok, type Result} from '../../base/common/result.ts';
+import {roles, type Grant} from '../control/parse-tokens.ts';
 
 export const tokenFile = 'web-tokens';
 const expiringMark = '#expiring ';
 
-/** The roles from lowest to highest. Each role also has the rights of the lower ones. */
-export const roles = ['look', 'operate', 'admin'] as const;
 export type Role = (typeof roles)[number];
 
 export interface Holder {
@@ -39,6 +38,16 @@ export function isRole(text: string): text is Role {
 
 export function hasExpired({expiresMs = Infinity}: Holder, nowMs: number): boolean {
   return nowMs >= expiresMs;
+}
+
+/**
+ * Returns the tokens that are passed on to other nodes. A token without a time of creation is left
+ * out, because it may have been removed from those nodes by a release that kept no revocations.
+ */
+export function grantsOf(holders: readonly Holder[], nowMs: number): readonly Grant[] {
+  return holders.filter(
+    (one): one is Grant => one.createdMs !== undefined && !hasExpired(one, nowMs),
+  );
 }
 
 export const timeText = (ms: number): string => new Date(ms).toISOString().replace('.000Z', 'Z');

@@ -38,7 +38,8 @@ const looks: ReadonlySet<Request['op']> = new Set<Request['op']>([
   'files-contents',
   // A late record is older than the one here, and changes nothing.
   'patch-record',
-  // A late revocation does not cover the tokens that were created after it.
+  // A late revocation does not cover the tokens that were created after it, nor does a late
+  // grant undo a revocation.
   'revoked-tokens',
 ]);
 

@@ -6,6 +6,7 @@
 import {readFile} from 'node:fs/promises';
 import type {IncomingMessage, ServerResponse} from 'node:http';
 import {hostname} from 'node:os';
+import {isLoopback} from '../../../base/common/is-loopback.ts';
 import type {ServingList} from '../../../base/common/serving.ts';
 import {fault, json, noOrders, word} from '../answers.ts';
 import {rebindingFault, strangerFault, withLocalNames} from '../callers.ts';
@@ -143,14 +144,14 @@ export class Front {
         send(response, route.answer);
         return;
       case 'file':
-        this.#file(route.path, request, response);
+        this.#file(route.path, talk);
         return;
       case 'order':
         send(response, await this.#order(route.order, talk));
         return;
       default: {
         const {question} = route;
-        const refusal = await this.#mayLook(talk);
+        const refusal = this.#needsToken(question, talk) ? await this.#mayLook(talk) : null;
         // Only the daemon can check a token. That it is down is no secret: `/node` says it too.
         if (refusal === unheard && question.kind === 'metrics') send(response, metricsAnswer(null));
         else if (refusal !== null) send(response, refusal);
@@ -189,12 +190,26 @@ export class Front {
     }
   }
 
+  #needsToken({kind}: Question, {request: {headers}, from}: Talk): boolean {
+    const {look} = this.#settings;
+    if (look !== 'local') return look === 'token';
+    // A reverse proxy on this machine passes on the requests of other machines.
+    const isPassedOn = (headers.forwarded ?? headers['x-forwarded-for']) !== undefined;
+    return kind !== 'metrics' && (isPassedOn || !isLoopback(from));
+  }
+
+  /** True if a token would cross the network unencrypted, although the port offers TLS. */
+  #isExposed({request, from}: Talk): boolean {
+    return (
+      this.#settings.alsoPlain === true && !('encrypted' in request.socket || isLoopback(from))
+    );
+  }
+
   /**
    * Returns null if the client may read the state of the cluster, otherwise the answer that refuses
    * it.
    */
   async #mayLook(talk: Talk): Promise<Answer | null> {
-    if (this.#settings.look === 'everyone') return null;
     const answer = await this.#withToken(talk, (token) => ({kind: 'look', token}));
     return answer.status === 200 ? null : answer;
   }
@@ -222,7 +237,10 @@ export class Front {
     }));
   }
 
-  async #withToken({request, from}: Talk, question: (token: string) => Question): Promise<Answer> {
+  async #withToken(talk: Talk, question: (token: string) => Question): Promise<Answer> {
+    const {request, from} = talk;
+    if (this.#isExposed(talk))
+      return fault(403, 'this request needs a token, which is accepted only with https://');
     const token = tokenOf(request);
     if (token === undefined)
       return fault(401, 'this request needs a token; create one with: ha web token add NAME');
@@ -236,10 +254,8 @@ export class Front {
     return answer;
   }
 
-  async #stream(
-    question: Extract<Question, {readonly kind: 'events'}>,
-    {request, response}: Talk,
-  ): Promise<void> {
+  async #stream(question: Extract<Question, {readonly kind: 'events'}>, talk: Talk): Promise<void> {
+    const {request, response} = talk;
     if (this.#streams.isFull) {
       send(response, fault(503, 'too many clients are connected to the event stream'));
       return;
@@ -249,7 +265,7 @@ export class Front {
     if (request.method === 'HEAD') response.end();
     else {
       const stored = (isFresh: boolean): Promise<Answer> => this.#ports.ask(question, isFresh);
-      if (this.#settings.look === 'token') this.#watchToken(tokenOf(request)!, response);
+      if (this.#needsToken(question, talk)) this.#watchToken(tokenOf(request)!, response);
       await this.#streams.open(response, question, stored);
     }
   }
@@ -265,10 +281,14 @@ export class Front {
     const timer = setTimeout(() => void look(), tokenAgainMs);
   }
 
-  #file(path: string, request: IncomingMessage, response: ServerResponse): void {
-    const {page} = this.#ports;
-    const file = page.get(path);
-    if (file !== undefined) sendFile(file, request, response);
+  #file(path: string, talk: Talk): void {
+    const {request, response} = talk;
+    const file = this.#ports.page.get(path);
+    // The page would send its user's token.
+    if (file !== undefined && this.#isExposed(talk)) {
+      const location = `https://${request.headers.host}${path}`;
+      response.writeHead(307, {...safeHeaders, location, 'content-length': 0}).end();
+    } else if (file !== undefined) sendFile(file, request, response);
     else if (path === '/') send(response, json(200, {routes: 'docs/web.md'}));
     else send(response, fault(404, 'not found: unknown path'));
   }

@@ -113,7 +113,7 @@ export class Gate {
 
   async #begin(front: Helper): Promise<void> {
     const {web, run} = this.#place;
-    const {listen, look, orders, patroni, user: name} = web;
+    const {listen, look, orders, patroni, alsoPlain, user: name} = web;
     const names = [...web.names, ...this.#place.serviceHosts];
     const {makeTls: make, say} = this.#ports;
     const made = web.tls !== null && this.#tls === null ? await make() : null;
@@ -124,16 +124,19 @@ export class Gate {
       while (isCurrent() && (await this.#ports.isReserved?.())) await sleep(reservedPollMs);
     }
     if (!isCurrent()) return;
-    if (made?.ok === false) return this.#front.refuse(made.error);
+    if (made?.ok === false && alsoPlain !== true) return this.#front.refuse(made.error);
+    // The health checks of load balancers need no certificate, and must not fail for lack of one.
+    if (made?.ok === false) say(`the port has no TLS, and takes no tokens: ${made.error}`);
     if (typeof groups === 'string') return this.#front.refuse(`user = ${name}: ${groups}`);
-    if (made?.value) {
+    if (made?.ok === true && made.value !== null) {
       this.#tls = made.value;
       const renew = (tls: TlsTexts): void => this.#front.tell(lineOf({tls: (this.#tls = tls)}));
       this.#tlsWatch = watchTls(this.#place, made.value, {make, renew, say});
     }
     const user = groups && {name, groups};
     const settings = {listen, look, orders, names, tls: this.#tls, user, run};
-    front.tell(lineOf({begin: {...settings, ...(patroni !== undefined && {patroni})}}));
+    const optional = {...(patroni !== undefined && {patroni}), ...(alsoPlain && {alsoPlain})};
+    front.tell(lineOf({begin: {...settings, ...optional}}));
   }
 
   /** An error ends the HTTP process. */

@@ -1,10 +1,11 @@
 /** Reads and changes the files with a node's HTTP tokens and with the revocations. */
 
 import {access} from 'node:fs/promises';
+import {limits} from '../../../base/common/limit-table.ts';
 import {err, messageOf, ok, type Result} from '../../../base/common/result.ts';
 import {replaceManagedFile} from '../../../base/host/replace-file.ts';
 import {readValue} from '../../../base/host/secret-file.ts';
-import type {Revocation} from '../../control/parse-revocations.ts';
+import type {Grant, Revocation} from '../../control/parse-tokens.ts';
 import {merged, readRevocations, revocationFile, revocationOf} from '../revocations.ts';
 import {revocationsText} from '../revocations.ts';
 import {readTokens, tokenFile, tokensText, type Holder} from '../tokens.ts';
@@ -30,23 +31,32 @@ export function unrevoked({holders, revoked}: TokenFiles): readonly Holder[] {
   return holders.filter((one) => revocationOf(one, revoked) === undefined);
 }
 
+/** Tokens and revocations that a node has learned of. */
+export interface TokenNews {
+  readonly grants?: readonly Grant[] | undefined;
+  readonly revoked?: readonly Revocation[];
+}
+
 /**
- * Stores more revocations. It also deletes the revoked tokens from `web-tokens`, so that they stay
- * invalid after a downgrade. Writes only what has changed, and never rejects.
+ * Merges the news into the files. It also deletes the revoked tokens from `web-tokens`, so that they
+ * stay invalid after a downgrade. Writes only what has changed, and never rejects.
  */
-export async function revokeIn(
+export async function mergeTokens(
   conf: string,
-  more: readonly Revocation[],
+  {grants = [], revoked: more = []}: TokenNews,
 ): Promise<Result<TokenFiles, string>> {
   const before = await tokenFilesIn(conf);
   if (!before.ok) return before;
   const revoked = merged([...before.value.revoked, ...more]);
-  const holders = unrevoked({holders: before.value.holders, revoked});
+  const known = before.value.holders;
+  const added = grants.filter(({sum}) => known.every((one) => one.sum !== sum));
+  const valid = unrevoked({holders: [...known, ...added], revoked});
+  const holders = valid.slice(0, limits.running.webTokens.most);
   try {
     if (revocationsText(revoked) !== revocationsText(before.value.revoked)) {
       await replaceManagedFile(`${conf}/${revocationFile}`, revocationsText(revoked), 0o600);
     }
-    if (holders.length < before.value.holders.length) {
+    if (tokensText(holders) !== tokensText(known)) {
       await replaceManagedFile(`${conf}/${tokenFile}`, tokensText(holders), 0o600);
     }
   } catch (error) {
