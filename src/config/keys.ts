@@ -206,7 +206,8 @@ export const defaultKeys = {
   ...repairKeys,
   settle_timeout: key.duration(
     'How long a resource may take to come up or go down after its start or stop command has ' +
-      'exited.',
+      'exited. Unless this is less than a minute, a starting program whose processes are ' +
+      'running gets the whole `start_timeout`.',
     {range: ['100ms', '1d'], default: settleMsDefault},
   ),
   restarts: key.integer(

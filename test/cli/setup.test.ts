@@ -93,7 +93,6 @@ describe('ha init where nothing may be written', () => {
 
 describe('ha check', () => {
   const jargon = /\b[IPD]\d+\b|grade|slack/;
-  const advice = {code: 'HA_CONF_HANG_UNSEEN', severity: 'note'};
 
   test('says what happens if a node fails, and prints no rule that holds', async () => {
     const place = await initialised();
@@ -143,7 +142,7 @@ describe('ha check', () => {
       {kind: 'plan-end', cause, data: {plan: 'web#2', kind: 'done', durationMs: 25_000}},
     ]);
     expect(JSON.parse((await place.ha(['check', '--json'])).stdout)).toMatchObject({
-      findings: [{code: 'HA_CONF_GUARD_SLOW_STOP', file: 'web.conf'}, advice],
+      findings: [{code: 'HA_CONF_GUARD_SLOW_STOP', file: 'web.conf'}],
       guarded: [{service: 'web', way: 'resets', reserveMs: 1_000, longestStopMs: 25_000}],
     });
   });
@@ -153,7 +152,7 @@ describe('ha check', () => {
     const why = 'the daemon does not run as root';
     await serve(place, healthy({guard: {...holding, noReset: why, resetFault: why}}));
     expect(JSON.parse((await place.ha(['check', '--json'])).stdout)).toMatchObject({
-      findings: [{code: 'HA_CONF_GUARD_NO_RESET'}, {code: 'HA_CONF_GUARD_UNGUARDED'}, advice],
+      findings: [{code: 'HA_CONF_GUARD_NO_RESET'}, {code: 'HA_CONF_GUARD_UNGUARDED'}],
     });
   });
 
@@ -198,7 +197,7 @@ describe('ha check', () => {
   test('as JSON gives findings, grade and rules', async () => {
     const place = await initialised();
     const {stdout} = await place.ha(['check', '--json']);
-    expect(JSON.parse(stdout)).toMatchObject({valid: true, findings: [advice], grade: 'C'});
+    expect(JSON.parse(stdout)).toMatchObject({valid: true, findings: [], grade: 'C'});
   });
 });
 

@@ -18,25 +18,21 @@ const story = (pair: Pair): readonly string[] =>
 describe('a stop', () => {
   for (const trouble of ['lie', 'hang'] as const) {
     const title = `whose script ${trouble}s has failed, and nobody else starts`;
-    // Otherwise the daemon would end the process that the lying script has left.
-    pairTest(
-      title,
-      {...brief, resources: trouble === 'lie' ? ['leftovers = keep'] : []},
-      async (pair) => {
-        await pair.start();
-        await pair.untilRuns('node1', 'node2');
-        pair.service.spoil('node1', 'stop', trouble);
-        expect((await pair.ha('node1', 'switch', serviceName, '--to', 'node2')).code).toBe(1);
-        await pair.untilState('node1', 'STOP_FAILED');
-        await pair.untilRefuses('node2', 'peer-stop-failed');
-        expect(pair.starts()).toEqual(['node1']);
-        expect(await scriptsOn(pair, 'node1')).toBe('');
+    // Otherwise the daemon would end the process that the script has left.
+    pairTest(title, {...brief, resources: ['leftovers = keep']}, async (pair) => {
+      await pair.start();
+      await pair.untilRuns('node1', 'node2');
+      pair.service.spoil('node1', 'stop', trouble);
+      expect((await pair.ha('node1', 'switch', serviceName, '--to', 'node2')).code).toBe(1);
+      await pair.untilState('node1', 'STOP_FAILED');
+      await pair.untilRefuses('node2', 'peer-stop-failed');
+      expect(pair.starts()).toEqual(['node1']);
+      expect(await scriptsOn(pair, 'node1')).toBe('');
 
-        pair.service.mend('node1', 'stop');
-        await pair.must('node1', 'stop', serviceName);
-        expect(pair.holders()).toEqual([]);
-      },
-    );
+      pair.service.mend('node1', 'stop');
+      await pair.must('node1', 'stop', serviceName);
+      expect(pair.holders()).toEqual([]);
+    });
   }
 });
 

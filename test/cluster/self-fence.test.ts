@@ -9,6 +9,9 @@ const timeoutMs = 4_000;
 const options: PairOptions = {
   disk: 'faulty',
   serviceClass: 'data',
+  // Otherwise the daemon would end the process that a failed stop has left, or the guard the node.
+  settings: ['guard_reset = no'],
+  resources: ['leftovers = keep'],
   sections: [
     '[watchdog]',
     `device = ${watchdogPath}`,

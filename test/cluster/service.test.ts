@@ -54,7 +54,22 @@ describe('a start that fails', () => {
 });
 
 describe('a stop that fails', () => {
-  pairTest('is never followed by a start elsewhere', {}, async (pair) => {
+  pairTest('is completed by ending the processes, and the service moves', {}, async (pair) => {
+    await running(pair);
+    pair.service.spoil('node1', 'stop', 'refuse');
+    await pair.must('node1', 'switch', serviceName, '--to', 'node2');
+    expect([await pair.runsOn('node1'), await pair.runsOn('node2')]).toEqual([false, true]);
+    const story = pair.service.entries().map(({node, what}) => `${node} ${what}`);
+    expect(story.slice(2)).toEqual([
+      'node1 refuse',
+      'node1 refuse',
+      'node2 start',
+      'node2 started',
+    ]);
+  });
+
+  const kept = {resources: ['leftovers = keep']};
+  pairTest('is never followed by a start elsewhere while they run', kept, async (pair) => {
     await running(pair);
     pair.service.spoil('node1', 'stop', 'refuse');
     const failed = await pair.ha('node1', 'switch', serviceName, '--to', 'node2');

@@ -24,7 +24,8 @@ describe('the policy of a resource', () => {
     expect(policy(files('', ''))).toEqual({
       intervalMs: 10_000,
       failures: 1,
-      timeoutFails: false,
+      timeoutFails: true,
+      timeouts: 3,
       restarts: 1,
       delayMs: 0,
       actions: ['switch'],
@@ -39,7 +40,7 @@ describe('the policy of a resource', () => {
     ['check_interval = 1m\ncheck_failures = 3', '', {intervalMs: 60_000, failures: 3}],
     ['check_interval = 1m', 'check_interval = 0', {intervalMs: 0}],
     ['monitor = 0', 'check_interval = 2s', {intervalMs: 2_000}],
-    ['timeout_fails = yes\nrestart_after = yes', '', {timeoutFails: true, follows: true}],
+    ['timeout_fails = yes\nrestart_after = yes', '', {timeouts: 1, follows: true}],
     ['timeout_fails = yes', 'timeout_fails = no', {timeoutFails: false}],
     ['on_fail = move', '', {restarts: 0, actions: ['switch']}],
     ['on_fail = move', 'restart = 2', {restarts: 2, actions: ['switch']}],
@@ -115,9 +116,9 @@ test.each<[string, string, string, number]>([
   expect(errors).toMatchObject([{file: 'web.conf', line}]);
 });
 
-test('one note for a service names the checks whose timeout has no effect', () => {
+test('one note for a service names the checks that only connect', () => {
   const notes = (defaults: string) =>
-    hungFindings(accept(files(defaults, 'check = /opt/web/ask', other)));
+    hungFindings(accept(files(defaults, 'check_url = tcp://127.0.0.1:80', other)));
   expect(notes('')).toMatchObject([{file: 'web.conf', severity: 'note'}]);
   expect([notes('timeout_fails = yes'), notes('timeout_fails = no')]).toEqual([[], []]);
 });

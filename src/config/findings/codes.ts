@@ -304,10 +304,8 @@ const serviceCodes = {
     'Write check = true, or check = COMMAND, or add a check script such as C10web to SERVICE.d.',
   ),
   HA_CONF_HANG_UNSEEN: note(
-    'A hung program is never restarted, because check timeouts do not count as failures or the ' +
-      'check only connects.',
-    'Set timeout_fails = yes to count a timeout as a failure, or timeout_fails = no to ' +
-      'keep the current behavior. If check_url uses tcp://, add check_send or check_expect.',
+    'A hung program is never restarted, because its check only connects.',
+    'Add check_send or check_expect, or accept this with timeout_fails = no.',
   ),
   HA_CONF_LAUNCHERS_TWICE: error(
     'Two resources of a service would both run the scripts in SERVICE.d.',

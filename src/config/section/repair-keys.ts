@@ -20,9 +20,11 @@ export const repairKeys = {
     'The number of consecutive failed checks after which the resource counts as failed.',
     {range: [1, 100], default: 1},
   ),
-  timeout_fails: key.boolean('With `yes`, a check that exceeds `check_timeout` counts as failed.', {
-    otherwise: 'yes for `[ocf#N]` and with `check_url`, otherwise no',
-  }),
+  timeout_fails: key.boolean(
+    'With `yes`, a check that exceeds `check_timeout` counts as failed. With `no`, its result is ' +
+      'unknown.',
+    {otherwise: 'yes for `[ocf#N]` and with `check_url`, and after three timeouts for a script'},
+  ),
   on_fail: key.choice(
     'What happens when a resource fails. By default, it is restarted in place until it ' +
       'has used up its `restarts`, and then the service moves. With `move`, the service ' +

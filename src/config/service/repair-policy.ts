@@ -13,6 +13,8 @@ export interface RepairPolicy {
   /** Failed checks in a row that make a failure. */
   readonly failures: number;
   readonly timeoutFails: boolean;
+  /** The number that replaces `failures` if the last of the checks has timed out. */
+  readonly timeouts: number;
   /** Restarts in place, and the shortest time between two. */
   readonly restarts: number;
   readonly delayMs: number;
@@ -40,6 +42,7 @@ type Service = Omit<ServiceConfig, 'digest'>;
 /** A standby resource gets at least so many restarts. Its first start counts as one. */
 const standbyRestartsMin = 2;
 const standbyForgetMs = 60_000;
+const ownCheckTimeouts = 3;
 
 /** Without a resource, it is the policy of the service as a whole. */
 export function policyOf(service: Service, resource?: ResourceConfig): RepairPolicy {
@@ -51,8 +54,7 @@ export function policyOf(service: Service, resource?: ResourceConfig): RepairPol
     resource?.restart === null && written.onFail === undefined && service.restarts <= 1;
   return {
     intervalMs: resource === undefined ? service.monitorMs : intervalOf(service, resource),
-    failures: written.checkFailures ?? 1,
-    timeoutFails: written.timeoutFails ?? (resource !== undefined && failsLate(resource)),
+    ...limitsOf(written, resource),
     ...answer,
     yields: isUsual && resource.part !== undefined && answer.actions[0] === 'switch',
     delayMs: resource?.restartDelayMs ?? 0,
@@ -74,8 +76,20 @@ export function repairDelaysOf({repairDelays, retry}: Service): RetryDelays {
   return repairDelays ?? retry;
 }
 
-function failsLate(resource: ResourceConfig): boolean {
-  return resource.checkUrl !== undefined || traitsOf(resource).lateFails === true;
+/** The check of an agent or a URL is made for our timeout. A user's own may be slow now and then. */
+function limitsOf(
+  {checkFailures: failures = 1, timeoutFails}: WrittenRepair,
+  resource: ResourceConfig | undefined,
+): Pick<RepairPolicy, 'failures' | 'timeoutFails' | 'timeouts'> {
+  const {
+    lateFails = false,
+    mayHide,
+    asksManager,
+  } = resource === undefined ? {} : traitsOf(resource);
+  const isAtOnce = timeoutFails ?? (lateFails || resource?.checkUrl !== undefined);
+  const isOwnCheck = timeoutFails === undefined && mayHide === true && asksManager !== true;
+  const timeouts = isOwnCheck && !isAtOnce ? Math.max(failures, ownCheckTimeouts) : failures;
+  return {failures, timeoutFails: isAtOnce || isOwnCheck, timeouts};
 }
 
 /** The part of the policy that each turn of the engine asks for. */

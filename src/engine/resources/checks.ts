@@ -155,7 +155,7 @@ function countResult(
   const isLate = seen.late === true && policy.timeoutFails && !resource.neutral;
   // The result is inconclusive unless the resource is dead, or is up but does not work (`isUnfit`).
   if (!isLate && !isDead(seen) && !isUnfit(seen)) return {failures: before, hangs: false};
-  const hasFailed = before + 1 >= policy.failures;
+  const hasFailed = before + 1 >= (isLate ? policy.timeouts : policy.failures);
   // A resource without regular checks is assumed to have been healthy until this failure, so its
   // earlier restarts may have expired.
   if (intervalOf(service.config, resource) === 0) forgetRestarts(engine, service, resource);

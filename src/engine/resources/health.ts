@@ -76,7 +76,7 @@ export function onCheckOverdue(engine: Engine, {service: name, rid, detail}: Ove
 function withOverdueCheck(service: ServiceRuntime, last: ResourceProbe): ResourceProbe {
   const {overdue, failures = 0} = service.checks.get(last.rid) ?? {};
   if (overdue === undefined) return last;
-  if (failures + 1 < policyFor(service, last.rid).failures)
+  if (failures + 1 < policyFor(service, last.rid).timeouts)
     return {...last, state: 'unknown', detail: overdue};
   return {...last, unserved: `${overdue}; the machine is busy, so the check is being repeated`};
 }

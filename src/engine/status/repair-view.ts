@@ -33,7 +33,7 @@ export function repairViews(engine: Engine, service: ServiceRuntime): readonly R
       {
         rid,
         failedChecks: failures,
-        failedChecksMax: policy.failures,
+        failedChecksMax: isLate(service, rid) ? policy.timeouts : policy.failures,
         restarts: count,
         restartsMax: policy.restarts,
         next: left > 0 || isRetried ? 'restart' : policy.actions[0],
@@ -41,4 +41,9 @@ export function repairViews(engine: Engine, service: ServiceRuntime): readonly R
       },
     ];
   });
+}
+
+/** True if the resource's last check has timed out. */
+function isLate({probe}: ServiceRuntime, rid: string): boolean {
+  return probe?.resources.some((one) => one.rid === rid && one.late === true) === true;
 }

@@ -5,6 +5,7 @@
  */
 
 import type {ResourceConfig, ServiceConfig} from '../../config/types.ts';
+import {settleMsDefault} from '../../config/declare/deadlines.ts';
 import {formatDuration} from '../../base/common/duration.ts';
 import {actionMsMax, killGraceMs, leftoverGraceMs} from '../../base/common/ending.ts';
 import type {Readiness} from '../../base/common/readiness.ts';
@@ -54,6 +55,8 @@ export interface Actor extends Grounds {
 export interface StopLimits extends Pick<PlanStep, 'deadlineMs' | 'probeMs' | 'hangs'> {
   /** True if the probe said "down" before the stop, so that "down" can not confirm the stop. */
   readonly wasDown?: boolean;
+  /** True if no further attempt follows, so that a failure would end in fencing or STOP_FAILED. */
+  readonly isLast?: boolean;
 }
 
 /** The resources that still have an unkillable process. The keys come from `lingeringKey`. */
@@ -100,6 +103,8 @@ export function* startOnce(
   const seen = yield* lookUntil(run.requestRecord === undefined ? actor : withoutRecord, {
     wanted: acted.kind === 'done' ? 'up' : null,
     dueMs: begunMs + limits.deadlineMs,
+    // A start that `endures` is expected to fail its check, so a longer wait would not help.
+    isPatient: limits.endures !== true && actor.resource.settleMs >= settleMsDefault,
     probeMs: limits.probeMs,
     signal,
   });
@@ -120,7 +125,8 @@ export function* startOnce(
  * "down" must not be `unproven`, and it does not confirm a stop that timed out if it was said all
  * along. If the resource can not be probed, the exit code counts.
  *
- * What the resource still runs after that is ended, unless its stop has failed and it is not down.
+ * What the resource still runs after that is ended. If its stop has failed and it is not down, that
+ * happens only in the last attempt, and not if the driver has refused to run the stop.
  */
 export function* stopOnce(
   actor: Actor,
@@ -140,7 +146,8 @@ export function* stopOnce(
   const judged = judge(first);
   // The end of its processes may be the evidence that is lacking.
   const mayClear = acted.kind === 'done' || judged.kind === 'done' || isUnproven(judged);
-  if (reserveMs === 0 || !mayClear) return judged;
+  const isLastResort = limits.isLast === true && acted.untouched !== true && !signal.aborted;
+  if (reserveMs === 0 || !(mayClear || isLastResort)) return judged;
   const restMs = Math.max(reserveMs, stopDueMs - actor.runtime.nowMs());
   // Without a probe, what is left may be the program itself, on its way down.
   const graceMs = tells(actor, first) ? leftoverGraceMs : actor.resource.settleMs;
@@ -207,7 +214,7 @@ export function* stopTwice(
     const isFinal = outcome.kind === 'done' || outcome.lingering === true || signal.aborted;
     if (isFinal) return outcome;
     actor.log(`retrying the stop: ${outcome.detail}`);
-    const second = yield* stopOnce(actor, limits, signal);
+    const second = yield* stopOnce(actor, {...limits, isLast: tries + 1 === stopTriesMax}, signal);
     const durationMs = outcome.durationMs + second.durationMs;
     outcome = {...second, durationMs, detail: `tried twice: ${second.detail}`};
   }
@@ -283,6 +290,8 @@ interface LookOptions {
   /** The state to wait for. If null, the resource is probed only once. */
   readonly wanted: 'up' | 'down' | null;
   readonly dueMs: number;
+  /** True if a program whose processes run gets until `dueMs`, and not only `settle_timeout`. */
+  readonly isPatient?: boolean;
   readonly probeMs: number;
   readonly signal: AbortSignal;
 }
@@ -292,8 +301,8 @@ interface LookOptions {
  * success before the resource is really up or down.
  */
 function* lookUntil(actor: Actor, options: LookOptions): Work<ProbeOutcome> {
-  const {settleMs} = actor.resource;
-  const dueMs = Math.min(options.dueMs, actor.runtime.nowMs() + settleMs);
+  const begunMs = actor.runtime.nowMs();
+  const settledMs = Math.min(options.dueMs, begunMs + actor.resource.settleMs);
   let pauseMs = lookMsMin;
   let told = '';
   for (;;) {
@@ -302,11 +311,13 @@ function* lookUntil(actor: Actor, options: LookOptions): Work<ProbeOutcome> {
     const hasEnded = seen.state === 'down' && traitsOf(actor.resource).staysDown === true;
     const isStuck = options.wanted === 'up' && seen.needsRestart === true;
     const isOver = isFinal || hasEnded || isStuck || seen.state === options.wanted;
-    const leftMs = dueMs - actor.runtime.nowMs();
+    const isAwaited = options.isPatient === true && seen.ailing === true;
+    const leftMs = (isAwaited ? options.dueMs : settledMs) - actor.runtime.nowMs();
     if (isOver || leftMs <= 0 || options.signal.aborted) return seen;
     if (pauseMs === lookMsMax && told !== seen.state) {
       told = seen.state;
-      const until = `checking again for at most ${formatDuration(settleMs)}`;
+      const key = isAwaited ? 'startMs' : 'settleMs';
+      const until = `checking again for at most ${formatDuration(actor.resource[key])}`;
       actor.onSettling?.(`${saidAndSeen(actor, seen)}; ${until}`);
     }
     yield* sleep(actor.runtime, Math.min(pauseMs, leftMs), options.signal);

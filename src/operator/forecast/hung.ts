@@ -37,7 +37,6 @@ export interface Holding {
 
 /** For the stop of a resource that does not hang. */
 const stopAllowanceMs = 5_000;
-const timeoutRemedy = 'write timeout_fails = yes';
 const answerRemedy = 'write check_send or check_expect';
 
 /** Null for a service without a program. */
@@ -93,7 +92,7 @@ function remedyOf(resource: ResourceConfig, policy: RepairPolicy): string | null
   const onlyConnects = /^tcp:/i.test(checkUrl ?? '') && !checkSend && !checkExpect;
   if (!isAsked && onlyConnects) return answerRemedy;
   if (policy.intervalMs === 0) return 'write check_interval';
-  if (!policy.timeoutFails && findsHangMs === undefined) return timeoutRemedy;
+  if (!policy.timeoutFails && findsHangMs === undefined) return 'remove timeout_fails = no';
   if (policy.restarts > 0) return null;
   if (policy.idleBy === 'on_fail') return `remove ${idleTexts.on_fail}`;
   if (policy.idleBy !== null)
@@ -109,7 +108,7 @@ function foundMs(service: ServiceConfig, resource: ResourceConfig, policy: Repai
   const cycleMs = policy.intervalMs + checkMs;
   const silentMs = policy.timeoutFails ? 0 : traitsOf(resource).findsHangMs! + cycleMs;
   const betweenMs = programsOf(service).length > 1 ? checkMs : 0;
-  return silentMs + policy.failures * cycleMs + betweenMs;
+  return silentMs + policy.timeouts * cycleMs + betweenMs;
 }
 
 function endedMs(resource: ResourceConfig, policy: RepairPolicy, {hasCgroups}: Holding): number {
@@ -136,28 +135,22 @@ export function hungText({outcome, beginsMs, untilMs, remedy}: HungProgram): str
   return `${what} within ${begins}, and runs again within ${ends}`;
 }
 
-/** Notes for the services whose checks can not find a hang, unless a key accepts that. */
+/** Notes for the services whose checks only connect, unless `timeout_fails` accepts that. */
 export function hungFindings({services}: ClusterConfig): readonly Finding[] {
-  return services.flatMap((service) =>
-    [timeoutRemedy, answerRemedy].flatMap((remedy) => {
-      const open = programsOf(service).filter(
-        (one) =>
-          remedyOf(one, policyOf(service, one)) === remedy &&
-          (one.repair?.timeoutFails ?? service.repair?.timeoutFails) === undefined,
-      );
-      if (open.length === 0) return [];
-      const rids = open.map(({rid}) => rid).join(', ');
-      const where = service.origin === 'openha' ? `[service#${service.name}]` : 'its section';
-      return {
-        ...service.place,
-        severity: 'note',
-        code: 'HA_CONF_HANG_UNSEEN',
-        message: `if ${rids} of ${service.name} hangs, it is never replaced`,
-        hint:
-          remedy === timeoutRemedy
-            ? `Write timeout_fails = yes in ${where}, or no to keep this.`
-            : 'A server that hangs still accepts connections. Write check_send or check_expect.',
-      };
-    }),
-  );
+  return services.flatMap((service) => {
+    const open = programsOf(service).filter(
+      (one) =>
+        remedyOf(one, policyOf(service, one)) === answerRemedy &&
+        (one.repair?.timeoutFails ?? service.repair?.timeoutFails) === undefined,
+    );
+    if (open.length === 0) return [];
+    const rids = open.map(({rid}) => rid).join(', ');
+    return {
+      ...service.place,
+      severity: 'note',
+      code: 'HA_CONF_HANG_UNSEEN',
+      message: `if ${rids} of ${service.name} hangs, it is never replaced`,
+      hint: 'A server that hangs still accepts connections. Write check_send or check_expect.',
+    };
+  });
 }

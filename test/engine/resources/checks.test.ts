@@ -105,6 +105,7 @@ class Node {
         return this.#after(deadlineMs, {kind: 'unknown', ...late, durationMs: deadlineMs});
       },
       clear: ({rid}, _context, graceMs) => {
+        if (!this.isHeld) return this.#after(0, {kind: 'done', detail: '', durationMs: 0});
         if (this.is.get(rid) === 'hung') this.done.push(`kill ${rid}`);
         const waitMs = this.is.get(rid) === 'hung' ? graceMs : 0;
         this.is.set(rid, 'down');
@@ -150,6 +151,7 @@ class Node {
 }
 
 const fails = {repair: {timeoutFails: true}};
+const tolerates = {repair: {timeoutFails: false}};
 
 describe('the checks of a running service', () => {
   it('come at the interval of each resource, or never', () => {
@@ -249,7 +251,7 @@ describe('a program that hangs', () => {
   const replaced = ['kill a', 'stop a', 'start a'];
 
   it.each([false, true])('is replaced as forecast, if busy is %s', (isBusy) => {
-    const node = Object.assign(new Node({a: fails, b: {}}), {isBusy});
+    const node = Object.assign(new Node({a: fails, b: tolerates}), {isBusy});
     const config = clusterConfig({});
     const {resources} = forecastHung(config, node.service, {hasCgroups: true})!;
     expect(resources).toMatchObject([{outcome: 'restart'}, {outcome: 'never', untilMs: null}]);
@@ -297,8 +299,20 @@ describe('a program that hangs', () => {
     expect(node.desk.state()).toBe('STOPPED');
   });
 
-  it('is only unknown unless its policy says otherwise', () => {
+  it('is replaced after three timeouts in a row by default, as forecast', () => {
     const node = new Node({a: {}});
+    for (let count = 0; count < 3; count += 1) {
+      const due = node.checksOf('a') + 2;
+      node.is.set('a', 'hung');
+      while (node.checksOf('a') < due) node.run(100);
+      expect(node.after('a', 'up', 60_000)).toEqual([]);
+    }
+    const {beginsMs} = forecastHung(clusterConfig({}), node.service, {hasCgroups: true})!;
+    expect(node.after('a', 'hung', beginsMs!)).toEqual(replaced);
+  });
+
+  it('is only unknown with timeout_fails = no', () => {
+    const node = new Node({a: tolerates});
     expect(node.after('a', 'hung', 100_000)).toEqual([]);
     expect(node.desk.alarms()).toContain('RESOURCE_UNKNOWN');
   });

@@ -114,6 +114,7 @@ export function driverOf(parts: {
   readonly start?: Driver['start'];
   readonly stop?: Driver['stop'];
   readonly probe?: Driver['probe'];
+  readonly clear?: NonNullable<Driver['clear']>;
 }): Driver {
   const done = async (): Promise<StepOutcome> => ({kind: 'done', detail: 'done', durationMs: 0});
   const unasked = async (): Promise<ProbeOutcome> => ({
@@ -128,6 +129,7 @@ export function driverOf(parts: {
     start: parts.start ?? done,
     stop: parts.stop ?? done,
     probe: parts.probe ?? unasked,
+    ...(parts.clear && {clear: parts.clear}),
     ready: async () => ({word: 'n/a', detail: 'unasked'}),
   };
 }
