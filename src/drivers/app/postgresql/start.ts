@@ -110,7 +110,7 @@ async function markAsRestored(server: Server): Promise<void> {
 export const foreignText =
   'PostgreSQL is running, but ha did not start it. Stop it, and disable its unit';
 /** The status of a former primary that is left shut down until its promotion. */
-export const restingText = 'PostgreSQL is shut down, and will start as the primary';
+export const restingText = 'PostgreSQL stays shut down until a primary has been chosen';
 
 /** Returns the primary's status, or null unless it accepts writes and runs the same database. */
 async function primaryFor(server: Server, {system}: StatusFromFiles): Promise<PgStatus | null> {
