@@ -20,6 +20,7 @@ import {arraySection, needsOf, storedOf} from '../drivers/types.ts';
 import type {ConfigFiles} from './config-files.ts';
 import {fencePrograms, fencesOn, withoutUnfit} from './check/fence-host.ts';
 import {checkAlerts} from './options/alert.ts';
+import type {ConfigCode} from './findings/codes.ts';
 import {silent} from './findings/findings.ts';
 import type {DatabasePaths} from './declare/kind.ts';
 import type {Launch} from './declare/run-as.ts';
@@ -32,10 +33,19 @@ import {clusterFile} from './service/service-names.ts';
 import {collectFindings} from './findings/collect.ts';
 
 /**
+ * These errors were no errors in release 0.6. They do not refuse the copy that a daemon has already
+ * accepted, so that its services survive the upgrade, while the status shows the error.
+ */
+const toleratedIfAccepted: readonly string[] = [
+  'HA_CONF_IGNORED_LINE',
+  'HA_CONF_CLASS_ADDRESS',
+] satisfies readonly ConfigCode[];
+
+/**
  * Checks all files, and returns their findings. The result has a config only if no finding is an
  * error, apart from a thing that is claimed twice.
  */
-export function parseConfig(files: ConfigFiles): ConfigOutcome {
+export function parseConfig(files: ConfigFiles, {isAccepted = false} = {}): ConfigOutcome {
   const {report, list} = collectFindings();
   if (!files.texts.has(clusterFile) && !files.texts.has('nodes')) {
     const place = {file: files.directory, line: 0};
@@ -58,7 +68,10 @@ export function parseConfig(files: ConfigFiles): ConfigOutcome {
   checkAlerts(draft.config.alerts ?? [], services, report);
   const inequalities = checkSafety(draft, report);
   checkHost(whole, files, report);
-  const refused = list().some((finding) => finding.severity === 'error');
+  const refused = list().some(
+    ({severity, code}) =>
+      severity === 'error' && !(isAccepted && toleratedIfAccepted.includes(code)),
+  );
   const config = {...draft.config, ...folderSumsOf(files), ...aliasesOf(files)};
   // It comes last, so that a flood of these errors can not hide one that refuses the files.
   checkClaims(config, report);

@@ -16,12 +16,23 @@ describe('parseDuration', () => {
     expect(parseDuration(text)).toBe(expected);
   });
 
-  it.each(['', 's', '-1s', '1 s', '1y', '1e3', '0x10', '10s5', '11y', '4000d', 'NaN', '1..5s'])(
-    'refuses %j',
-    (text) => {
-      expect(parseDuration(text)).toBeNull();
-    },
-  );
+  it.each([
+    '',
+    's',
+    '-1s',
+    '1 2s',
+    '1 m s',
+    '1y',
+    '1e3',
+    '0x10',
+    '10s5',
+    '11y',
+    '4000d',
+    'NaN',
+    '1..5s',
+  ])('refuses %j', (text) => {
+    expect(parseDuration(text)).toBeNull();
+  });
 
   it('gives a bare number the unit that the file format has', () => {
     expect(parseDuration('3', 'm')).toBe(180_000);

@@ -31,7 +31,13 @@ describe('a service of a weaker class than data', () => {
       pair,
       warning,
     ],
-    ['a pair of class address', `${pair}\nclass = address`, database, pair, warning],
+    [
+      'a pair of class address',
+      `${pair}\nclass = address`,
+      database,
+      pair,
+      'error HA_CONF_CLASS_ADDRESS',
+    ],
     ['two standbys', `${trio}\nclass = exclusive`, database, trio, warning],
     [
       'a standby at another site',

@@ -15,6 +15,16 @@ export const resourceRows = [
     texts: withResource(`[container#1]\n${image}[task#1]\n${image}`),
     at: 'web.conf:12',
   },
+  {code: 'HA_CONF_IGNORED_LINE', texts: withResource('[fs1]\n'), at: 'web.conf:8'},
+  {code: 'HA_CONF_IGNORED_LINE', texts: withResource(' user = shop\n'), at: 'web.conf:8'},
+  {
+    code: 'HA_CONF_CLASS_ADDRESS',
+    texts: {
+      'cluster.conf': twoLinks,
+      'web.conf': '[DEFAULT]\nclass = address\n[fs#1]\ntype = ext4\ndev = /dev/sdb\nmnt = /srv\n',
+    },
+    at: 'web.conf:2',
+  },
   {
     code: 'HA_CONF_CLASS_WEAK',
     texts: {

@@ -17,7 +17,8 @@ export const durationMsMax = 10 * 365 * unitMs['d']!;
 
 /** Returns milliseconds, or null if the text is not a duration from 0 to ten years. */
 export function parseDuration(text: string, bareUnit: 'ms' | 's' | 'm' = 's'): number | null {
-  const trimmed = text.trim();
+  // A blank may stand before or after a unit, as in `1 h 30 m`.
+  const trimmed = text.trim().replaceAll(/(?<=\d) (?=[a-z])|(?<=[a-z]) (?=\d)/g, '');
   if (/^\d+(\.\d+)?$/.test(trimmed)) return bounded(Number(trimmed) * unitMs[bareUnit]!);
   if (!/^(\d+(\.\d+)?(ms|s|m|h|d|w))+$/.test(trimmed)) return null;
   let totalMs = 0;

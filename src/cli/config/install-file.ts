@@ -7,7 +7,8 @@
 import {messageOf} from '../../base/common/result.ts';
 import {nearMissRemedy, newNearMisses} from '../../config/edit/near-misses.ts';
 import {reparse} from '../../config/io/read-directory.ts';
-import {newErrors, newFindings} from '../../config/edit/service-values.ts';
+import {newErrors} from '../../config/edit/service-values.ts';
+import {newFindings} from '../../config/findings/new-findings.ts';
 import {exitCodes} from '../../base/common/exit-codes.ts';
 import {printable, printableLines} from '../../operator/status/text.ts';
 import {ask} from '../ask-daemon/ask.ts';

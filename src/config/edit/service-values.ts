@@ -4,6 +4,7 @@
 
 import type {ConfigFiles} from '../config-files.ts';
 import {draftCluster, readHead} from '../draft.ts';
+import {newFindings} from '../findings/new-findings.ts';
 import {silent} from '../findings/findings.ts';
 import {readIni, unquote, type IniEntry} from '../read/ini.ts';
 import type {KeyPath} from './ini.ts';
@@ -99,15 +100,4 @@ function evaluatedKey(
  */
 export function newErrors(before: ConfigOutcome, after: ConfigOutcome): readonly Finding[] {
   return newFindings(before, after).filter(({severity}) => severity === 'error');
-}
-
-/**
- * Returns the findings that a change adds. If only the line number of a finding has changed, it is
- * not new.
- */
-export function newFindings(before: ConfigOutcome, after: ConfigOutcome): readonly Finding[] {
-  const name = ({code, file, message}: Finding): string =>
-    `${code}\n${file}\n${message.replaceAll(/\bline \d+|:\d+(?=\))/g, 'line')}`;
-  const known = new Set(before.findings.map(name));
-  return after.findings.filter((finding) => !known.has(name(finding)));
 }

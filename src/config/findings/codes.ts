@@ -51,6 +51,11 @@ const fileCodes = {
     'Keep one of the sections.',
   ),
   HA_CONF_DUPLICATE_KEY: error('A key appears twice in a section.', 'Keep one of the keys.'),
+  HA_CONF_IGNORED_LINE: error(
+    'A key or a resource would have no effect, because its line is indented or its section is ' +
+      'mistyped.',
+    'Write the line as the message shows it.',
+  ),
   HA_CONF_UNKNOWN_SECTION: warning(
     'The name of a section is unknown. The section has no effect.',
     'Correct the name or remove the section.',

@@ -172,6 +172,12 @@ export const safetyCodes = {
     'No action is needed. To rule this out too, add fencing and remove the key "class". See ' +
       '"PostgreSQL with a lease alone" in docs/safety.md.',
   ),
+  HA_CONF_CLASS_ADDRESS: error(
+    'A service of class address has data, which both nodes would use if the heartbeat links ' +
+      'were cut.',
+    'Remove the key "class", so that the resources determine the class. To accept the risk ' +
+      'instead, write class = none.',
+  ),
   HA_CONF_CLASS_WEAK: warning(
     'A service has disks, but its class allows a takeover with weaker guarantees than class ' +
       '"data" requires. Two nodes could run the service at once and destroy the data.',

@@ -46,5 +46,5 @@ export async function judgeAccepted({
   });
   const aliases = await aliasFacts(paths.things, deadlineMs);
   const files = {texts, directory, facts: {...facts, devices, aliases}};
-  return {...parseConfig(files), files};
+  return {...parseConfig(files, {isAccepted: true}), files};
 }

@@ -31,6 +31,16 @@ export interface IniEntry extends Place {
   readonly cut?: string;
   /** True if the value spans several lines. In `raw`, the lines are joined with spaces. */
   readonly isContinued?: true;
+  /** The continuation lines that would be a key or a section if they were not indented. */
+  readonly lookalikes?: readonly Lookalike[];
+}
+
+export interface Lookalike {
+  readonly line: number;
+  /** The line without its indentation. */
+  readonly text: string;
+  /** Null for the header of a section. */
+  readonly key: string | null;
 }
 
 export interface IniSection extends Place {
@@ -62,6 +72,9 @@ interface ReaderState {
    */
   quoted: IniEntry | null;
 }
+
+/** Further ones are not reported, so that a long value is read in linear time. */
+const lookalikesMax = 32;
 
 export function readIni(file: string, text: string, report: Report): IniDocument {
   const state: ReaderState = {sections: [], section: null, indent: null, quoted: null};
@@ -97,6 +110,7 @@ function readLine(state: ReaderState, line: Line, report: Report): void {
   }
   if (state.indent !== null && indent > state.indent) {
     continueEntry(state, content, report);
+    noteLookalike(state, {line: line.line, text: content});
     noteCut(state, whole.slice(content.length));
     return;
   }
@@ -119,11 +133,21 @@ function noteCut({section}: ReaderState, comment: string): void {
   if (last !== undefined) section!.entries.push(cut.startsWith(';') ? {...last, cut} : last);
 }
 
+/** The reader of the section decides whether such a line is a slip, because it knows the keys. */
+function noteLookalike({section}: ReaderState, {line, text}: Omit<Lookalike, 'key'>): void {
+  const match = /^(?:\[[A-Za-z]+(?:#[\w.-]+)?\]$|([a-z_]+)(?:@[\w.-]+)?\s*=)/.exec(text);
+  const last = section!.entries.at(-1)!;
+  if (match === null || (last.lookalikes?.length ?? 0) >= lookalikesMax) return;
+  const lookalikes = [...(last.lookalikes ?? []), {line, text, key: match[1] ?? null}];
+  section!.entries.splice(-1, 1, {...last, lookalikes});
+}
+
 function openSection(state: ReaderState, line: Line, report: Report): void {
   const match = /^\[\s*([^[\]]+?)\s*\]$/.exec(line.text);
   // Open a new section even if the header is invalid, so that the keys below it do not end up in
   // the previous section. The keys of an invalid section are ignored.
-  state.section = {file: line.file, line: line.line, name: match?.[1] ?? '', entries: []};
+  const name = (match?.[1] ?? '').replace(/^[A-Za-z]+(?=#)/, (family) => family.toLowerCase());
+  state.section = {file: line.file, line: line.line, name, entries: []};
   if (match === null) {
     report('HA_CONF_SYNTAX', line, `expected "[section]", found ${quote(line.text)}`);
     return;

@@ -12,6 +12,7 @@
 import {quote, type Report} from '../findings/findings.ts';
 import {unquote, type IniEntry, type IniSection} from '../read/ini.ts';
 import type {KeySpec, KeyTable, KeyValue, ValueOrDefault} from '../read/key-spec.ts';
+import {reportSwallowed} from './swallowed.ts';
 import {adviceOn, typeHint} from './key-advice.ts';
 import {isActionKey} from './action-keys.ts';
 import type {KeyFate} from './known-keys.ts';
@@ -89,6 +90,7 @@ export function readSection<Keys extends KeyTable>(
   const name = 'name' in section ? section.name : '';
   const entries = 'entries' in section ? section.entries : [];
   for (const entry of entries) {
+    reportSwallowed(entry, keys, context.report);
     const spec = Object.hasOwn(keys, entry.key) ? keys[entry.key] : undefined;
     if (spec === undefined) unknownKey({entry, section: name, entries}, keys, context);
     else if (!isLikeMissing(entry, spec, context)) {

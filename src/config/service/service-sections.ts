@@ -184,6 +184,12 @@ function refuse(section: IniSection, family: string, report: Report): boolean {
     report('HA_CONF_RESOURCE_UNSUPPORTED', section, message);
     return true;
   }
+  const [, word = '', id] = /^([a-z]+?)[\s_:.-]*(\d+)$/i.exec(section.name) ?? [];
+  if (['app', ...ours].includes(word.toLowerCase())) {
+    const message = `[${section.name}] lacks the "#", so the service would run without it`;
+    report('HA_CONF_IGNORED_LINE', section, message, `Write [${word.toLowerCase()}#${id}].`);
+    return false;
+  }
   const number = /\d+$/.exec(section.name)?.[0] ?? '1';
   const names = section.name.includes('#')
     ? [...new Set(['app', ...ours, ...known, 'track'])]

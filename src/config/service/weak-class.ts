@@ -56,5 +56,10 @@ export function reportWeakClass(written: WrittenClass, report: Report): void {
   const message =
     `class ${serviceClass} allows a takeover without confirmation that the failed node is ` +
     "powered off, so two nodes could write to the service's data at the same time";
-  report('HA_CONF_CLASS_WEAK', place, message);
+  // Recipes for addresses have this class, and a disk is easily added without a look at it.
+  report(
+    serviceClass === 'address' ? 'HA_CONF_CLASS_ADDRESS' : 'HA_CONF_CLASS_WEAK',
+    place,
+    message,
+  );
 }

@@ -3,6 +3,7 @@
 import {lstat, readdir} from 'node:fs/promises';
 import {setImmediate as nextTurn} from 'node:timers/promises';
 import {newNearMisses} from '../../config/edit/near-misses.ts';
+import {newFindings} from '../../config/findings/new-findings.ts';
 import {newDoubleClaims} from '../../config/service/claims.ts';
 import {renamesBetween} from '../../config/service/renames.ts';
 import {lostProtection} from '../../config/times/protection.ts';
@@ -79,8 +80,7 @@ async function checkWith(
   if (unloaded !== null) return err(refusal('HA_APPLY_INVALID', ...unloaded.lines));
   const admission = ports.admit(config);
   if (admission.way === 'refuse') return err(refusal('HA_APPLY_UNSAFE', ...admission.lines));
-  const known = new Set(ports.inForce().findings.map(({message}) => message));
-  const fresh = findings.filter(({message}) => !known.has(message));
+  const fresh = newFindings(ports.inForce(), {findings});
   const losses = await lostProtection(ports.config(), config, nextTurn);
   const renames = renamesBetween(ports.config(), config);
   const nearMisses = newNearMisses(ports.inForce().findings, findings, renames);

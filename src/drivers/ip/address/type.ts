@@ -39,11 +39,14 @@ export interface IpResource
 
 const keys = {
   type: {type: 'choice', choices: ['host'], instead: instead['ip']!},
-  ipname: key.word('An IPv4 or IPv6 address, or a host name that the node can resolve.', {
-    required: '192.0.2.10',
-    scoped: true,
-    field: 'name',
-  }),
+  ipname: key.word(
+    'An IPv4 or IPv6 address, such as `192.0.2.10` or `192.0.2.10/24`, or a host name that the node can resolve.',
+    {
+      required: '192.0.2.10',
+      scoped: true,
+      field: 'name',
+    },
+  ),
   ipdev: key.word(
     'The network interface, such as `eth0`. Add a label, as in `eth0:1`, if older tools need ' +
       'one.',
@@ -106,15 +109,16 @@ export const ipKind: ResourceKind<IpResource> = defineType({
 });
 
 function read(
-  {name, ipdev, checkCarrier, wakeClients}: Settings<typeof keys>,
+  {name: written, ipdev, checkCarrier, wakeClients}: Settings<typeof keys>,
   reading: Reading<typeof keys>,
 ): Fields<IpResource> | null {
+  const [name = '', mask] = written.split(/\/(.*)/);
   const address = parseAddress(name);
   if (address === null && !isHostName(name)) {
     return reading.refuse('ipname', mustBe('ipname', 'an address or a host name', name));
   }
   if (!isInterface(ipdev)) return reading.refuse('ipdev', mustBe('ipdev', interfaceName, ipdev));
-  const [prefix, holds] = [readPrefix(address, reading), readHolds(reading)];
+  const [prefix, holds] = [readPrefix(address, mask, reading), readHolds(reading)];
   const claim = readClaim(reading);
   if (prefix === null || holds === null || claim === null) return null;
   const [device = '', alias] = ipdev.split(':');
@@ -133,19 +137,32 @@ function readHolds({values, refuse}: Reading<typeof keys>): Pick<IpResource, 'ho
   return refuse('hold_ports', mustBe('hold_ports', 'ports such as 80 443', text));
 }
 
+/** `mask` is what follows a slash in `ipname`. The key `netmask` must not contradict it. */
 function readPrefix(
   address: IpAddress | null,
+  mask: string | undefined,
   {values, refuse}: Reading<typeof keys>,
 ): Pick<IpResource, 'prefix'> | null {
-  const text = values.get('netmask');
-  if (text === null) return values.has('netmask') ? null : {prefix: null};
-  const prefix = prefixOfMask(text, address?.family ?? (text.includes('.') ? 4 : 6));
-  if (prefix !== null) return {prefix};
+  const prefixOf = (text: string): number | null =>
+    prefixOfMask(text, address?.family ?? (text.includes('.') ? 4 : 6));
+  const netmask = values.get('netmask');
+  if (netmask === null && values.has('netmask')) return null;
+  const text = netmask ?? mask;
+  if (text === undefined) return {prefix: null};
+  const prefix = prefixOf(text);
+  if (prefix !== null && (mask === undefined || prefixOf(mask) === prefix)) return {prefix};
+  if (prefix !== null)
+    return refuse('netmask', mustBe('netmask', `/${mask}, as in "ipname"`, text));
   const expected =
     address?.family === 6
       ? 'the length of an IPv6 prefix, 1 to 128'
       : 'a mask such as 255.255.255.0, or a prefix length';
-  return refuse('netmask', mustBe('netmask', expected, text));
+  return netmask === null
+    ? refuse(
+        'ipname',
+        mustBe('ipname', `an address, a slash and ${expected}`, values.get('ipname')!),
+      )
+    : refuse('netmask', mustBe('netmask', expected, text));
 }
 
 /** Describes a valid interface name, for the error message when `isInterface` refuses one. */
