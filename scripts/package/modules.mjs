@@ -39,6 +39,12 @@ async function installed(names, {os, cpu, work}) {
   const flags = ['--omit=dev', '--ignore-scripts', ...machine, ...quiet];
   const code = await run(['npm', 'ci', '--prefix', folder, ...flags]);
   if (code !== 0) throw new Error(`npm ci for ${os} ${cpu} failed: its message above says why`);
+  // They are optional dependencies, so npm reports no error if it cannot fetch them.
+  const lacking = names.filter((name) => !existsSync(join(folder, 'node_modules', name)));
+  if (lacking.length > 0)
+    throw new Error(
+      `npm could not fetch ${lacking.join(' and ')}. Check the network, and try again.`,
+    );
   return join(folder, 'node_modules');
 }
 

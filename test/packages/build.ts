@@ -4,6 +4,7 @@ import {execFile} from 'node:child_process';
 import {readFile, rm, writeFile} from 'node:fs/promises';
 import {join} from 'node:path';
 import {promisify} from 'node:util';
+import {online} from '../online.ts';
 import {projectRoot} from '../tidy/files.ts';
 import {laterVersion, version as current} from './version.ts';
 
@@ -27,8 +28,10 @@ export async function buildKind(
   {kind, version}: {readonly kind: string; readonly version: string},
 ): Promise<void> {
   const words = ['--target', target, '--version', version, kind];
-  const argv = [join(projectRoot, 'scripts/package/main.mjs'), ...words];
-  await call(process.execPath, argv, {maxBuffer: outputMax});
+  const argv = [process.execPath, join(projectRoot, 'scripts/package/main.mjs'), ...words];
+  // For these systems, npm fetches native modules that are not installed here.
+  const [program, ...args] = ['arm64', 'freebsd'].includes(kind) ? online(argv) : argv;
+  await call(program!, args, {maxBuffer: outputMax});
 }
 
 /** Makes a package of `tree`, which has the files of the version `from`. */
