@@ -108,7 +108,7 @@ export const afterRepair: readonly Need[] = [
     exception: 'An alert stays open while its service is not running',
     scenario:
       `${small}; service web origin=openha resources=2 weak=2 monitor=2s; ${up}; ` +
-      'appear node1 web; run 30s; probe-answers node1 web hang; run 100s; repair-all; ' +
+      'appear node1 web; run 30s; probe-answers node1 web unknown; run 100s; repair-all; ' +
       'die node1 web; run 20s; settled 20s',
   },
   {
