@@ -48,7 +48,10 @@ environment = DSN=https://SECRETdsn@errors.example/1 "MOTTO=SECRET words" MODE=p
 command = /usr/bin/curl https://hooks.example/T0/B0/SECREThook
 `;
     writeFileSync(join(place.directory, 'conf/web.conf'), service, {mode: 0o600});
-    writeFileSync(join(place.directory, 'conf/secret.key'), `1 ${randomBytes(32).toString('hex')}\n`);
+    writeFileSync(
+      join(place.directory, 'conf/secret.key'),
+      `1 ${randomBytes(32).toString('hex')}\n`,
+    );
     await serve(place, healthy());
     const report = (await place.ha(['report'])).stdout;
     expect(report).toContain('data = /srv/shop');

@@ -155,11 +155,11 @@ describe.skipIf(!hasCgroups)('a script in its cgroup', () => {
     expect([(await pids()).length, await living()]).toEqual([1, 0]);
   });
 
-  test('keeps running if its stop fails and it is still up', async () => {
+  test('is ended if its stop fails, which counts only if the check then agrees', async () => {
     const one = await app(hide, 'exit 1');
     await act(one, 'start');
     expect((await act(one, 'stop')).kind).toBe('failed');
-    expect(await living()).toBe(1);
+    expect(await living()).toBe(0);
   });
 
   test('leaves nothing after a failed start', async () => {

@@ -11,6 +11,7 @@ export function typedSite(): Place {
   mkdirSync(conf, {mode: 0o700});
   writeFileSync(`${conf}/secret.key`, secret, {mode: 0o600});
   writeFileSync(`${conf}/cluster.conf`, withDisk);
-  writeFileSync(`${conf}/web.conf`, webService);
+  // Only the forecast for a program that is never replaced has a remedy.
+  writeFileSync(`${conf}/web.conf`, `${webService}timeout_fails = no\n`);
   return place;
 }

@@ -27,7 +27,7 @@ describe('a misspelt name', {timeout: 120_000}, () => {
   test.each([
     ['chek = /bin/true', '"check"'],
     ['chek@node2 = /bin/true', '"check"'],
-    ['[app2]\nstart = /bin/true', '"app#2"'],
+    ['[DEFUALT]\nmonitor = 5s', '"DEFAULT"'],
   ])('is refused in a service file: %s', async (line, meant) => {
     pair.one.write('shop.conf', shop(line));
     await expectRefusal('apply', 'shop.conf:8', meant);

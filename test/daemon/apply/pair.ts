@@ -1,6 +1,7 @@
 /** Two daemons on loopback, each with a configuration directory of its own. */
 
-import {cpSync, existsSync, mkdirSync, readFileSync, rmSync, writeFileSync} from 'node:fs';
+import {cpSync, existsSync, mkdirSync, readFileSync, renameSync, rmSync} from 'node:fs';
+import {statSync, writeFileSync} from 'node:fs';
 import {dirname, join} from 'node:path';
 import {expect} from 'vitest';
 import type {
@@ -32,7 +33,12 @@ export class Machine {
 
   write(name: string, text: string, mode = 0o644): void {
     mkdirSync(dirname(this.path(name)), {recursive: true});
-    writeFileSync(this.path(name), text, {mode});
+    const path = this.path(name);
+    const old = existsSync(path) ? statSync(path).mode & 0o777 : 0;
+    if ((old & 0o100) === 0) return writeFileSync(path, text, {mode});
+    // The kernel refuses to open a script for writing while a probe is executing it.
+    writeFileSync(`${path}.new~`, text, {mode: old});
+    renameSync(`${path}.new~`, path);
   }
 
   remove(name: string): void {
