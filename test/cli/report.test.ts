@@ -43,8 +43,10 @@ data = /srv/shop
 type = simple
 start = /bin/sleep 1000
 environment = DSN=https://SECRETdsn@errors.example/1 "MOTTO=SECRET words" MODE=production
-  AWS_SECRET_ACCESS_KEY=/wJalrSECRET DB_PW=abc
+  AWS_SECRET_ACCESS_KEY=/wJalrSECRET DB_PW=abc LICENCE={env.db}
+environment@node2 = DSN=SECRETscoped
 [task#1]
+# command = /usr/bin/curl https://hooks.example/SECRETold
 command = /usr/bin/curl https://hooks.example/T0/B0/SECREThook
 `;
     writeFileSync(join(place.directory, 'conf/web.conf'), service, {mode: 0o600});
@@ -55,7 +57,9 @@ command = /usr/bin/curl https://hooks.example/T0/B0/SECREThook
     await serve(place, healthy());
     const report = (await place.ha(['report'])).stdout;
     expect(report).toContain('data = /srv/shop');
-    for (const output of [report, (await place.ha(['config', 'print'])).stdout]) {
+    const print = async (...more: string[]) =>
+      (await place.ha(['config', 'print', ...more])).stdout;
+    for (const output of [report, await print(), await print('--json')]) {
       expect(output).toEqual(naming('production', 'https://hooks.example/***'));
       expect(output).not.toMatch(/SECRET[a-z ]|JalrSECRET|=abc/);
     }

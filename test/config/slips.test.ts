@@ -1,6 +1,7 @@
 /** What people type by mistake is read as meant, or refused with its line. */
 
 import {expect, test} from 'vitest';
+import {parseKeyPath} from '../../src/config/edit/key-path.ts';
 import {newFindings} from '../../src/config/findings/new-findings.ts';
 import {judgeAccepted} from '../../src/config/io/judge-accepted.ts';
 import {accept, filesOf, parse, withDisk, type Texts} from './support.ts';
@@ -16,6 +17,7 @@ const errorsOf = (texts: Texts): readonly string[] =>
 const refused = [
   [`[DEFAULT]\ncomment = The shop\n class = data\n${app}`, '3 HA_CONF_IGNORED_LINE'],
   [`${app}\tcheck_url=http://127.0.0.1/\n`, '4 HA_CONF_IGNORED_LINE'],
+  [`${app}  stop_timout = 5s\n`, '4 HA_CONF_IGNORED_LINE'],
   [`${app} user@node2 = shop\n`, '4 HA_CONF_IGNORED_LINE'],
   [`${app}comment = x\n [task#1]\n`, '5 HA_CONF_IGNORED_LINE'],
   [app + disk.replace('#', ''), '4 HA_CONF_IGNORED_LINE'],
@@ -64,6 +66,10 @@ test.each([
   ['ipname = 192.0.2.7/24\nnetmask = 16', '3 HA_CONF_BAD_VALUE'],
 ])('the address %j is refused', (lines, error) => {
   expect(errorsOf(files(address(lines)))).toEqual([error]);
+});
+
+test('a command finds a section whose family is typed in capitals', () => {
+  expect(parseKeyPath('IP#1.ipname', ['ip#1'])).toMatchObject({value: {section: 'ip#1'}});
 });
 
 test('a warning for one service does not hide the same warning for another', () => {

@@ -21,18 +21,14 @@ import {withoutSecrets as withoutValues} from '../../base/host/output.ts';
 import {printable} from '../../operator/status/text.ts';
 import type {Invocation} from '../command-line/invocation.ts';
 import {printJson} from '../terminal/print.ts';
-import {commandSecrets} from './unnamed-secrets.ts';
+import {unnamedSecrets} from './unnamed-secrets.ts';
 import {usableConfig} from './usable-config.ts';
 
 export async function printCluster(invocation: Invocation): Promise<number> {
   const {world, flags} = invocation;
   const loaded = await usableConfig(invocation);
   if (typeof loaded === 'number') return loaded;
-  const known = commandSecrets(loaded.files.texts);
-  const services = loaded.config.services.map((service) => ({
-    ...service,
-    resources: service.resources.map((resource) => withoutKnown(resource, known)),
-  }));
+  const services = withoutKnown(loaded.config.services, unnamedSecrets(loaded));
   const shown = withoutSecrets({...loaded.config, services});
   if (flags['json'] === true) printJson(world, plainOf(shown));
   else world.stdout.write(configText(shown));
@@ -57,7 +53,7 @@ function withoutSecrets<Value>(value: Value, name = ''): Value {
 
 const hidden = '***';
 
-/** Masks the `known` secrets in the variables and command lines of a resource. */
+/** Masks the `known` secrets in the variables and command lines of the services. */
 function withoutKnown<Value>(value: Value, known: readonly string[]): Value {
   const mask = (item: unknown): unknown =>
     typeof item === 'string' ? withoutValues(item, known) : withoutKnown(item, known);

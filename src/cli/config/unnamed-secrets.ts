@@ -6,32 +6,30 @@
 
 import {mayBeSecret} from '../../base/common/secret-names.ts';
 import {silent} from '../../config/findings/findings.ts';
+import type {LoadedConfig} from '../../config/io/read-directory.ts';
 import {readIni, unquote, type IniEntry} from '../../config/read/ini.ts';
 import {splitWords} from '../../config/read/words.ts';
 
-type Texts = ReadonlyMap<string, string>;
-
 /** The path of a webhook is its password. Short paths such as `/health` are no such token. */
-const urlPath = /\bhttps?:\/\/[^\s/"']+\/([^\s"']{12,})/g;
+const urlPath = /\bhttps?:\/\/[^\s/"']+\/([^\s"']{8,})/g;
 
-/** Returns the values of environment variables, and the paths of the URLs in commands. */
-export function commandSecrets(texts: Texts): readonly string[] {
-  return sectionsOf(texts)
-    .flatMap(({entries}) => entries)
-    .flatMap((entry) => [...variablesOf(entry), ...urlPathsOf(entry)]);
+/** Returns the values of environment variables and of `[env]`, and the paths of URLs. */
+export function unnamedSecrets({files, config}: LoadedConfig): readonly string[] {
+  const texts = [...files.texts].filter(([file]) => /\.(?:conf|env)$/.test(file));
+  const values = texts.flatMap(([file, text]) => [
+    ...urlPathsIn(text),
+    ...readIni(file, text, silent).sections.flatMap(({name, entries}) =>
+      entries.flatMap(name === 'env' ? referenceOf : variablesOf),
+    ),
+  ]);
+  // A variable may hold the name of a node or a service, without which the output is unreadable.
+  const names: readonly string[] =
+    config?.services.flatMap((one) => [one.name, ...one.nodes]) ?? [];
+  return values.filter((value) => !names.includes(value));
 }
 
-/** Returns the values in `[env]` sections, which other keys insert with `{env.NAME}`. */
-export function referenceSecrets(texts: Texts): readonly string[] {
-  return sectionsOf(texts)
-    .flatMap(({name, entries}) => (name === 'env' ? entries : []))
-    .flatMap(({key, raw}) => (mayBeSecret(key, unquote(raw)) ? unquote(raw) : []));
-}
-
-function sectionsOf(texts: Texts) {
-  return [...texts].flatMap(([file, text]) =>
-    /\.(?:conf|env)$/.test(file) ? readIni(file, text, silent).sections : [],
-  );
+function referenceOf({key, raw}: IniEntry): readonly string[] {
+  return mayBeSecret(key, unquote(raw)) ? [unquote(raw)] : [];
 }
 
 function variablesOf({key, raw}: IniEntry): readonly string[] {
@@ -45,7 +43,8 @@ function variablesOf({key, raw}: IniEntry): readonly string[] {
   });
 }
 
-/** The keys `url` and `check_url` name a bucket or a page, so their paths stay readable. */
-function urlPathsOf({key, raw}: IniEntry): readonly string[] {
-  return key.endsWith('url') ? [] : [...raw.matchAll(urlPath)].map(([, path]) => path!);
+/** Comments count too. The keys `url` and `check_url` name a bucket or a page, and stay readable. */
+function urlPathsIn(text: string): readonly string[] {
+  const others = text.replaceAll(/^[ \t]*(?:check_)?url\b.*/gm, '');
+  return [...others.matchAll(urlPath)].map(([, path]) => path!);
 }

@@ -14,7 +14,7 @@ import type {Program} from '../command-line/command-spec.ts';
 import type {Invocation, Verb} from '../command-line/invocation.ts';
 import {misuse} from '../command-line/usage.ts';
 import {loadConfiguration} from '../config/load-config.ts';
-import {commandSecrets, referenceSecrets} from '../config/unnamed-secrets.ts';
+import {unnamedSecrets} from '../config/unnamed-secrets.ts';
 import {leftOut, withoutSecrets} from '../../operator/status/without-secrets.ts';
 import type {Output, World} from '../terminal/process-context.ts';
 
@@ -35,13 +35,8 @@ async function report(asked: Invocation, program: Program): Promise<number> {
   const {paths} = asked;
   const world: World = {...asked.world, heard: new HeardViews()};
   const invocation = {...asked, world};
-  const {files, config} = await loadConfiguration(paths);
-  // A variable may hold the name of a node or a service, without which the report is unreadable.
-  const names: readonly string[] =
-    config?.services.flatMap((one) => [one.name, ...one.nodes]) ?? [];
-  const secrets = [...commandSecrets(files.texts), ...referenceSecrets(files.texts)].filter(
-    (value) => !names.includes(value),
-  );
+  const loaded = await loadConfiguration(paths);
+  const secrets = unnamedSecrets(loaded);
   const say = (title: string, text: string): void => {
     const masked = hideSecretWords(shorten(withoutValues(text, secrets)).trimEnd(), leftOut);
     world.stdout.write(`==== ${title}\n${masked}\n\n`);
@@ -54,7 +49,7 @@ async function report(asked: Invocation, program: Program): Promise<number> {
   for (const line of [...whole, ...services.flatMap(ofService)]) {
     say(`ha ${line.join(' ')}`, await said(invocation, line, program));
   }
-  for (const [file, text] of files.texts) {
+  for (const [file, text] of loaded.files.texts) {
     if (text !== '' && !file.endsWith('/')) say(`${paths.conf}/${file}`, withoutSecrets(text));
   }
   return exitCodes.done;

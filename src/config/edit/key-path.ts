@@ -3,6 +3,7 @@
 import {err, ok, type Result} from '../../base/common/result.ts';
 import type {KeyPath} from './ini.ts';
 import {quote} from '../findings/findings.ts';
+import {withPlainFamily} from '../read/ini.ts';
 
 /**
  * A change to the value of a key. `set` replaces the whole value. The other actions treat the value
@@ -22,7 +23,7 @@ const actions = {'': 'set', '+': 'append', '|': 'add', '-': 'remove'} as const;
  * existing sections, because their names may contain dots.
  */
 export function parseKeyPath(text: string, sections: readonly string[]): Result<KeyPath> {
-  const [name = '', scope = null, more] = text.split('@');
+  const [name = '', scope = null, more] = withPlainFamily(text).split('@');
   const known = sections
     .filter((section) => name.startsWith(`${section}.`))
     .toSorted((left, right) => right.length - left.length)[0];

@@ -88,6 +88,11 @@ export function readIni(file: string, text: string, report: Report): IniDocument
   return {file, sections: withoutDuplicates(state.sections, report)};
 }
 
+/** Converts the family at the start of a name to lower case, so that `IP#1` is read as `ip#1`. */
+export function withPlainFamily(name: string): string {
+  return name.replace(/^[A-Za-z]+(?=#)/, (family) => family.toLowerCase());
+}
+
 /** Removes the quotes around a value that is quoted as a whole. */
 export function unquote(raw: string): string {
   const match = /^(["'])(.*)\1$/.exec(raw);
@@ -146,7 +151,7 @@ function openSection(state: ReaderState, line: Line, report: Report): void {
   const match = /^\[\s*([^[\]]+?)\s*\]$/.exec(line.text);
   // Open a new section even if the header is invalid, so that the keys below it do not end up in
   // the previous section. The keys of an invalid section are ignored.
-  const name = (match?.[1] ?? '').replace(/^[A-Za-z]+(?=#)/, (family) => family.toLowerCase());
+  const name = withPlainFamily(match?.[1] ?? '');
   state.section = {file: line.file, line: line.line, name, entries: []};
   if (match === null) {
     report('HA_CONF_SYNTAX', line, `expected "[section]", found ${quote(line.text)}`);
