@@ -23,7 +23,7 @@ const app = '[app#1]\nscript = /etc/ha/by-the-book\nstart = yes\nstop = yes\nche
 const extra = {
   'by-the-book': script,
   'dead.conf': `${head}restarts = 0\nmonitor_action = none\n${app}`,
-  'hung.conf': `${head}${app}`,
+  'hung.conf': `${head}timeout_fails = no\n${app}`,
   'readonly.conf': `${head}[fs#1]\ntype = tmpfs\ndev = shm\nmnt = /srv/readonly\n`,
 };
 

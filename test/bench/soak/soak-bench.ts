@@ -51,6 +51,7 @@ credentials_file = /etc/ha/bucket.key
 
 [web]
 listen = *:7780
+look = everyone
 
 [alert#1]
 webhook = http://10.50.0.77:${alertPort}/
