@@ -33,8 +33,8 @@ import {clusterFile} from './service/service-names.ts';
 import {collectFindings} from './findings/collect.ts';
 
 /**
- * These errors were no errors in release 0.6. They do not refuse the copy that a daemon has already
- * accepted, so that its services survive the upgrade, while the status shows the error.
+ * Release 0.6 accepted files with these errors. A daemon therefore still loads the copy that it has
+ * already accepted, so that its services survive the upgrade. The status shows the error.
  */
 const toleratedIfAccepted: readonly string[] = [
   'HA_CONF_IGNORED_LINE',

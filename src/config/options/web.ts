@@ -122,7 +122,7 @@ export function readWeb(
     const takesTokens = values.get('orders', node) || look !== 'everyone';
     const lacksTls =
       takesTokens && tls === null && listen.some(({host}) => !isLoopback(host ?? ''));
-    // Load balancers go on sending plain health checks to the same port.
+    // Load balancers continue to send plain health checks to the same port.
     const alsoPlain = lacksTls && values.get('tls', node) === null;
     if (lacksTls && !alsoPlain) {
       const message =

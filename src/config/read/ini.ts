@@ -138,7 +138,7 @@ function noteCut({section}: ReaderState, comment: string): void {
   if (last !== undefined) section!.entries.push(cut.startsWith(';') ? {...last, cut} : last);
 }
 
-/** The reader of the section decides whether such a line is a slip, because it knows the keys. */
+/** Records a line that looks like a key or a header. section/swallowed.ts decides if it is one. */
 function noteLookalike({section}: ReaderState, {line, text}: Omit<Lookalike, 'key'>): void {
   const match = /^(?:\[[A-Za-z]+(?:#[\w.-]+)?\]$|([a-z_]+)(?:@[\w.-]+)?\s*=)/.exec(text);
   const last = section!.entries.at(-1)!;

@@ -76,7 +76,10 @@ export function repairDelaysOf({repairDelays, retry}: Service): RetryDelays {
   return repairDelays ?? retry;
 }
 
-/** The check of an agent or a URL is made for our timeout. A user's own may be slow now and then. */
+/**
+ * Returns how many failed checks and timeouts count as a failure of the resource. A user's script
+ * gets several timeouts by default, because it may occasionally be slow without being hung.
+ */
 function limitsOf(
   {checkFailures: failures = 1, timeoutFails}: WrittenRepair,
   resource: ResourceConfig | undefined,

@@ -56,7 +56,7 @@ export function reportWeakClass(written: WrittenClass, report: Report): void {
   const message =
     `class ${serviceClass} allows a takeover without confirmation that the failed node is ` +
     "powered off, so two nodes could write to the service's data at the same time";
-  // Recipes for addresses have this class, and a disk is easily added without a look at it.
+  // The recipes set class `address`, so an operator who adds a disk can easily overlook the key.
   report(
     serviceClass === 'address' ? 'HA_CONF_CLASS_ADDRESS' : 'HA_CONF_CLASS_WEAK',
     place,

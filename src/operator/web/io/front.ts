@@ -284,7 +284,7 @@ export class Front {
   #file(path: string, talk: Talk): void {
     const {request, response} = talk;
     const file = this.#ports.page.get(path);
-    // The page would send its user's token.
+    // Redirect to HTTPS, because the page would otherwise send its user's token unencrypted.
     if (file !== undefined && this.#isExposed(talk)) {
       const location = `https://${request.headers.host}${path}`;
       response.writeHead(307, {...safeHeaders, location, 'content-length': 0}).end();
