@@ -2,11 +2,12 @@
 
 import {spawn} from 'node:child_process';
 import {existsSync, readFileSync, rmSync} from 'node:fs';
-import {afterEach, beforeEach, describe, expect, test} from 'vitest';
+import {afterEach, beforeEach, describe, expect, test, vi} from 'vitest';
 import {nodeName} from '../../src/base/common/ids.ts';
 import {asDaemon} from '../../src/base/common/run-as.ts';
 import {BootFolder} from '../../src/base/host/boot-folder.ts';
 import {findTracking} from '../../src/base/host/cgroup-place.ts';
+import {system} from '../../src/base/os/system.ts';
 import type {ResourceConfig} from '../../src/config/types.ts';
 import {buildPlan} from '../../src/failover/plan.ts';
 import {makeRig} from '../failover/io/rig.ts';
@@ -22,6 +23,7 @@ beforeEach(async () => {
   folder = await makeFolder();
 });
 afterEach(async () => {
+  vi.restoreAllMocks();
   for (const name of ['pid', 'client']) await kill(name);
   await folder.remove();
 });
@@ -247,7 +249,22 @@ describe.skipIf(findTracking().way === 'marks')('with cgroups', () => {
     expect((await daemon.stop()).clean).toBe(true);
   });
 
-  test('a script whose stop leaves a waiting client has not ended', async () => {
+  /** Reports the client as being in uninterruptible sleep, as a shell is while it forks. */
+  function showAsleep(isAsleep: (reading: number) => boolean): void {
+    const factsOf = system.processes.factsOf.bind(system.processes);
+    let readings = 0;
+    vi.spyOn(system.processes, 'factsOf').mockImplementation(async (pid) => {
+      const facts = await factsOf(pid);
+      return facts?.name === 'docker' && isAsleep(readings++) ? {...facts, state: 'D'} : facts;
+    });
+  }
+
+  test.each([
+    {asleep: 'never', isAsleep: () => false},
+    {asleep: 'at times', isAsleep: (reading: number) => reading % 3 < 2},
+    {asleep: 'always', isAsleep: () => true},
+  ])('a stop that leaves a waiting client, $asleep asleep, is not clean', async ({isAsleep}) => {
+    showAsleep(isAsleep);
     await serveOutside(deaf);
     const {start} = (await client('docker', relay)) as {start: readonly string[]};
     const own = {stop: ['/bin/true'], check: null, stopMs: 2_000, settleMs: 300};
