@@ -13,6 +13,7 @@ import type {ConfigFiles} from './config-files.ts';
 import {clusterDigest} from './digest.ts';
 import type {MediaDraft} from './cluster/drafts.ts';
 import {readFences} from './cluster/fence.ts';
+import {Acceptances} from './findings/accept.ts';
 import type {Report} from './findings/findings.ts';
 import {hbSections} from './cluster/hb-sections.ts';
 import type {KeyFate} from './section/known-keys.ts';
@@ -39,6 +40,7 @@ import {clusterKeys, clusterSettings} from './options/cluster-keys.ts';
 export interface ClusterDraft {
   readonly config: ClusterConfig;
   readonly media: MediaDraft;
+  readonly acceptances: Acceptances;
   /** The position of `[cluster]`, for findings about the whole cluster. */
   readonly place: Place;
   readonly cluster: Section<typeof clusterKeys>;
@@ -89,6 +91,15 @@ export function draftCluster(files: ConfigFiles, told: Report): ClusterDraft {
   const {takeover, stopFailed, ...settings} = clusterSettings(names, (key, node) =>
     cluster.written(key, node),
   );
+  const fences = readFences(sections.fences, nodes, report);
+  const watchdogs = readWatchdogs(sections.watchdog, nodes, report);
+  const policy = cluster.get('no_quorum');
+  const means = {
+    hasStore: media.disks.length > 0 || sections.arbitrators.length > 0,
+    hasQuorumLease: policy === 'stop' || policy === 'self-fence',
+    hasFence: fences.length > 0,
+    hasWatchdog: watchdogs.size > 0,
+  };
   const members: Omit<ClusterConfig, 'digest' | 'quorum'> = {
     name: list.cluster,
     nodes: names,
@@ -99,10 +110,10 @@ export function draftCluster(files: ConfigFiles, told: Report): ClusterDraft {
     timing,
     links,
     disks: media.disks.map((disk) => disk.config),
-    services: readServiceList(list),
-    fences: readFences(sections.fences, nodes, report),
+    services: readServiceList({...list, means}),
+    fences,
     arrays: arraySection.read(sections.arrays, {report, nodes, node: files.facts.nodeName}),
-    watchdogs: readWatchdogs(sections.watchdog, nodes, report),
+    watchdogs,
     pings: readPings({section: sections.ping, nodes, timing, deadMs: linkDeadMs}, report),
     arbiter: readArbitrator(sections.arbitrators, {
       nodes,
@@ -113,12 +124,12 @@ export function draftCluster(files: ConfigFiles, told: Report): ClusterDraft {
     ...(sections.web === null ? {} : {web: readWeb(sections.web, nodes, report)}),
     ...(sections.alerts.length === 0 ? {} : {alerts: readAlerts(sections.alerts, nodes, report)}),
   };
-  const policy = cluster.get('no_quorum');
   const quorum = readQuorum({policy, config: members, place: cluster.placeOf('no_quorum')}, report);
   const config: Omit<ClusterConfig, 'digest'> = {...members, quorum};
   const ownDead = new Set(media.links.flatMap((one) => (one.inheritsDead ? [] : one.config.id)));
   const digest = clusterDigest(config);
-  return {config: {...config, digest}, media, place: cluster.place, cluster, ownDead};
+  const acceptances = new Acceptances(files.texts);
+  return {config: {...config, digest}, media, acceptances, place: cluster.place, cluster, ownDead};
 }
 
 /**

@@ -152,11 +152,10 @@ export const defaultKeys = {
   nodes: key.names('The nodes that may run the service, in order of preference.', {agree: true}),
   class: key.choice(
     'The class determines which [proof](safety.md#proofs-and-classes) a takeover requires. ' +
-      'The default is `data` if the file has a disk, fs, pool or sync section, or another ' +
-      'resource that [may hold data](concepts.md#class). A weaker class can allow a split ' +
-      'brain. A clone defaults to `exclusive`, or to `none` if it may run on all of its nodes ' +
-      'at once.',
-    {choices: serviceClasses, otherwise: '`data` or `exclusive`', agree: true},
+      'The default [follows from the resources](concepts.md#class). A weaker class can allow a ' +
+      'split brain. A clone defaults to `exclusive`, or to `none` if it may run on all of its ' +
+      'nodes at once.',
+    {choices: serviceClasses, otherwise: 'derived', agree: true},
   ),
   stonith: key.boolean('`yes` is equivalent to `class = data`.', {
     default: false,
@@ -175,7 +174,11 @@ export const defaultKeys = {
   ),
   monitor: key.duration(
     'The interval between two health checks of the running service. 0 disables the checks.',
-    {range: [0, '1d'], default: '10s'},
+    {
+      range: [0, '1d'],
+      default: '10s',
+      otherwise: '10s; 2s with PostgreSQL; 5s with a promotable agent',
+    },
   ),
   monitor_schedule: key.period(
     "The same setting as `monitor`, in OpenSVC's notation, where `@10` means ten minutes.",
@@ -357,6 +360,7 @@ export const serviceOverrideKeys = {
   }),
   monitor: {
     ...defaultKeys.monitor,
+    otherwise: '10s',
     doc: 'The interval between two health checks, if `probe = status` is set.',
   },
   ...readyKeys,

@@ -27,26 +27,35 @@ import type {Launch} from './declare/run-as.ts';
 import {isPlainAddress} from '../drivers/traits.ts';
 import type {ConfigOutcome} from './outcome.ts';
 import type {StoredValue} from '../base/common/stored-values.ts';
-import type {ClusterConfig} from './types.ts';
+import type {Finding} from './findings/place.ts';
+import type {ClusterConfig, ServiceConfig} from './types.ts';
 import {checkClaims, namesToResolve} from './service/claims.ts';
 import {clusterFile} from './service/service-names.ts';
+import {Acceptances} from './findings/accept.ts';
 import {collectFindings} from './findings/collect.ts';
 
 /**
  * Release 0.6 accepted files with these errors. A daemon therefore still loads the copy that it has
- * already accepted, so that its services survive the upgrade. The status shows the error.
+ * already accepted, so that its services survive the upgrade. The status shows the error, and such a
+ * service starts only on an operator's command.
  */
 const toleratedIfAccepted: readonly string[] = [
   'HA_CONF_IGNORED_LINE',
-  'HA_CONF_CLASS_ADDRESS',
+  'HA_CONF_CLASS_UNSAFE',
 ] satisfies readonly ConfigCode[];
+
+/** Returns true for an error that makes the daemon refuse the files. */
+function isRefusing({severity, code}: Finding): boolean {
+  // Only a running daemon can stop a unit that systemd has started.
+  return severity === 'error' && code !== 'HA_CONF_UNIT_ENABLED';
+}
 
 /**
  * Checks all files, and returns their findings. The result has a config only if no finding is an
- * error, apart from a thing that is claimed twice.
+ * error, apart from an enabled unit and a thing that is claimed twice.
  */
 export function parseConfig(files: ConfigFiles, {isAccepted = false} = {}): ConfigOutcome {
-  const {report, list} = collectFindings();
+  const {report, list} = collectFindings(new Acceptances(files.texts));
   if (!files.texts.has(clusterFile) && !files.texts.has('nodes')) {
     const place = {file: files.directory, line: 0};
     report(
@@ -69,14 +78,23 @@ export function parseConfig(files: ConfigFiles, {isAccepted = false} = {}): Conf
   const inequalities = checkSafety(draft, report);
   checkHost(whole, files, report);
   const refused = list().some(
-    ({severity, code}) =>
-      severity === 'error' && !(isAccepted && toleratedIfAccepted.includes(code)),
+    (one) => isRefusing(one) && !(isAccepted && toleratedIfAccepted.includes(one.code)),
   );
-  const config = {...draft.config, ...folderSumsOf(files), ...aliasesOf(files)};
+  const held = withoutUnsafeStarts(draft.config, list());
+  const config = {...held, ...folderSumsOf(files), ...aliasesOf(files)};
   // It comes last, so that a flood of these errors can not hide one that refuses the files.
   checkClaims(config, report);
   const findings = withTriedLimits(files, list());
   return {config: refused ? null : deepFreeze(config), findings, inequalities};
+}
+
+/** The checksums stay as they are, because nodes that still run 0.6 must agree with them. */
+function withoutUnsafeStarts(config: ClusterConfig, findings: readonly Finding[]): ClusterConfig {
+  const files = new Set(findings.filter(isRefusing).map(({file}) => file));
+  const services = config.services.map((service): ServiceConfig =>
+    files.has(service.place.file) ? {...service, orchestrate: 'no'} : service,
+  );
+  return {...config, services};
 }
 
 function aliasesOf({facts: {nodeName, aliases}}: ConfigFiles): Pick<ClusterConfig, 'aliases'> {

@@ -271,6 +271,11 @@ export interface ServiceConfig {
   readonly nodes: readonly NodeName[];
   readonly serviceClass: ServiceClass;
   /**
+   * Set if the file names no class, and `serviceClass` is weaker than this one because the cluster
+   * has no means to give the proof for it.
+   */
+  readonly usualClass?: ServiceClass;
+  /**
    * When the service is started without an operator's command:
    * - `ha`: whenever it needs to be started, including a takeover from a failed node.
    * - `start`: only once, after the daemon has started.
@@ -371,6 +376,8 @@ export interface PingConfig {
 }
 
 export interface QuorumConfig {
+  /** Set if `no_quorum` is not written, and quorum is used because a service needs a lease. */
+  readonly isDefault?: true;
   /** What a node without a majority does with its services of class `exclusive` and `data`. */
   readonly policy: 'freeze' | 'stop' | 'self-fence';
   /** Number of nodes that form a majority. */

@@ -115,7 +115,7 @@ export async function boot(reader: Reader): Promise<void> {
 }
 
 function openLog({nodeName: node, logLevel: level}: DaemonOptions) {
-  let format: ClusterConfig['logFormat'] = null;
+  let format: ClusterConfig['logFormat'] = 'text';
   const elsewhere = isJournal(1) ? 'journal' : 'file';
   const form: LogForm = {node, place: isatty(1) ? 'terminal' : elsewhere, format: () => format};
   const out = new LogWriter(1, (count) => droppedLine(count, form));

@@ -18,7 +18,7 @@ import type {Effect, Engine, Input} from '../engine/index.ts';
 import {mayChangeRebuild} from '../engine/status/work-view.ts';
 import type {GuardReport} from '../guard/types.ts';
 import {HmacAuthenticator} from '../heartbeat/io/hmac-auth.ts';
-import type {ClusterKey} from '../heartbeat/io/key-file.ts';
+import type {ClusterKey} from '../base/host/key-file.ts';
 import type {NodeName, ServiceName} from '../base/common/ids.ts';
 import type {NewNames} from '../base/common/new-names.ts';
 import {ok, type Result} from '../base/common/result.ts';

@@ -17,6 +17,8 @@ import {serviceTriggers} from './service/triggers.ts';
 import {ReplacedPrograms} from './layers/replaced-programs.ts';
 import {Listening} from './listening/layer.ts';
 import {createSurvey} from './listening/survey.ts';
+import {UdpReplies} from './listening/udp-replies.ts';
+import {Presence} from './layers/presence.ts';
 import {fixedPath} from '../base/host/fixed-path.ts';
 import {system} from '../base/os/system.ts';
 import {withTags} from './layers/tagged.ts';
@@ -138,24 +140,31 @@ function wrapped(
   };
   const replaced = new ReplacedPrograms(host.held!);
   const {connections} = system.network;
-  const listening = connections && new Listening(createSurvey(connections, fixedPath), host.held!);
+  const listening =
+    connections &&
+    new Listening(
+      createSurvey(connections, fixedPath),
+      host.held!,
+      new UdpReplies(connections, host.node),
+    );
+  const presence = host.groups && new Presence(host.groups, host.environment?.['HA_STATE']);
   let urls: UrlLayers | undefined;
   /** A primary is judged through its instance. */
   const urlsOf = (one: ResourceConfig): UrlLayers | undefined => {
     const isChecked = one.checkUrl !== undefined && one.part !== 'primary';
     const code = isChecked ? urlCode.ifLoaded() : undefined;
-    return code && (urls ??= new code.UrlLayers(host));
+    return code && (urls ??= new code.UrlLayers());
   };
   return (resource: ResourceConfig): Driver => {
     const own = needsStorageCode(resource) ? onStorage(resource) : ownDriver(resource);
     const url = urlsOf(resource);
-    const asking = withReadyAction(host, url?.inner(own) ?? own, resource);
+    const asking = withReadyAction(host, presence?.watch(own, resource) ?? own, resource);
     const driver = withTriggers(host, asking, resource);
     const placed = resource.encap ? insideContainer(driver, ownDriver) : driver;
     const whole = withBlockingTriggers(host, placed);
     const held = tracked?.track(whole, resource) ?? whole;
     const proved = evidence?.demand(held, resource) ?? held;
-    const asked = byKernel(url?.outer(proved) ?? proved, resource, host.held!);
+    const asked = byKernel(url?.wrap(proved) ?? proved, resource, host.held!);
     const tagged = withTags(replaced.watch(asked), resource);
     return guardedDriver(listening?.watch(tagged, resource) ?? tagged, resource);
   };

@@ -59,6 +59,12 @@ interface ProgramTraits<Config> {
   readonly findsHangMs?: number;
   /** Set if its probe only asks a manager whether it runs, which a program that hangs does. */
   readonly asksManager?: true;
+  /** Set if its manager may start it by itself, and reliably says that it runs on this node. */
+  readonly startsAtBoot?: true;
+  /** The default intervals of its service's checks, if they are shorter than the usual ones. */
+  intervalsOf?(
+    resource: Config,
+  ): {readonly monitorMs: number; readonly readyMs: number} | undefined;
   /** Set if its probe asks the server itself, without a check that the user has configured. */
   readonly asksServer?: true;
   /** Set if its manager names its processes, so that they can be ended without a cgroup. */
@@ -245,6 +251,7 @@ const traits: {readonly [Type in ResourceConfig['type']]?: Traits<ResourceOf<Typ
   'app.ocf': {
     asksServer: true,
     hasStandbys: true,
+    intervalsOf: ({part}) => part && {monitorMs: 5_000, readyMs: 10_000},
     losesInCrash: ({agent}) => !/^(?:pgsql|pgsqlms|mysql|mariadb|galera)$/.test(agent),
     lateFails: true,
     guardReach: 'cgroup',
@@ -253,7 +260,7 @@ const traits: {readonly [Type in ResourceConfig['type']]?: Traits<ResourceOf<Typ
     isToldName: true,
     mayBreak: true,
   },
-  'app.systemd': {asksManager: true, guardReach: 'measured', mayBreak: true},
+  'app.systemd': {asksManager: true, startsAtBoot: true, guardReach: 'measured', mayBreak: true},
   'app.rc': {
     asksManager: true,
     namesProcesses: true,
@@ -270,6 +277,7 @@ const traits: {readonly [Type in ResourceConfig['type']]?: Traits<ResourceOf<Typ
     endsWithDaemon: true,
     keepsCopy: ({part}) => part === 'primary',
     isFencedByPromotion: true,
+    intervalsOf: () => ({monitorMs: 2_000, readyMs: 3_000}),
     dataOf: ({data}) => data,
     pauseMs: ({poolers}) => poolers?.timeoutMs,
     staysOnSite: ({staysOnSite}) => staysOnSite === true,
@@ -294,6 +302,18 @@ export function needsOrder(resources: readonly ResourceConfig[]): boolean {
   return resources.some(
     (one) => traitsOf(one).needsOrder?.(one) === true && !one.disabled && !one.optional,
   );
+}
+
+/** File systems that have no disk of their own, or that several nodes may mount at once. */
+const disklessTypes = /^(?:nfs4?|cifs|smb3|ceph|glusterfs|tmpfs|ramfs|bind|nullfs|none)$/;
+/** OCF agents that activate, mount or export a disk. */
+const diskAgents = /^(?:Filesystem|LVM.*|drbd|Raid1|mdraid|ZFS|iSCSILogicalUnit|VirtualDomain)$/;
+
+/** Returns true if the resource writes to a disk that two nodes must never use at once. */
+export function usesSharedDisk(resource: ResourceConfig): boolean {
+  if (resource.type === 'fs') return !disklessTypes.test(resource.fsType);
+  if (resource.type === 'app.ocf') return diskAgents.test(resource.agent);
+  return /^(?:disk|sync)\./.test(resource.type) || resource.type === 'share.iscsi';
 }
 
 export function storedOn(resource: ResourceConfig): readonly DiskSource[] {

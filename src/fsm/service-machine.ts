@@ -179,6 +179,7 @@ export const serviceMachine = setup({
       on: {
         'propose': {guard: passes(startRules), target: 'START_READY'},
         'probe.done': {guard: 'probedUp', target: 'STARTED'},
+        'stop.again': {target: 'STOPPING', actions: 'stop'},
         'freeze': {target: 'FROZEN_STOP', actions: 'frozenAsStopped'},
         'freeze.stop': {target: 'FROZEN_STOP', actions: 'frozenAsStopped'},
         'declare': {guard: 'declaredUp', target: 'STARTED'},
@@ -269,6 +270,7 @@ export const serviceMachine = setup({
         'clear': {target: 'STOPPED', actions: 'rest'},
         'probe.done': {guard: 'probedUp', target: 'STARTED', actions: 'rest'},
         'stop': {target: 'STOPPED', actions: 'rest'},
+        'stop.again': {target: 'STOPPING', actions: ['thenFail', 'stop']},
         'freeze': {target: 'FROZEN_STOP', actions: 'frozenAsStopped'},
         'freeze.stop': {target: 'FROZEN_STOP', actions: 'frozenAsStopped'},
         'declare': [

@@ -61,6 +61,8 @@ export type ServiceEvent =
    * node starts it.
    */
   | {readonly type: 'stop'; readonly failed: boolean; readonly cause: Cause}
+  /** A part of a stopped service was started by another program, so its stop must run again. */
+  | {readonly type: 'stop.again'; readonly cause: Cause}
   | {readonly type: 'plan.done'; readonly cause: Cause}
   /** `clean`: probes have confirmed that nothing is left running. */
   | {readonly type: 'plan.failed'; readonly clean: boolean; readonly cause: Cause}

@@ -1,6 +1,6 @@
 import {mkdirSync, readFileSync, rmSync, statSync, writeFileSync} from 'node:fs';
 import {describe, expect, test} from 'vitest';
-import {readKeyFile} from '../../src/heartbeat/io/key-file.ts';
+import {readKeyFile} from '../../src/base/host/key-file.ts';
 import {canMount, smallDisk} from '../daemon/small-disk.ts';
 import {naming} from '../naming.ts';
 import {healthy, holding} from '../status/views.ts';

@@ -1,6 +1,7 @@
 import {describe, expect, it} from 'vitest';
 import {accept, openhaFiles, webService, withDisk, type Texts} from './support.ts';
 import {agreedLines} from '../../src/config/options/cluster-keys.ts';
+import {withFormerDefaults} from '../../src/daemon/migration/former-defaults.ts';
 import {key} from '../../src/config/read/key.ts';
 
 const base: Texts = {'cluster.conf': withDisk, 'web.conf': webService};
@@ -56,7 +57,7 @@ describe('the digest', () => {
     expect(digest(fixed(texts))).toBe(digest(fixed(base)));
   });
 
-  // Computed by release 0.3, with which this one shares a cluster.
+  // Computed by release 0.3. An upgraded daemon keeps the former defaults until all nodes agree.
   it.each([
     ['', 'ac902e7c83869c7c'],
     ['takeover = manual', '2aa3d9abdf72d3e6'],
@@ -74,7 +75,8 @@ describe('the digest', () => {
   ])('is that of 0.3 with %j', (lines, expected) => {
     const cluster = `[cluster]\nname = blue\nnodes = node1 node2 node3\n${lines}\n`;
     const texts = {'cluster.conf': `[hb#1]\ntype = multicast\n${cluster}`, 'web.conf': webService};
-    expect(digest(texts)).toBe(expected);
+    const former = withFormerDefaults(new Map(Object.entries(texts)), accept(texts));
+    expect(digest(former === null ? texts : Object.fromEntries(former))).toBe(expected);
   });
 
   it('has a line for a new key with `agree` only if that differs from its default', () => {

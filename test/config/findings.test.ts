@@ -421,11 +421,7 @@ const safetyRows: readonly Row[] = [
     texts: cluster(`${withDisk}lease = 5s\n`),
     at: 'cluster.conf:10',
   },
-  {
-    code: 'HA_CONF_I7_GRACE',
-    texts: inCluster('grace = 1s'),
-    at: 'cluster.conf:1',
-  },
+  {code: 'HA_CONF_I7_GRACE', texts: inCluster('grace = 1s'), at: 'cluster.conf:1'},
   {
     code: 'HA_CONF_I13_PROMISE',
     texts: inCluster('beat = 1s\ndead = 4060ms'),
@@ -457,7 +453,8 @@ describe('each finding', () => {
       .filter((finding) => finding.code === code)
       .map(({file, line}) => `${file}:${line}`);
     expect(places).toContain(at);
-    expect(config === null).toBe(findings.some(({severity}) => severity === 'error'));
+    const isRefused = findings.some(({severity}) => severity === 'error');
+    expect(config === null).toBe(isRefused && code !== 'HA_CONF_UNIT_ENABLED');
   });
 
   it('says what was expected, what was found and what to write', async () => {

@@ -2,7 +2,7 @@
 
 import {describe, expect, it} from 'vitest';
 import {isKeyText} from '../../src/config/cluster/key-text.ts';
-import {generateKey, parseKeyFile, renderKeyFile} from '../../src/heartbeat/io/key-file.ts';
+import {generateKey, parseKeyFile, renderKeyFile} from '../../src/base/host/key-file.ts';
 
 const one = generateKey(1);
 const two = generateKey(2);

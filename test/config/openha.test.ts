@@ -67,7 +67,7 @@ describe("OpenHA's own files", () => {
         ],
         "fences": [],
         "freezeSecondaryOnStart": false,
-        "lease": null,
+        "lease": "short",
         "links": [
           {
             "deadMs": 10000,
@@ -115,7 +115,7 @@ describe("OpenHA's own files", () => {
             "ttl": 6,
           },
         ],
-        "logFormat": null,
+        "logFormat": "text",
         "name": "ha",
         "nodes": [
           "node1",

@@ -18,7 +18,7 @@ export const resourceRows = [
   {code: 'HA_CONF_IGNORED_LINE', texts: withResource('[fs1]\n'), at: 'web.conf:8'},
   {code: 'HA_CONF_IGNORED_LINE', texts: withResource(' user = shop\n'), at: 'web.conf:8'},
   {
-    code: 'HA_CONF_CLASS_ADDRESS',
+    code: 'HA_CONF_CLASS_UNSAFE',
     texts: {
       'cluster.conf': twoLinks,
       'web.conf': '[DEFAULT]\nclass = address\n[fs#1]\ntype = ext4\ndev = /dev/sdb\nmnt = /srv\n',
@@ -29,10 +29,8 @@ export const resourceRows = [
     code: 'HA_CONF_CLASS_WEAK',
     texts: {
       'cluster.conf': twoLinks,
-      'web.conf': `${webService.replace('[app#1]', 'class = exclusive\n[app#1]')}[fs#1]
-type = ext4
-dev = /dev/sdb
-mnt = /srv
+      'web.conf': `${webService.replace('[app#1]', 'class = exclusive\n[app#1]')}[ocf#1]
+type = ocf:heartbeat:anything
 `,
     },
     at: 'web.conf:3',

@@ -22,7 +22,7 @@ const refused = [
   [`${app}comment = x\n [task#1]\n`, '5 HA_CONF_IGNORED_LINE'],
   [app + disk.replace('#', ''), '4 HA_CONF_IGNORED_LINE'],
   [app + disk.replace('fs#', 'FS '), '4 HA_CONF_IGNORED_LINE'],
-  [`[DEFAULT]\nclass = address\n${app}${disk}`, '2 HA_CONF_CLASS_ADDRESS'],
+  [`[DEFAULT]\nclass = address\n${app}${disk}`, '2 HA_CONF_CLASS_UNSAFE'],
 ] as const;
 
 test.each(refused)('%j is refused', (text, error) => {
@@ -40,7 +40,7 @@ test.each([
   `${app}  --port 80\n`,
   `${app}environment = A=1\n  user=shop\n`,
   `${app}  level=3\n`,
-  `[DEFAULT]\nclass = none\n${app}${disk}`,
+  `[DEFAULT]\nclass = none\n${app}${disk}[accept]\nHA_CONF_CLASS_UNSAFE = It is scratch.\n`,
 ])('%j is no slip', (text) => {
   expect(errorsOf(files(text))).toEqual([]);
 });
@@ -76,6 +76,6 @@ test('a warning for one service does not hide the same warning for another', () 
   const weak = `[DEFAULT]\nclass = exclusive\n${disk}`;
   const after = {...files(weak), 'db.conf': weak.replace('sdb', 'sdc').replace('srv', 'db')};
   expect(newFindings(parse(files(weak)), parse(after))).toContainEqual(
-    expect.objectContaining({file: 'db.conf', code: 'HA_CONF_CLASS_WEAK'}),
+    expect.objectContaining({file: 'db.conf', code: 'HA_CONF_CLASS_UNSAFE'}),
   );
 });

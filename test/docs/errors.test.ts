@@ -14,7 +14,7 @@ import {
   type KeyErrorCode,
 } from '../../src/base/common/error-codes.ts';
 import {refusal} from '../../src/daemon/files/ports.ts';
-import {keyErrors} from '../../src/heartbeat/io/key-file.ts';
+import {keyErrors} from '../../src/base/host/key-file.ts';
 import {projectRoot, readFiles, type TextFile} from '../tidy/files.ts';
 import {loadedWith} from '../tidy/reach.ts';
 import {expectTable} from './made.ts';

@@ -47,6 +47,7 @@ const words: Readonly<Record<string, string>> = {
   'suspend': 'suspended',
   'resume': 'resumed',
   'stop': 'stop',
+  'stop.again': 'a unit is found up',
   'clear': 'ha clear',
   'plan.done': 'done',
   'plan.failed': 'failed',

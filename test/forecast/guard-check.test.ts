@@ -16,7 +16,8 @@ const etcd = `${twoLinks}[arbitrator#1]\ntype = etcd\nendpoints = http://192.0.2
 const head = '[DEFAULT]\nnodes = node1 node2\n';
 const address = '[ip#1]\nipname = 10.0.0.9\nipdev = eth0\n';
 const program = `${head}[app#1]\ntype = simple\nstart = /opt/web\n`;
-const mount = `${head}class = exclusive\n[fs#1]\ntype = ext4\ndev = /dev/sdc\nmnt = /srv\n`;
+const risk = '[accept]\nHA_CONF_CLASS_UNSAFE = Only the guard is of interest.\n';
+const mount = `${head}class = exclusive\n[fs#1]\ntype = ext4\ndev = /dev/sdc\nmnt = /srv\n${risk}`;
 
 interface Given extends Partial<Machine> {
   readonly stopMs?: number;

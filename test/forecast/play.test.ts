@@ -98,7 +98,7 @@ describe('the forecast of a fault', () => {
   });
 
   it('shows a node without links and disk stopping before the other one starts', () => {
-    const {moments, summary} = faultOf(withDisk, 'isolation');
+    const {moments, summary} = faultOf(withDisk.replace('[hb#1]', 'lease = long\n$&'), 'isolation');
     const lines = moments.map(({fromMs, untilMs, node, text}) =>
       wrap(text, `${fromMs} to ${untilMs} ${node} `).join('\n'),
     );

@@ -9,7 +9,7 @@ import {readProxyFile} from '../../src/drivers/array/config/proxy/proxy-file.ts'
 import {readPython} from '../../src/drivers/array/config/proxy/python-data.ts';
 import type {Finding} from '../../src/config/findings/place.ts';
 import {formatFacts, parseFacts} from '../../src/daemon/saved-state/facts-format.ts';
-import {parseKeyFile, renderKeyFile} from '../../src/heartbeat/io/key-file.ts';
+import {parseKeyFile, renderKeyFile} from '../../src/base/host/key-file.ts';
 import {parseLine} from '../../src/journal/chain.ts';
 import {hideSecretWords} from '../../src/base/common/secret-names.ts';
 import {parseSchedule} from '../../src/base/common/schedule/parse.ts';

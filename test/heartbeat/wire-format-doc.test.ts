@@ -1,6 +1,6 @@
 import {readFileSync} from 'node:fs';
 import {describe, expect, test} from 'vitest';
-import {generateKey, renderKeyFile} from '../../src/heartbeat/io/key-file.ts';
+import {generateKey, renderKeyFile} from '../../src/base/host/key-file.ts';
 import * as layout from '../../src/heartbeat/layout.ts';
 import {dropReasons} from '../../src/heartbeat/types.ts';
 import {frameBytesMax} from '../../src/base/common/limits.ts';

@@ -124,8 +124,7 @@ describe('a sync group', () => {
     );
     expect(service).toContain('on_passive = /opt/fw/any GROUP both BACKUP 0\n');
     // A script may start an application, which must not run twice.
-    expect(service).toContain('class = exclusive\n');
-    accepted(result);
+    expect(accepted(result).services[0]!.serviceClass).toBe('exclusive');
   });
 
   it('names a member that does not exist', async () => {

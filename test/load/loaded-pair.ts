@@ -17,7 +17,6 @@ import type {Pressure} from './pressure.ts';
 const clusterConf = `[cluster]
 nodes = node1 node2
 dead = 2750ms
-lease = short
 [hb#1]
 type = multicast
 iface = eth0
@@ -31,6 +30,10 @@ device = ${diskPath}
 
 const address = (last: number): string => `[ip#1]\nipname = 10.50.0.${last}\nipdev = eth0\n`;
 const script = '[app#1]\nscript = /etc/ha/forking\nstart = yes\nstop = yes\ncheck = yes\n';
+/** A slow check, a server that daemonises without a check, and a start that leaves no server. */
+const slow = '[app#2]\nscript = /etc/ha/slow\nstart = yes\nstop = yes\ncheck = yes\n';
+const unchecked = '[app#3]\nstart = /bin/sh -c "setsid /etc/ha/work >&- 2>&- &"\n';
+const oneShot = '[app#4]\nstart = /bin/sh -c "sleep 2 >&- 2>&- &"\nstop = /bin/true\n';
 const simple = '[app#1]\ntype = simple\nstart = /etc/ha/work\n';
 /** nginx, asked by the daemon itself, and by a program whose timeout is a failure. */
 const server = (port: number, check: string): string =>
@@ -40,7 +43,8 @@ const services = {
   site: `[DEFAULT]\nnodes = node1 node2\n${server(8081, 'check_url =')}`,
   shop: `[DEFAULT]\nnodes = node2 node1\n${server(8082, curl)}`,
   web: `[DEFAULT]\nnodes = node1 node2\n${address(100)}${script}`,
-  db: `[DEFAULT]\nnodes = node2 node1\n${address(101)}${simple}`,
+  db: `[DEFAULT]\nnodes = node2 node1\n${address(101)}${simple}${oneShot}`,
+  job: `[DEFAULT]\nnodes = node1 node2\n${slow}${unchecked}`,
   vip: `[DEFAULT]\nnodes = node1 node2\nclass = address\n${address(102)}`,
 };
 
@@ -49,6 +53,13 @@ case $1 in
 start) setsid /etc/ha/work >/dev/null 2>&1 </dev/null & echo $! >/run/forking.pid ;;
 stop) kill "$(cat /run/forking.pid)"; rm /run/forking.pid ;;
 status) [ -e /run/forking.pid ] && kill -0 "$(cat /run/forking.pid)" || exit 3 ;;
+esac
+`;
+const slowScript = `#!/bin/sh
+case $1 in
+start) /etc/ha/work >&- 2>&- & echo $! >/run/slow.pid ;;
+stop) kill "$(cat /run/slow.pid)"; rm /run/slow.pid ;;
+status) [ -e /run/slow.pid ] || exit 3; sleep 7 ;;
 esac
 `;
 const work = '#!/bin/sh\necho $$ >>/run/workers\nexec sleep infinity\n';
@@ -77,7 +88,14 @@ export class LoadedPair {
   async start(pressure: Pressure): Promise<void> {
     const ha = await copyProduct(pressure, join(this.cluster.shared, 'product'));
     const files = Object.entries(services).map(([name, text]) => [`${name}.conf`, text] as const);
-    const own = {'secret.key': makeSecret(), 'cluster.conf': clusterConf, forking, work, serve};
+    const own = {
+      'secret.key': makeSecret(),
+      'cluster.conf': clusterConf,
+      forking,
+      work,
+      serve,
+      'slow': slowScript,
+    };
     for (const node of this.cluster.nodes) {
       node.configure({...own, ...Object.fromEntries(files)});
       this.halt(node.name, true);
@@ -148,7 +166,7 @@ export class LoadedPair {
     );
     return [
       ...this.cluster.nodes.filter(({isOn}) => !isOn).map(({name}) => `${name} was reset`),
-      ...(workers.length === 4 ? [] : [`${workers.length} programs were started instead of 4`]),
+      ...(workers.length === 6 ? [] : [`${workers.length} programs were started instead of 6`]),
       ...workers.filter(({isAlive}) => !isAlive).map(({what}) => `${what} has ended`),
     ];
   }

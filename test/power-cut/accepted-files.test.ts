@@ -5,7 +5,7 @@ import {tmpdir} from 'node:os';
 import {join} from 'node:path';
 import {afterEach, beforeEach, expect, test, vi} from 'vitest';
 import {keepAccepted, readAccepted} from '../../src/daemon/files/accepted-files.ts';
-import {parseKeyFile} from '../../src/heartbeat/io/key-file.ts';
+import {parseKeyFile} from '../../src/base/host/key-file.ts';
 import {secret} from '../daemon/harness.ts';
 import {afterCut, cutsOf} from './cuts.ts';
 

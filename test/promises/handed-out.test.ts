@@ -7,7 +7,7 @@ import {tmpdir} from 'node:os';
 import {join} from 'node:path';
 import {fileURLToPath} from 'node:url';
 import {describe, expect, onTestFinished, test} from 'vitest';
-import {parseKeyFile} from '../../src/heartbeat/io/key-file.ts';
+import {parseKeyFile} from '../../src/base/host/key-file.ts';
 import type {Result} from '../../src/base/common/result.ts';
 import {derivedAuthority, ownIdentity} from '../../src/operator/web/io/own-certificate.ts';
 import {readAuthority} from '../../src/operator/web/io/tls-source.ts';

@@ -19,7 +19,7 @@ import {decodeFrame} from '../../src/heartbeat/decode-frame.ts';
 import {portOf} from '../../src/heartbeat/io/bucket/port.ts';
 import {Store} from '../../src/heartbeat/io/bucket/store.ts';
 import {HmacAuthenticator} from '../../src/heartbeat/io/hmac-auth.ts';
-import {parseKeyFile} from '../../src/heartbeat/io/key-file.ts';
+import {parseKeyFile} from '../../src/base/host/key-file.ts';
 import {recordBytes} from '../../src/heartbeat/layout.ts';
 import {BucketSlots} from '../../src/heartbeat/medium/bucket-slots.ts';
 import {account, createFront, inMemory} from '../emulators/bucket/front.ts';

@@ -27,7 +27,7 @@ import {replayVerdict} from '../../src/operator/forecast/replay.ts';
 import {decodeFrame} from '../../src/heartbeat/decode-frame.ts';
 import {encodeFrame} from '../../src/heartbeat/encode-frame.ts';
 import {HmacAuthenticator} from '../../src/heartbeat/io/hmac-auth.ts';
-import {parseKeyFile} from '../../src/heartbeat/io/key-file.ts';
+import {parseKeyFile} from '../../src/base/host/key-file.ts';
 import {at, extensionOptionalBit, recordBytes, tagBytes} from '../../src/heartbeat/layout.ts';
 import type {Frame} from '../../src/heartbeat/types.ts';
 import {openJournal} from '../../src/journal/io/journal-file.ts';

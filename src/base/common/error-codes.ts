@@ -4,7 +4,7 @@
  * loads them.
  */
 
-/** The remedies are those of the messages, in src/heartbeat/io/key-file.ts. */
+/** The remedies are those of the messages, in src/base/host/key-file.ts. */
 export const keyErrorMeanings = {
   HA_KEY_MISSING: 'There is no `secret.key`.',
   HA_KEY_UNREADABLE: 'The file cannot be read.',

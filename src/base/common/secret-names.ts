@@ -74,6 +74,8 @@ const unnamed = [
   after('(?:redis|valkey)-cli', '-a '),
   after('ldap[a-z]{1,10}', '-w ?'),
   after('curl', String.raw`(?:-u ?|--user )[^\s:"']{0,100}:`),
+  // The path of a webhook is its password. Short paths such as `/health` are no such token.
+  /(\b(?:curl|wget) [^\n]{0,300}?https?:\/\/(?!localhost|127\.)[^\s/"']{1,300}\/)([^\s"']{8,})/g,
   /(\bcurl [^\n]{0,300}?(?:-u|--user) ["'][^:"']{0,100}:)([^"']+)/g,
   /(authorization: *(?:basic|bearer|token) +)([\w+/=.~-]+)/gi,
   /(\b(?:x-[\w-]{0,40}(?:key|token|secret)|private-token): *)([^\s"']+)/gi,
@@ -143,4 +145,14 @@ export function secretsAmong(variables: Iterable<readonly [string, string]>): re
   return [...variables].flatMap(([name, value]) =>
     isHiddenInOutput(name) && !namesFile(name, value) ? value : [],
   );
+}
+
+/** Returns the mode for a configuration file. If the text has a secret, others may not read it. */
+export function modeForText(text: string, mode: number): number {
+  const hasSecret = (line: string): boolean => {
+    const [, key = '', value = ''] = /^[#\s]*([\w.-]+)(?:@[\w.-]+)?\s*=\s*(\S*)/.exec(line) ?? [];
+    const isNamed = isHiddenInOutput(key) && !/_(?:file|environment)$|^key$/.test(key);
+    return (isNamed && value !== '') || key === 'environment' || hideInOutput(line) !== line;
+  };
+  return (mode & 0o004) !== 0 && text.split('\n').some(hasSecret) ? mode & 0o700 : mode;
 }

@@ -34,6 +34,7 @@ export const options = {
     help: 'wait at most this long for the result; default: no limit',
   },
   'no-wait': {takes: 'nothing', help: 'do not wait for the result; exit with code 75'},
+  'upgrade': {takes: 'nothing', help: 'list what an upgrade from the previous release changes'},
   'dry-run': {takes: 'nothing', help: 'show what would be done, without doing it'},
   'force': {
     takes: 'nothing',

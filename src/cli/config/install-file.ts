@@ -5,6 +5,7 @@
  */
 
 import {messageOf} from '../../base/common/result.ts';
+import {modeForText} from '../../base/common/secret-names.ts';
 import {nearMissRemedy, newNearMisses} from '../../config/edit/near-misses.ts';
 import {reparse} from '../../config/io/read-directory.ts';
 import {newErrors} from '../../config/edit/service-values.ts';
@@ -20,10 +21,7 @@ import type {ServiceFile} from './service-file.ts';
 import {decodeText} from '../../config/io/decode-text.ts';
 import {encodeEdit} from '../../config/io/encode-edit.ts';
 
-/**
- * The mode of a new service file. All configuration files except the cluster key are
- * world-readable.
- */
+/** The mode of a new service file that contains no secret. */
 const newFileMode = 0o644;
 
 /**
@@ -103,7 +101,7 @@ export async function replaced(
     if (opened.isNew === true) {
       const isThere = await stat(opened.path).then(() => true, isNotMissing);
       if (isThere) return 'another program created the file while this command was running';
-      await replaceManagedFile(opened.path, text, newFileMode);
+      await replaceManagedFile(opened.path, text, modeForText(text, newFileMode));
       return null;
     }
     const now = await readFile(opened.path);
@@ -112,7 +110,7 @@ export async function replaced(
     const bytes = encodeEdit(text, now);
     if (!bytes.ok) return bytes.error;
     const {mode} = await stat(opened.path);
-    await replaceManagedFile(opened.path, bytes.value, mode & 0o777);
+    await replaceManagedFile(opened.path, bytes.value, modeForText(text, mode & 0o777));
     return null;
   } catch (error) {
     return messageOf(error);

@@ -1,53 +1,31 @@
-/** What `ha check` says of leases: the gain and the cost of the short one, and of a bucket. */
+/** What `ha check` says of leases: what prevents the short one, and the cost of a bucket. */
 
 import {someOf} from '../../base/common/plural.ts';
 import {allowsShortLease} from '../../config/times/guard-hold.ts';
-import {isLeasedByMajority, leasesOf, promiseMs} from '../../config/times/inequalities.ts';
+import {leasesOf} from '../../config/times/inequalities.ts';
 import {shortObstacle} from '../../config/times/short-lease.ts';
-import {timeline, type ServiceGrade} from '../../config/times/timeline.ts';
 import type {ClusterConfig} from '../../config/types.ts';
 import type {NodeName} from '../../base/common/ids.ts';
 import {blank, type Line} from '../../operator/status/lines.ts';
-import {formatWait} from '../../operator/status/model.ts';
 import type {BucketReport} from '../config/bucket-check.ts';
 import {labelled} from './check-lines.ts';
-import {fateOf} from './failure-lines.ts';
 
 export function shortLeaseLines(
   config: ClusterConfig,
   weak: ReadonlySet<NodeName>,
 ): readonly Line[] {
   if (config.lease === 'long' || leasesOf(config).length === 0) return [];
-  const text = config.lease === 'short' ? limitText(config, weak) : offerText(config, weak);
+  const text = limitText(config, weak);
   return text === null ? [] : [blank, ...labelled('note', 'plain', text)];
 }
 
 function limitText(config: ClusterConfig, weak: ReadonlySet<NodeName>): string | null {
   const obstacle = shortObstacle(config);
-  if (obstacle !== null) return `lease = short has no effect, because ${obstacle}.`;
+  if (obstacle !== null) return `The nodes cannot use the short lease, because ${obstacle}.`;
   const long = config.services.filter((one) => !allowsShortLease(config, one, weak));
   if (long.length === 0) return null;
   const names = someOf(long.map(({name}) => name));
   return `${names} cannot be suspended, so its node uses the long lease for all services.`;
-}
-
-function offerText(config: ClusterConfig, weak: ReadonlySet<NodeName>): string | null {
-  // A shorter lease saves no time for a service that does not fail over.
-  const usualMs = (one: ServiceGrade): number =>
-    fateOf(config, one).isDown ? 0 : (one.usualMs ?? 0);
-  const now = timeline(config, weak).services;
-  const then = timeline({...config, lease: 'short'}, weak).services;
-  const gainsMs = now.map((one, at) => usualMs(one) - usualMs(then[at]!));
-  const best = gainsMs.indexOf(Math.max(0, ...gainsMs));
-  if (best === -1 || gainsMs[best] === 0) return null;
-  const [slow, fast] = [now[best]!, then[best]!].map((one) => formatWait(usualMs(one)));
-  const pause = formatWait(promiseMs(config) - config.timing.beatMs);
-  const who = isLeasedByMajority(config) ? 'whose machine or daemon' : 'whose machine';
-  return (
-    `With lease = short in [cluster], the takeover of ${now[best]!.service} would usually ` +
-    `begin after ${fast} instead of ${slow}. In return, a node ${who} stalls for more than ` +
-    `${pause} may lose its services. To keep the current timing, set lease = long.`
-  );
 }
 
 export function bucketLines(reports: readonly BucketReport[]): readonly Line[] {

@@ -7,6 +7,11 @@ import {hungFindings} from '../../operator/forecast/hung.ts';
 import {noMediumNotes} from '../../config/check/no-medium.ts';
 import {strictModeNotes} from '../../config/check/strict-mode.ts';
 import type {Inequality} from '../../config/times/inequalities.ts';
+import {draftCluster} from '../../config/draft.ts';
+import {silent} from '../../config/findings/findings.ts';
+import type {LoadedConfig} from '../../config/io/read-directory.ts';
+import {upgradeNotes} from '../config/upgrade-notes.ts';
+import {Acceptances} from '../../config/findings/accept.ts';
 import type {Finding} from '../../config/findings/place.ts';
 import type {ClusterConfig} from '../../config/types.ts';
 import type {Timeline} from '../../config/times/timeline.ts';
@@ -50,6 +55,7 @@ import {liveTimeline} from '../config/live-timeline.ts';
 export async function check(invocation: Invocation): Promise<number> {
   const {world, paths, flags} = invocation;
   const loaded = await loadConfiguration(paths, {asksAgents: true});
+  if (flags['upgrade'] === true) return checkUpgrade(invocation, loaded);
   const {config, inequalities, files} = loaded;
   const view = await daemonView(invocation);
   const node = files.facts.nodeName as NodeName;
@@ -68,7 +74,9 @@ export async function check(invocation: Invocation): Promise<number> {
   const ofCloud = config === null ? [] : await foreignAddressFindings(config, {node, view});
   const ofHost = [...ofGuard, ...ofParents, ...ofCloud, ...(await ofPoolers(config, node))];
   const ofLibrary = nativeFindings((await world.missingCalls?.()) ?? []);
-  const findings = [...loaded.findings.map(withImport), ...ofHost, ...ofLibrary, ...advice];
+  const acceptances = new Acceptances(files.texts);
+  const added = [...ofHost, ...ofLibrary, ...advice].map((one) => acceptances.apply(one));
+  const findings = [...loaded.findings.map(withImport), ...added];
   const all = flags['all'] === true;
   const differences = view?.differences ?? {};
   const hostIds = config === null ? [] : await poolFaults(config, node, view);
@@ -109,6 +117,21 @@ export async function check(invocation: Invocation): Promise<number> {
       ...(all ? detailLines(line) : resetLines(line.guarded)),
       ...nextLines(line.services, {all, valid: true}),
     ]);
+  }
+  return valid ? exitCodes.done : exitCodes.configuration;
+}
+
+/** Shows what an upgrade from 0.6 changes for these files, and the errors that it would raise. */
+function checkUpgrade({world, paths, flags}: Invocation, loaded: LoadedConfig): number {
+  const {files} = loaded;
+  const findings = loaded.findings.filter(({severity}) => severity !== 'note');
+  const config = loaded.config ?? draftCluster(files, silent).config;
+  const changes = upgradeNotes(config, files.texts);
+  const valid = findings.every(({severity}) => severity !== 'error');
+  if (flags['json'] === true) printJson(world, {directory: paths.conf, valid, findings, changes});
+  else {
+    const lines = changes.flatMap((text) => [blank, ...labelled('changes', 'warn', text)]);
+    printLines(world, [...findingLines(paths.conf, findings), ...lines]);
   }
   return valid ? exitCodes.done : exitCodes.configuration;
 }

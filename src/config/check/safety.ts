@@ -15,9 +15,10 @@ import {
 } from '../../base/common/proof.ts';
 import type {ClusterDraft} from '../draft.ts';
 import {deadAdvice} from './dead-advice.ts';
+import type {ConfigCode} from '../findings/codes.ts';
 import type {Report} from '../findings/findings.ts';
 import {inequalityFaults} from './rule-faults.ts';
-import {isLeaseEnough} from '../service/weak-class.ts';
+import {isLeaseEnough} from '../service/service-class.ts';
 import {leavesByStore, type Inequality} from '../times/inequalities.ts';
 import {inequalities} from '../times/rules.ts';
 import {mainNodes} from '../times/sites.ts';
@@ -92,21 +93,25 @@ function checkStandbys({config}: ClusterDraft, report: Report): void {
 /**
  * Warns about services that can not fail over, because this configuration can not give the proof
  * that their class requires. Also warns about class `none`, which fails over without any proof.
- * There is one warning per class, and it points to the first service of that class.
+ * There is one warning per class, and it points to the first service of that class. A service that
+ * accepts the warning gets a finding of its own, so that it hides no other.
  */
-function checkProofs({config}: ClusterDraft, report: Report): void {
+function checkProofs({config, acceptances}: ClusterDraft, report: Report): void {
+  const groupsOf = (code: ConfigCode, services: readonly ServiceConfig[]) =>
+    Map.groupBy(services, ({place: {file}}) =>
+      acceptances.reasonFor(code, file) === undefined ? null : file,
+    ).values();
   const named = (services: readonly ServiceConfig[]): string =>
     someOf(services.map(({name}) => name));
   const ofClass = (serviceClass: ServiceClass): readonly ServiceConfig[] =>
     config.services.filter(
       (one) => one.serviceClass === serviceClass && !isMovedByOrder(one) && !isUncapped(one),
     );
-  const unproven = ofClass('none');
-  if (unproven[0] !== undefined) {
+  for (const unproven of groupsOf('HA_CONF_CLASS_NONE', ofClass('none'))) {
     const message =
       `with class none, a node takes over ${named(unproven)} from an unreachable peer ` +
       'immediately, even though the peer may still be running its services';
-    report('HA_CONF_CLASS_NONE', unproven[0].place, message);
+    report('HA_CONF_CLASS_NONE', unproven[0]!.place, message);
   }
   if (config.takeover === 'manual') return;
   // Returns the strongest proof that a takeover of the service can get. Only the fence devices and
@@ -118,21 +123,22 @@ function checkProofs({config}: ClusterDraft, report: Report): void {
     const lacking = ofClass(serviceClass).filter(
       (service) => proofRank(proofOf(service)) < proofRank(needed),
     );
-    const [first] = lacking;
-    if (first === undefined) continue;
-    const message =
-      `${named(lacking)} will not fail over: ` +
-      `class ${serviceClass} (${classMeanings[serviceClass]}) needs ${classNeeds[serviceClass]}`;
-    const pairs = lacking.filter((one) => isLeaseEnough(one, config.nodes));
-    const hint = serviceClass === 'data' && pairs.length > 0 ? leaseHint(named(pairs)) : undefined;
-    report('HA_CONF_PROOF_MISSING', first.place, message, hint);
+    for (const group of groupsOf('HA_CONF_PROOF_MISSING', lacking)) {
+      const message =
+        `${named(group)} will not fail over: ` +
+        `class ${serviceClass} (${classMeanings[serviceClass]}) needs ${classNeeds[serviceClass]}`;
+      const pairs = group.filter((one) => isLeaseEnough(one, config.nodes));
+      const isPair = serviceClass === 'data' && pairs.length > 0;
+      const hint = isPair ? leaseHint(named(pairs)) : undefined;
+      report('HA_CONF_PROOF_MISSING', group[0]!.place, message, hint);
+    }
   }
 }
 
 const leaseHint = (services: string): string =>
-  `Add fencing, or a lease and watchdogs. Or write class = exclusive for ${services}: a ` +
-  'PostgreSQL pair loses no confirmed commit with only a lease on a witness, bucket or disk. See ' +
-  '"PostgreSQL with a lease alone" in docs/safety.md.';
+  `Add fencing. Or add a witness, bucket or disk, and write no class for ${services}: a ` +
+  'PostgreSQL pair loses no confirmed commit with only a lease. See "PostgreSQL with a lease ' +
+  'alone" in docs/safety.md.';
 
 /**
  * True if the service has just one regular node, plus nodes at a disaster site. Such a service

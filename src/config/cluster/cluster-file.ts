@@ -1,5 +1,6 @@
 /** Reads cluster.conf, and groups its sections by their purpose. */
 
+import {acceptSection, checkAcceptSection} from '../findings/accept.ts';
 import {quote, type Report} from '../findings/findings.ts';
 import {readIni, type IniSection} from '../read/ini.ts';
 import {withHeartbeatNames} from '../language/aliases.ts';
@@ -42,6 +43,7 @@ const sectionNames = [
   'array#NAME',
   'web',
   'alert#1',
+  acceptSection,
 ];
 
 /**
@@ -76,6 +78,7 @@ export function readClusterFile(text: string | undefined, report: Report): Clust
     else if (name === 'watchdog') watchdog = section;
     else if (name === 'ping') ping = section;
     else if (name === 'web') web = section;
+    else if (name === acceptSection) checkAcceptSection(section, report);
     else if (family === 'hb' && id !== undefined) heartbeats.push(withHeartbeatNames(section));
     else if (family === 'fence' && id !== undefined) fences.push(section);
     else if (family === 'arbitrator' && id !== undefined) arbitrators.push(section);

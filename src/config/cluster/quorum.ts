@@ -10,6 +10,7 @@
 
 import type {Report} from '../findings/findings.ts';
 import {leaseWaitMs} from '../times/inequalities.ts';
+import {mainNodes} from '../times/sites.ts';
 import type {Place} from '../findings/place.ts';
 import type {ClusterConfig, QuorumConfig} from '../types.ts';
 import type {clusterKeys} from '../options/cluster-keys.ts';
@@ -22,8 +23,9 @@ import type {KeyValue} from '../read/key-spec.ts';
 const deadTimesPerLease = 2;
 
 export interface QuorumSource {
-  readonly policy: KeyValue<typeof clusterKeys.no_quorum>;
-  readonly config: Pick<ClusterConfig, 'nodes' | 'links' | 'disks' | 'arbiter' | 'timing'>;
+  /** Null if the key is not written. */
+  readonly policy: KeyValue<typeof clusterKeys.no_quorum> | null;
+  readonly config: Omit<ClusterConfig, 'digest' | 'quorum'>;
   readonly place: Place;
 }
 
@@ -32,6 +34,8 @@ export function readQuorum(
   {policy, config, place}: QuorumSource,
   report: Report,
 ): QuorumConfig | null {
+  if (policy === null)
+    return needsQuorum(config) ? {...quorumOf('stop', config), isDefault: true} : null;
   if (policy === 'ignore') return null;
   const {nodes, disks, arbiter} = config;
   if (nodes.length < 3) {
@@ -47,6 +51,20 @@ export function readQuorum(
     return null;
   }
   return quorumOf(policy, config);
+}
+
+/**
+ * Returns true if a service can fail over only with quorum as its lease. Any other cluster is
+ * better off without quorum, because it can then keep running on its last node.
+ */
+function needsQuorum(config: QuorumSource['config']): boolean {
+  const {nodes, disks, arbiter, fences, services, takeover} = config;
+  const hasOtherProof = disks.length > 0 || arbiter !== null || fences.length > 0;
+  if (nodes.length < 3 || hasOtherProof || takeover === 'manual') return false;
+  return services.some(
+    (one) =>
+      one.serviceClass === 'exclusive' && one.orchestrate === 'ha' && mainNodes(one).length > 1,
+  );
 }
 
 export function quorumOf(

@@ -106,7 +106,7 @@ export interface HostNeeds {
 
 /** Where the files of a PostgreSQL server are, and who runs it. */
 export type DatabasePaths = Readonly<
-  Record<'data' | 'programs' | 'configFile' | 'passwordFile' | 'user', string>
+  Record<'data' | 'programs' | 'configFile' | 'user', string> & {passwordFile: string | null}
 > & {
   readonly carried?: Readonly<Partial<Record<'settings' | 'hba' | 'ident', string>>>;
   /** Set if the section names `configFile`, which is otherwise derived from `data`. */

@@ -17,8 +17,12 @@ export const readyKeys = {
 export const readyIntervalKeys = {
   ready_interval: key.duration(
     'The interval between two [readiness checks](reference/readiness.md) on a node that does ' +
-      'not run the service.',
-    {range: ['1s', '1d'], otherwise: '6 x `monitor`, or 1m if `monitor` is 0'},
+      'not run the service. If `monitor` is not set either, the default is 3s with PostgreSQL, ' +
+      'and 10s with a promotable agent.',
+    {
+      range: ['1s', '1d'],
+      otherwise: '6 x `monitor`, or 1m if that is 0',
+    },
   ),
 };
 

@@ -46,7 +46,7 @@ ${timeLines(choice)}
 # does, and such a service does not fail over on a lease.
 # guard_reset = yes
 # text for people, or json for a log collector.
-log_format = text
+# log_format = text
 
 ${heartbeats(choice)}
 # Without a shared disk, a third machine can grant the lease. It is called a witness: run
@@ -75,7 +75,7 @@ function nodeLines({nodes, openha = []}: InitialChoice): string {
 }
 
 /** A snapshot or a migration pauses a virtual machine for seconds. */
-export function initialDead({isPhysical = false}: InitialChoice): string {
+export function initialDead({isPhysical = false}: Pick<InitialChoice, 'isPhysical'>): string {
   return isPhysical ? '2750ms' : '5s';
 }
 
@@ -87,12 +87,13 @@ function timeLines(choice: InitialChoice): string {
 # 2750ms suits physical machines, and 5s virtual ones.
 ${off}dead = ${initialDead(choice)}
 # short: a lease (see below) adds nothing to that time. long: it adds 4s to 12s.
-${off}lease = short`;
+# lease = short`;
 }
 
 const proofs = `\
-# An unreachable node may still run its services, so most services need a lease or
-# fencing to fail over. Set up one of them below. "ha check" shows what happens if a node fails.
+# An unreachable node may still run its services, so most services need a lease or fencing to fail
+# over. Set up one of them below. Three or more nodes can use quorum as their lease, and do so by
+# default. "ha check" shows what happens if a node fails.
 
 # A lease is the permission to run services for a few seconds, renewed on a small shared disk.
 # A node that can no longer renew it stops its services, and then the other node starts them.

@@ -116,7 +116,8 @@ export const agentCodes = {
       'version of HAST does not support memsync.',
   },
   HA_CONF_DEVD_RULE: {
-    severity: 'warning',
+    severity: 'error',
+    isRisk: true,
     sentence: 'A devd rule changes HAST roles or moves a pool without going through the daemon.',
     remedy: 'Remove the rule on both nodes, then run "service devd restart".',
   },
@@ -137,7 +138,8 @@ export const agentCodes = {
       'nodes, then run "drbdadm adjust all".',
   },
   HA_CONF_DRBD_ROLES: {
-    severity: 'warning',
+    severity: 'error',
+    isRisk: true,
     sentence:
       'A setting in drbd.conf allows two primaries, ' +
       'or lets DRBD promote a node by itself. Both nodes could then write at once.',
@@ -171,10 +173,12 @@ export const agentCodes = {
     remedy: 'Run "systemctl unmask" with the name of the unit.',
   },
   HA_CONF_UNIT_ENABLED: {
-    severity: 'warning',
+    severity: 'error',
+    isRisk: true,
     sentence:
       'A systemd unit is enabled, so it starts at boot on this host, ' +
-      'even if ha runs the service on another node.',
+      'even if ha runs the service on another node. The daemon starts nevertheless, and stops ' +
+      'the unit.',
     remedy: 'Run "systemctl disable" with the name of the unit.',
   },
   HA_CONF_UNIT_ONESHOT: {

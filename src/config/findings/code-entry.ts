@@ -10,12 +10,19 @@ export interface CodeEntry {
   readonly severity: Finding['severity'];
   readonly sentence: string;
   readonly remedy: string;
+  /** Set for an error that the operator can accept in the section `[accept]`. */
+  readonly isRisk?: true;
 }
 
 export const error = (sentence: string, remedy: string): CodeEntry => ({
   severity: 'error',
   sentence,
   remedy,
+});
+/** An error for settings that work, but can destroy data. */
+export const risk = (sentence: string, remedy: string): CodeEntry => ({
+  ...error(sentence, remedy),
+  isRisk: true,
 });
 export const warning = (sentence: string, remedy: string): CodeEntry => ({
   severity: 'warning',

@@ -305,7 +305,7 @@ const serviceCodes = {
     'Write parents_down = stop or parents_down = keep in [DEFAULT].',
   ),
   HA_CONF_NO_CHECK: note(
-    'A resource has no status check. ha assumes that it is up after a start and down after a stop.',
+    'A resource has no status check, so ha notices only that its processes are gone or stopped.',
     'Write check = true, or check = COMMAND, or add a check script such as C10web to SERVICE.d.',
   ),
   HA_CONF_HANG_UNSEEN: note(

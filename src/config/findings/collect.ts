@@ -4,6 +4,8 @@
  * severity separately, so that a flood of notes can not crowd out an error.
  */
 
+import type {Acceptances} from './accept.ts';
+import type {CodeEntry} from './code-entry.ts';
 import {findingsMax} from './limits.ts';
 import {configCodes, type ConfigCode} from './codes.ts';
 import {printable, type Report} from './findings.ts';
@@ -17,29 +19,32 @@ export interface Findings {
 
 const endChars = 480;
 
-export function collectFindings(): Findings {
+export function collectFindings(acceptances?: Acceptances): Findings {
   const kept: Record<Finding['severity'], Finding[]> = {error: [], warning: [], note: []};
   const told = new Set<string>();
   let leftOut = 0;
   const report: Report = (code, place, message, hint) => {
-    const {severity, remedy} = configCodes[code];
+    const {severity, remedy, isRisk}: CodeEntry = configCodes[code];
     // The same value may be checked once for each node. This key suppresses duplicate findings.
     const key = `${code} ${place.file}:${place.line} ${message}`;
     if (told.has(key) || (code === 'HA_CONF_NO_NODES' && isRefused(kept.error, place))) return;
-    const list = kept[severity];
-    if (list.length >= findingsMax) {
-      leftOut += 1;
-      return;
-    }
-    told.add(key);
-    list.push({
+    const orAccept = isRisk ? ` Or accept the risk with ${code} = REASON in [accept].` : '';
+    const plain = {
       file: place.file,
       line: place.line,
       severity,
       code,
       message: printable(shortened(message)),
-      hint: printable(hint ?? remedy),
-    });
+      hint: printable(`${hint ?? remedy}${orAccept}`),
+    };
+    const finding = acceptances?.apply(plain) ?? plain;
+    const list = kept[finding.severity];
+    if (list.length >= findingsMax) {
+      leftOut += 1;
+      return;
+    }
+    told.add(key);
+    list.push(finding);
   };
   const list = (): readonly Finding[] => {
     const all = [...kept.error, ...kept.warning, ...kept.note].sort(byPlace);

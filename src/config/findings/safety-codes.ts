@@ -1,6 +1,6 @@
 /** The error and warning codes for settings that make a takeover unsafe or impossible. */
 
-import {error, note, warning, type CodeEntry} from './code-entry.ts';
+import {error, note, risk, warning, type CodeEntry} from './code-entry.ts';
 
 export const safetyCodes = {
   HA_CONF_CLAIMED_TWICE: error(
@@ -169,18 +169,17 @@ export const safetyCodes = {
   HA_CONF_CLASS_LEASE_ALONE: note(
     'A PostgreSQL pair of class exclusive loses no confirmed commit, but a primary that wakes up ' +
       'from a long pause can serve stale data for a moment.',
-    'No action is needed. To rule this out too, add fencing and remove the key "class". See ' +
+    'No action is needed. To rule this out too, add fencing, and use class data. See ' +
       '"PostgreSQL with a lease alone" in docs/safety.md.',
   ),
-  HA_CONF_CLASS_ADDRESS: error(
-    'A service of class address has data, which both nodes would use if the heartbeat links ' +
-      'were cut.',
-    'Remove the key "class", so that the resources determine the class. To accept the risk ' +
-      'instead, write class = none.',
+  HA_CONF_CLASS_UNSAFE: risk(
+    'The class of a service is too weak for its data, so a takeover could destroy data or lose ' +
+      'confirmed commits.',
+    'Remove the key "class", so that the resources determine the class.',
   ),
   HA_CONF_CLASS_WEAK: warning(
-    'A service has disks, but its class allows a takeover with weaker guarantees than class ' +
-      '"data" requires. Two nodes could run the service at once and destroy the data.',
+    'A service with replicas or agents has class exclusive, so a node that wakes up from a long ' +
+      'pause runs it for a moment beside the new owner.',
     'Remove the key "class", so that the service gets class "data". That class needs fencing, ' +
       'or a lease plus a watchdog on each node.',
   ),

@@ -77,7 +77,7 @@ async function databaseFact(configured: DatabasePaths, options: Options): Promis
     hasRun: isStartByHa((await textOf(`${data}/postmaster.opts`)) ?? ''),
     isManual: /^\s*(?:manual|disabled)\b/m.test(startConf ?? ''),
     tablespaces: await tablespacesOf(data),
-    password: await passwordIn(paths.passwordFile, options),
+    password: paths.passwordFile === null ? null : await passwordIn(paths.passwordFile, options),
   };
 }
 

@@ -47,7 +47,7 @@ export const clusterKeys = {
       'heartbeat or a witness.',
     {
       choices: ['ignore', 'freeze', 'stop', 'self-fence'],
-      default: 'ignore',
+      otherwise: '`stop` if a service has no other way to fail over, and otherwise `ignore`',
       agree: true,
       feeds: 'quorum',
     },
@@ -88,7 +88,7 @@ export const clusterKeys = {
       "its services. With `long`, a takeover waits for the time `lease` in the disk's " +
       "`[hb#N]` section, for `ttl` in the witness's `[arbitrator#1]` section, or for three " +
       'dead times if it relies on quorum.',
-    {choices: ['long', 'short'], otherwise: '`long`; `ha init` writes `short`'},
+    {choices: ['long', 'short'], default: 'short'},
   ),
   stall: key.duration(
     'The longest tolerated stall of the daemon (S). If the daemon has not run for longer ' +
@@ -152,7 +152,7 @@ export const clusterKeys = {
   ),
   log_format: key.choice('The format of [the log](reference/unit-file.md#the-log).', {
     choices: ['json', 'text'],
-    otherwise: '`json`, or `text` on a terminal; `ha init` writes `text`',
+    default: 'text',
   }),
   freeze_secondary_on_start: key.boolean(
     'With `yes`, a starting daemon freezes each service that does not list its node first in ' +

@@ -36,7 +36,8 @@ import {sortSections, type KnownSection, type SortedSections} from './service-se
 import {readTrackChecks} from '../options/track-checks.ts';
 import {readTrack, type TrackDefaults} from '../options/track.ts';
 import type {ResourceConfig, ServiceConfig} from '../types.ts';
-import {isLeaseEnough, reportWeakClass, type WrittenClass} from './weak-class.ts';
+import {derivedClass, reportWeakClass, usualClass} from './service-class.ts';
+import type {ClassFacts, ProofMeans} from './service-class.ts';
 import {readyIntervalOf} from '../declare/ready-keys.ts';
 import {withSourcesFirst} from '../resources/bind-order.ts';
 import {isUncapped, readFlex} from '../options/flex.ts';
@@ -63,12 +64,17 @@ export interface ServiceOptions {
   /** The node for which the values are read. */
   readonly ownNode: string;
   readonly track: TrackDefaults;
+  readonly means: ProofMeans;
   readonly report: Report;
   /**
    * Called with the relations of this service to other services. The caller collects them, because
    * they can only be checked when all files are read.
    */
   readonly onPlacement?: (service: ServiceName, written: WrittenPlacement) => void;
+}
+
+interface Variants {
+  readonly variants: readonly ServiceVariant[];
 }
 
 const allKeys = {...defaultKeys, ...serviceTriggerKeys};
@@ -106,27 +112,29 @@ export function readServiceFile(
   const reports = watchOtherNodes(options.report);
   const own = resourcesOn(options.ownNode, reports.own);
   if (nodes.length === 0) return null;
-  const hasOther = own.some(({neutral}) => !neutral);
-  if (!hasOther && sections.unsupported === 0) {
-    // Report this error only if every resource section could be read, that is, if the two lengths
-    // are equal. An unreadable section has its own error, which already explains why there is
-    // nothing to start.
+  if (own.every(({neutral}) => neutral) && sections.unsupported === 0) {
+    // A section that cannot be read has its own error, which explains why nothing can be started.
     if (opened.length === own.length)
       options.report('HA_CONF_NO_RESOURCE', wholeFile(source), nothingToStart(source, own));
     return null;
   }
   const {report} = options;
   const context = {report, nodes: options.clusterNodes, language: text.language};
-  const data = {
-    hasData: sections.hasData,
-    isLeaseEnough: isLeaseEnough({resources: own, drpnodes}, options.clusterNodes),
-  };
+  // Compute the service's checksum from the resources in the order that `draftsOf` returns, because
+  // nodes with version 0.1 must get the same checksum. The final start order can differ:
+  // `withSourcesFirst` moves each bind mount after its source, and version 0.1 does not do that.
+  const variants = nodes.map((node) => ({
+    node,
+    resources: node === options.ownNode ? own : resourcesOn(node, reports.on(node)),
+  }));
+  const facts = classFacts(defaults, {variants, drpnodes, hasData: sections.hasData}, options);
   const service = {
     ...identity(source, nodes, {defaults, report, isByOrder: startsByOrder(sections)}),
     placement: plainPlacement,
     drpnodes,
     filesCopy: readFilesCopy(sections.filesCopy, options.ownNode, context),
-    ...topologyOf(defaults, nodes, data, report),
+    ...topologyOf(defaults, facts, options),
+    ...intervalsOf(defaults, own),
     resources: withSourcesFirst(own, (one) => one),
     ...priorityOf(defaults),
     ...parentsDownOf(defaults),
@@ -136,20 +144,10 @@ export function readServiceFile(
   };
   reportLeftHalfUp(defaults, options.report);
   reportUnreserved(defaults, own, options.report);
-  // Compute the service's checksum from the resources in the order that `draftsOf` returns, because
-  // nodes with version 0.1 must get the same checksum. The final start order can differ:
-  // `withSourcesFirst` moves each bind mount after its source, and version 0.1 does not do that.
-  const variants = nodes.map((node) => ({
-    node,
-    resources: node === options.ownNode ? own : resourcesOn(node, reports.on(node)),
-  }));
   if (service.flex !== undefined) checkClone(defaults, variants, report);
   options.onPlacement?.(service.name, writtenPlacement(defaults));
-  return {
-    ...service,
-    ...forRenames(source, own, variants),
-    digest: serviceDigest(service, variants),
-  };
+  const digest = serviceDigest(service, variants);
+  return {...service, ...forRenames(source, own, variants), digest};
 }
 
 const nameReference = /^[^#;\n].*\{(?:name|svcname|svcpath|path|fqdn|private_var|short_name)\}/m;
@@ -178,36 +176,64 @@ function nothingToStart(source: ServiceSource, resources: readonly ResourceConfi
   return `the service has nothing to start: it needs ${expected}. It has ${found}`;
 }
 
+function classFacts(
+  defaults: Defaults,
+  {variants, ...known}: Pick<ClassFacts, 'drpnodes' | 'hasData'> & Variants,
+  {clusterNodes}: ServiceOptions,
+): ClassFacts {
+  const nodes = variants.map(({node}) => node);
+  return {
+    ...known,
+    nodes,
+    clusterNodes,
+    resources: variants.flatMap(({resources}) => resources),
+    hasRoleCommand: nodes.some((node) => hasRoleCommand(serviceTriggers(defaults, node))),
+  };
+}
+
 /** The class of a clone protects no data, only `flex_max`. */
 function topologyOf(
   defaults: Defaults,
-  nodes: readonly NodeName[],
-  data: Pick<WrittenClass, 'hasData' | 'isLeaseEnough'>,
-  report: Report,
-): Pick<ServiceConfig, 'serviceClass' | 'flex'> {
+  facts: ClassFacts,
+  {means, report}: ServiceOptions,
+): Pick<ServiceConfig, 'serviceClass' | 'usualClass' | 'flex'> {
+  const {nodes} = facts;
   const {flex} = readFlex(defaults, nodes.length, report);
+  const written = writtenClass(defaults, report);
   if (flex !== undefined) {
-    const usual = isUncapped({flex, nodes}) ? 'none' : 'exclusive';
-    return {serviceClass: classOf(defaults, usual, report), flex};
+    return {serviceClass: written ?? (isUncapped({flex, nodes}) ? 'none' : 'exclusive'), flex};
   }
-  const serviceClass = classOf(defaults, data.hasData ? 'data' : 'exclusive', report);
-  const asWritten = {serviceClass: defaults.get('class'), place: defaults.placeOf('class')};
-  reportWeakClass({...asWritten, ...data, nodeCount: nodes.length}, report);
-  return {serviceClass};
+  const serviceClass = written ?? derivedClass(facts, means);
+  reportWeakClass(facts, {serviceClass, place: defaults.placeOf('class')}, report);
+  const usual = usualClass(facts);
+  return {serviceClass, ...(written === null && serviceClass !== usual && {usualClass: usual})};
+}
+
+function hasRoleCommand({triggers = [], on}: Pick<ServiceConfig, 'triggers' | 'on'>): boolean {
+  return triggers.some(({action}) => action === 'start') || (on?.passive ?? null) !== null;
+}
+
+/** A replicated database is checked more often, because a failover relies on the last check. */
+function intervalsOf(
+  defaults: Defaults,
+  resources: readonly ResourceConfig[],
+): Pick<ServiceConfig, 'monitorMs' | 'readyMs'> {
+  const monitorMs = defaults.written('monitor') ?? defaults.get('monitor_schedule');
+  const [own] = resources.flatMap((one) => traitsOf(one).intervalsOf?.(one) ?? []);
+  return {
+    ...(monitorMs === null ? (own ?? {monitorMs: defaults.get('monitor')}) : {monitorMs}),
+    ...readyIntervalOf(defaults.get('ready_interval')),
+  };
 }
 
 /**
- * Returns the class of the service. OpenSVC's `stonith = yes` switches a silent node off before a
- * takeover. That setting therefore selects class `data`, which requires proof that the node is off
- * or was reset.
+ * Returns the class that the file names. OpenSVC's `stonith = yes` powers an unreachable node off
+ * before a takeover. That setting therefore selects class `data`, which requires proof that the
+ * node is off or was reset.
  */
-function classOf(
-  defaults: Defaults,
-  usual: ServiceConfig['serviceClass'],
-  report: Report,
-): ServiceConfig['serviceClass'] {
+function writtenClass(defaults: Defaults, report: Report): ServiceConfig['serviceClass'] | null {
   const written = defaults.get('class');
-  if (!defaults.get('stonith')) return written ?? usual;
+  if (!defaults.get('stonith')) return written;
   if (written !== null && written !== 'data') {
     const message = `stonith = yes needs class = data, but the service has class = ${written}`;
     report(
@@ -449,7 +475,7 @@ function identity(
   }: {readonly defaults: Defaults; readonly report: Report; readonly isByOrder: boolean},
 ): Omit<
   ServiceConfig,
-  'serviceClass' | 'resources' | 'digest' | 'drpnodes' | 'filesCopy' | 'placement'
+  'serviceClass' | 'monitorMs' | 'resources' | 'digest' | 'drpnodes' | 'filesCopy' | 'placement'
 > {
   const orchestrate = defaults.get('orchestrate') ?? (isByOrder ? 'no' : 'ha');
   return {
@@ -457,9 +483,6 @@ function identity(
     nodes,
     orchestrate,
     ...readFailback(defaults, {orchestrate, policy: defaults.get('placement')}, report),
-    monitorMs:
-      defaults.written('monitor') ?? defaults.get('monitor_schedule') ?? defaults.get('monitor'),
-    ...readyIntervalOf(defaults.get('ready_interval')),
     restarts: defaults.written('restarts') ?? defaults.get('restart') ?? defaults.get('restarts'),
     monitorActions: defaults.get('monitor_action') ?? [],
     ...readServiceRepair(defaults, report),

@@ -14,6 +14,7 @@ import {readServices, type ServiceLine} from '../read/openha-lines.ts';
 import {openhaService} from './openha-services.ts';
 import type {Place} from '../findings/place.ts';
 import {placeServices, type WrittenPlacement} from './relations.ts';
+import type {ProofMeans} from './service-class.ts';
 import type {ServiceSource} from './service-file.ts';
 import {serviceFileName, serviceOfFile} from './service-names.ts';
 import type {TrackDefaults} from '../options/track.ts';
@@ -26,6 +27,7 @@ export interface ServiceListOptions {
   readonly clusterNodes: readonly string[];
   readonly clusterValues: Readonly<Record<string, string>>;
   readonly track: TrackDefaults;
+  readonly means: ProofMeans;
   /** The sections `[service#NAME]` of cluster.conf, by the name of the service. */
   readonly overrides: ReadonlyMap<string, IniSection>;
   readonly report: Report;
@@ -58,7 +60,7 @@ export function readServiceList(options: ServiceListOptions): readonly ServiceCo
     services.set(line.name, openhaService(line, override, {clusterNodes, ownNode, track, report}));
   }
   const openha = [...services.keys()];
-  const {cluster, clusterValues} = options;
+  const {cluster, clusterValues, means} = options;
   const around = {cluster, clusterNodes, clusterValues, directory: files.directory, ownNode, track};
   const onPlacement = (name: ServiceName, one: WrittenPlacement) => void written.set(name, one);
   for (const source of serviceSources(options)) {
@@ -69,7 +71,7 @@ export function readServiceList(options: ServiceListOptions): readonly ServiceCo
     // duplicate.
     registered.delete(source.name);
     if (line === undefined && !first(source.name, {file: source.file, line: 0})) continue;
-    const own = readServiceOnce(source, {...around, report, onPlacement});
+    const own = readServiceOnce(source, {...around, means, report, onPlacement});
     const isOwn = line === undefined || own === null;
     services.set(source.name, isOwn ? own : registeredService(own, line, report));
   }

@@ -7,6 +7,7 @@
 
 import {filesRid} from '../../base/common/sync-verbs.ts';
 import {lacksContainer} from './container-mode.ts';
+import {acceptSection, checkAcceptSection} from '../findings/accept.ts';
 import {quote, type Report} from '../findings/findings.ts';
 import {unquote, type IniDocument, type IniSection} from '../read/ini.ts';
 import {instead} from '../language/generations.ts';
@@ -93,6 +94,10 @@ export function sortSections(document: IniDocument, report: Report): SortedSecti
   for (const section of document.sections) {
     const family = familyOf(section);
     if (section.name === 'DEFAULT' || section.name === 'env') continue;
+    if (section.name === acceptSection) {
+      checkAcceptSection(section, report);
+      continue;
+    }
     const base = reservationBase(section, document);
     if (base !== null) {
       reportMisplaced(section, {base, document}, report);
@@ -194,7 +199,12 @@ function refuse(section: IniSection, family: string, report: Report): boolean {
   const names = section.name.includes('#')
     ? [...new Set(['app', ...ours, ...known, 'track'])]
     : // A resource section may have lost its `#`, as in `[app1]`.
-      ['DEFAULT', ...plainSections, ...['app', ...ours].map((one) => `${one}#${number}`)];
+      [
+        'DEFAULT',
+        acceptSection,
+        ...plainSections,
+        ...['app', ...ours].map((one) => `${one}#${number}`),
+      ];
   const hint = didYouMean(section.name.split('#')[0]!, names, 'Write [DEFAULT] or [app#N].');
   const message = `unknown section ${quote(`[${section.name}]`)}`;
   if (!section.name.includes('#')) {

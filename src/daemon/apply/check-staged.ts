@@ -66,10 +66,14 @@ async function checkWith(
   if (!read.ok) return err(refusal('HA_APPLY_INVALID', ...read.error.lines));
   const {config, findings} = read.value;
   const plain = (line: string): string => line.replaceAll(staged.root, directory);
+  const fresh = newFindings(ports.inForce(), {findings});
+  const enabledUnits = fresh.filter(
+    ({code, severity}) => code === 'HA_CONF_UNIT_ENABLED' && severity === 'error',
+  );
   const errors =
     config === null
       ? findings.filter(({severity}) => severity === 'error')
-      : newDoubleClaims(ports.config(), config, findings);
+      : [...newDoubleClaims(ports.config(), config, findings), ...enabledUnits];
   if (config === null || errors.length > 0) {
     const lines = errors.slice(0, errorsShown).map(findingLine);
     return err(refusal('HA_APPLY_INVALID', ...lines.map(plain)));
@@ -80,7 +84,6 @@ async function checkWith(
   if (unloaded !== null) return err(refusal('HA_APPLY_INVALID', ...unloaded.lines));
   const admission = ports.admit(config);
   if (admission.way === 'refuse') return err(refusal('HA_APPLY_UNSAFE', ...admission.lines));
-  const fresh = newFindings(ports.inForce(), {findings});
   const losses = await lostProtection(ports.config(), config, nextTurn);
   const renames = renamesBetween(ports.config(), config);
   const nearMisses = newNearMisses(ports.inForce().findings, findings, renames);

@@ -11,7 +11,7 @@ import {join} from 'node:path';
 import {setImmediate} from 'node:timers/promises';
 import {parseJson} from '../../base/common/fields.ts';
 import type {ConfigFiles} from '../../config/config-files.ts';
-import {parseKeyFile, renderKeyFile, type ClusterKey} from '../../heartbeat/io/key-file.ts';
+import {parseKeyFile, renderKeyFile, type ClusterKey} from '../../base/host/key-file.ts';
 import {sha256Text} from '../../journal/io/journal-directory.ts';
 import {err, ok, type Result} from '../../base/common/result.ts';
 import {replaceFile} from '../../base/host/replace-file.ts';

@@ -15,6 +15,7 @@ import {err, ok, type Result} from '../../base/common/result.ts';
 import {readAccepted, type KeptFiles, type AcceptedFiles} from './accepted-files.ts';
 import {dateOf} from './files-alarm.ts';
 import {findingLine} from '../log/findings-text.ts';
+import {lastDigest, usesNewDefaults, withFormerDefaults} from '../migration/former-defaults.ts';
 import type {DaemonOptions} from '../process/options.ts';
 import type {Conf, RefusedConf} from './read-conf.ts';
 import type {StartFailure} from '../process/start-failure.ts';
@@ -89,20 +90,41 @@ export async function withAccepted(
   files: StartConf,
   {facts: saved, bootId}: {readonly facts: DurableFacts; readonly bootId: string},
 ): Promise<Result<StartConf, StartFailure>> {
-  const kept = files.former === null ? await readAccepted(options.state) : ok(null);
+  const kept = await readAccepted(options.state);
   if (!kept.ok || kept.value === null) return ok(files);
   const {texts, cluster, node} = kept.value.accepted;
   const isOwn = cluster === files.config.name && node === options.nodeName;
-  if (!isOwn || isSame(texts, files.files.texts)) return ok(files);
+  const isUnchanged = isSame(texts, files.files.texts);
+  if (!isOwn || (isUnchanged && !usesNewDefaults(files.config))) return ok(files);
+  // The saved state has the checksum only if the configuration has ever been changed.
+  const activeDigest = saved.node.configDigest ?? (await lastDigest(options.state));
+  if (isUnchanged && activeDigest === files.config.digest) return ok(files);
   // Without an answer the daemon must not start: the files on disk may lack the nodes' agreement.
-  const read = await readKept(options, kept.value.accepted);
+  const read = await readAsActive(options, kept.value.accepted, activeDigest);
   if (!read.ok) return read;
   const {config} = read.value;
-  if (config === null) return ok(files);
+  if (config === null || isSame(read.value.files.texts, files.files.texts)) return ok(files);
+  if (files.former !== null)
+    return ok({...files, ...read.value, config: withoutRemoved(config, files.former.refused)});
   const accepted = {...files, ...read.value, config, findings: files.findings};
   const {way} = admit(files.config, {config, saved, bootId});
   if (way === 'propose') return ok({...accepted, proposed: files});
   return ok({...files, before: config, ...(way === 'try' && {replaced: accepted})});
+}
+
+/** Reads the last accepted files with the defaults under which they were active. */
+async function readAsActive(
+  options: DaemonOptions,
+  accepted: AcceptedFiles,
+  activeDigest: string | null,
+): ReturnType<typeof readKept> {
+  const read = await readKept(options, accepted);
+  const config = read.ok ? read.value.config : null;
+  if (config === null || config.digest === activeDigest) return read;
+  const texts = withFormerDefaults(accepted.texts, config);
+  if (texts === null) return read;
+  const former = await readKept(options, {...accepted, texts});
+  return !former.ok || former.value.config?.digest === activeDigest ? former : read;
 }
 
 function readKept({conf: directory, nodeName}: DaemonOptions, {texts, lost}: AcceptedFiles) {

@@ -1,5 +1,6 @@
 /** What this node knows about its own files: on disk, as last loaded, and in the history. */
 
+import {someOf} from '../../base/common/plural.ts';
 import {messageOf} from '../../base/common/result.ts';
 import {mapBounded} from '../../base/host/bounded.ts';
 import {looksLikeScript, readMarks, snapshotOf, type Snapshot} from './carried.ts';
@@ -7,6 +8,7 @@ import {filesOf, headOf, noHistory, pruned, viewOf, type History} from './histor
 import {readHistory, useNext, writeNext} from './history-file.ts';
 import {foldersAbove, keyFile, noSum, type Contents, type Marks} from './marks.ts';
 import {type ApplyPorts} from './ports.ts';
+import {makeSecretsPrivate} from './private-files.ts';
 import {contentOf, itemAt, parallelMax, type Item, type Tree} from './tree.ts';
 import {isConfigFile} from '../../config/service/service-names.ts';
 
@@ -51,6 +53,13 @@ export class OwnFiles {
     const {conf} = this.#ports.place;
     try {
       if (!isListed || watch.tree !== this.tree) this.tree = await watch.read();
+      const hidden = await watch.inTime(() => makeSecretsPrivate(this.tree));
+      if (hidden.length > 0) {
+        this.#ports.warn(
+          `only the owner can read ${someOf(hidden)} now, because of a secret in it`,
+        );
+        this.tree = await watch.read();
+      }
       const kept = filesOf(this.history.generations);
       this.disk = await watch.inTime(() => snapshotOf(this.tree, conf, kept));
       return this.disk;

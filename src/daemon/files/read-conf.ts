@@ -3,7 +3,7 @@
 import {join} from 'node:path';
 import {unknownHost} from '../../config/unknown-host.ts';
 import type {ClusterConfig} from '../../config/types.ts';
-import {readKeyFile, type ClusterKey} from '../../heartbeat/io/key-file.ts';
+import {readKeyFile, type ClusterKey} from '../../base/host/key-file.ts';
 import {exitCodes} from '../../base/common/exit-codes.ts';
 import {err, ok, type HaError, type Result} from '../../base/common/result.ts';
 import {errorsFirst, findingLine, placeOf} from '../log/findings-text.ts';

@@ -12,6 +12,7 @@ import type {Edits} from '../../operator/control/apply-types.ts';
 import {Deadline} from '../../base/os/deadline.ts';
 import {apart} from '../../base/host/faults.ts';
 import {limits} from '../../base/common/limit-table.ts';
+import {modeForText} from '../../base/common/secret-names.ts';
 import {foldersAbove, isPlainPath, keyFile, noSum, sumOf, type Kind} from './marks.ts';
 import {isConfigFile} from '../../config/service/service-names.ts';
 
@@ -206,7 +207,8 @@ export function withEdits(before: Tree, {move, write}: Edits): Tree {
     makeRoom(tree, path);
     const bytes = 'base64' in file ? Buffer.from(file.base64, 'base64') : Buffer.from(file.text);
     if (bytes.length > fileBytesMax) throw new Error(`${path} exceeds ${fileBytesMax} bytes`);
-    const mode = file.mode ?? (old?.kind === 'file' ? old.mode : path === keyFile ? 0o600 : 0o644);
+    const usual = file.mode ?? (old?.kind === 'file' ? old.mode : path === keyFile ? 0o600 : 0o644);
+    const mode = isConfigFile(path) ? modeForText(bytes.toString(), usual) : usual;
     const content = {bytes, sum: sumOf(bytes)};
     tree.set(path, {kind: 'file', mode, size: bytes.length, source: '', stamp: '', content});
   }

@@ -3,7 +3,7 @@
 import {deserialize, serialize} from 'node:v8';
 import type {DriverHost} from '../../drivers/kit/call.ts';
 import type {WatchOrder} from '../../guard/lease-watcher.ts';
-import type {ClusterKey} from '../../heartbeat/io/key-file.ts';
+import type {ClusterKey} from '../../base/host/key-file.ts';
 
 export type StopHelperSetup = Pick<DriverHost, 'node' | 'environment'>;
 

@@ -16,7 +16,7 @@ import {machineMs, type GuardSetup} from '../../guard/io/wire.ts';
 import {requestOf} from '../../guard/lease-request.ts';
 import {watchOf, type WatchOrder} from '../../guard/lease-watcher.ts';
 import type {LookoutInstructions} from '../../guard/takeover-lookout.ts';
-import type {ClusterKey} from '../../heartbeat/io/key-file.ts';
+import type {ClusterKey} from '../../base/host/key-file.ts';
 import type {PeerAddress} from '../../operator/control/io/peer-path.ts';
 import type {Engine} from '../../state/state.ts';
 import {Supervisor} from '../../guard/supervisor.ts';

@@ -18,8 +18,8 @@ export type Log = Logger;
 export interface LogForm {
   readonly node: string;
   readonly place: 'terminal' | 'journal' | 'file';
-  /** The key `log_format` as it is now. Null: text on a terminal, and JSON elsewhere. */
-  readonly format: () => 'json' | 'text' | null;
+  /** The key `log_format` as it is now. */
+  readonly format: () => 'json' | 'text';
 }
 
 interface Entry {
@@ -66,7 +66,7 @@ export function droppedLine(droppedLines: number, form: LogForm): string {
 }
 
 function lineOf(entry: Entry, {place, format}: LogForm): string {
-  const isText = (format() ?? (place === 'terminal' ? 'text' : 'json')) === 'text';
+  const isText = format() === 'text';
   const line = isText ? textOf(entry, place) : `${JSON.stringify(entry)}\n`;
   return place === 'journal' ? withPriority(entry.level, line) : line;
 }

@@ -12,7 +12,7 @@ import {newDoubleClaims} from '../../config/service/claims.ts';
 import type {ClusterConfig} from '../../config/types.ts';
 import {settled} from '../../base/host/faults.ts';
 import {waitText, type Admission, type Awaited, type EngineView} from '../../engine/index.ts';
-import type {ClusterKey} from '../../heartbeat/io/key-file.ts';
+import type {ClusterKey} from '../../base/host/key-file.ts';
 import {exitCodes} from '../../base/common/exit-codes.ts';
 import {plural} from '../../base/common/plural.ts';
 import type {Cause} from '../../base/common/words.ts';

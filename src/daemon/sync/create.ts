@@ -14,7 +14,7 @@ import {
 } from '../../engine/index.ts';
 import {alarmViews} from '../../engine/status/alarms.ts';
 import type {DriverRegistry} from '../../drivers/registry.ts';
-import type {ClusterKey} from '../../heartbeat/io/key-file.ts';
+import type {ClusterKey} from '../../base/host/key-file.ts';
 import type {InstanceView} from '../../state/view-services.ts';
 import {workOf} from '../../engine/status/work-view.ts';
 import type {NodeName, ServiceName} from '../../base/common/ids.ts';

@@ -8,7 +8,7 @@ import type {Bundle} from '../../config/edit/bundle.ts';
 import {entriesOf, type FileEntries, type FileTable} from '../../config/edit/differences.ts';
 import {readBounded} from '../../base/host/bounded.ts';
 import {fileBytesMax} from '../../config/findings/limits.ts';
-import type {ClusterKey} from '../../heartbeat/io/key-file.ts';
+import type {ClusterKey} from '../../base/host/key-file.ts';
 
 /** The files of the cluster itself, in the order in which they are read. */
 const clusterFiles = ['cluster.conf', 'nodes', 'monitor', 'services'];

@@ -24,6 +24,8 @@ interface Held {
   /** How often it was told, or may be. A check that raced with the death asks for a second time. */
   told: number;
   toldMax: number;
+  /** Their CPU times at the last probe, if a signal had stopped all of them. */
+  stoppedAt?: string | undefined;
 }
 
 const lookMs = 500;
@@ -68,6 +70,17 @@ export class HeldProcesses {
     const {pids = []} = this.#held.get(keyOf(holder)) ?? {};
     const found = await Promise.all(pids.map((pid) => system.processes.factsOf(pid)));
     return pids.length > 0 && found.every((one) => one === null || !exists(one)) ? pids : null;
+  }
+
+  /** The held processes, if a signal has kept all of them stopped since the previous call. */
+  async stoppedOf(holder: Holder): Promise<readonly number[] | null> {
+    const held = this.#held.get(keyOf(holder));
+    if (held === undefined) return null;
+    const found = await Promise.all(held.pids.map((pid) => system.processes.factsOf(pid)));
+    const before = held.stoppedAt;
+    const areStopped = found.every((one) => one?.state === 'T');
+    held.stoppedAt = areStopped ? found.map((one) => one?.cpuMs).join() : undefined;
+    return areStopped && held.stoppedAt === before ? held.pids : null;
   }
 
   /** Has the resource checked now, because its driver has news. */

@@ -1,6 +1,6 @@
 /**
  * Where a program or its manager does not answer, the kernel does. It says whether the program has
- * died, and it ends one that hangs.
+ * died or was stopped by a signal, and it ends one that hangs.
  */
 
 import {setTimeout as sleep} from 'node:timers/promises';
@@ -11,6 +11,7 @@ import type {ResourceConfig} from '../../config/types.ts';
 import {mayLiveUnseen} from '../../failover/plan.ts';
 import type {Driver, DriverContext, StepOutcome} from '../../failover/types.ts';
 import type {HeldProcesses} from '../kit/held-processes.ts';
+import {answer} from '../kit/verdict.ts';
 import {traitsOf} from '../traits.ts';
 
 const pollMs = 10;
@@ -22,6 +23,12 @@ export function byKernel(driver: Driver, config: ResourceConfig, held: HeldProce
     async probe(resource, context) {
       const seen = await driver.probe(resource, context);
       if (seen.state === 'down') held.note({resource, context}, []);
+      const mayBeStopped = seen.state === 'up' && traitsOf(resource).asksServer !== true;
+      const stopped = mayBeStopped ? await held.stoppedOf({resource, context}) : null;
+      if (stopped !== null) {
+        const why = `a signal has stopped its process ${stopped.join(', ')}`;
+        return {...answer('unknown', why, 'degraded'), broken: true, late: true};
+      }
       const isUnclear = seen.state === 'unknown' && seen.verifiable && !seen.broken;
       const pids = isUnclear ? await held.endedOf({resource, context}) : null;
       if (pids === null) return seen;

@@ -29,6 +29,7 @@ import {
 } from '../kit/resource-groups.ts';
 import {endFrozen, frozenVerdict} from '../kit/frozen.ts';
 import {instanceOf} from '../../base/common/roles.ts';
+import {emptiedText} from './presence.ts';
 import {traitsOf} from '../traits.ts';
 import {factoryOf, loadDrivers} from '../load.ts';
 import type {SystemdResource} from '../app/systemd/type.ts';
@@ -93,7 +94,7 @@ export class TrackedDrivers {
       },
       probe: async (resource, context) => {
         const beganMs = performance.now();
-        const seen = await this.#probe(driver, {resource, context});
+        const seen = await this.#probeOrFind(driver, {resource, context});
         if (seen.state === 'up') this.#stoppedWhole.delete(keyOf({resource, context}));
         // A driver with a kill target of its own knows its processes.
         if (seen.state === 'up' && driver.killTarget === undefined)
@@ -130,6 +131,14 @@ export class TrackedDrivers {
     const groups = {processes: this.#groups.setsOf(ofInstance(order)), isWhole: false};
     await endFrozen(joinKillTargets([groups, await this.#lastHeld(ofInstance(order))]), context);
     return driver[action](resource, context).finally(() => this.#units.expire(order));
+  }
+
+  /** Without a check, a server that somebody else has restarted looks as if it had died. */
+  async #probeOrFind(driver: Driver, order: Order): Promise<ProbeOutcome> {
+    const seen = await this.#probe(driver, order);
+    if (seen.detail !== emptiedText || this.#stoppedWhole.has(keyOf(order))) return seen;
+    await this.#follow(order, performance.now());
+    return this.#pidsOf(order).length === 0 ? seen : this.#probe(driver, order);
   }
 
   /** A check that was under way when the processes were frozen says nothing either. */

@@ -1,6 +1,6 @@
 /**
- * Reports a service whose servers run, but do not listen on any of its addresses. On the active
- * node the probe of its last program says so (`unserved`), and on a standby the readiness check
+ * Reports a service whose servers run, but do not listen on any of its addresses, or answer
+ * from another address. On the active node the probe of its last program says so (`unserved`), and on a standby the readiness check
  * does. Nothing is restarted, and no probe waits for the sockets to be read.
  */
 
@@ -16,6 +16,7 @@ import type {HeldProcesses} from '../kit/held-processes.ts';
 import {traitsOf} from '../traits.ts';
 import {isLoopback, socketText} from './rules.ts';
 import {pidsOf, type Question, type Survey} from './survey.ts';
+import type {UdpReplies} from './udp-replies.ts';
 
 /** A probe leads to a new look after this time, and services share a listing for as long. */
 const lookEveryMs = 5_000;
@@ -102,13 +103,15 @@ function roleOf({
 
 export class Listening {
   readonly #survey: Survey;
+  readonly #replies: Pick<UdpReplies, 'misanswered' | 'forget'> | undefined;
   readonly #held: Pick<HeldProcesses, 'checkNow'>;
   readonly #watches = new Map<string, Watch>();
   /** The running programs of services that have no address, and so may be proxies for others. */
   readonly #neighbours = new Map<string, () => Promise<KillTarget>>();
 
-  constructor(survey: Survey, held: Pick<HeldProcesses, 'checkNow'>) {
+  constructor(survey: Survey, held: Pick<HeldProcesses, 'checkNow'>, replies?: UdpReplies) {
     this.#survey = survey;
+    this.#replies = replies;
     this.#held = held;
   }
 
@@ -119,6 +122,7 @@ export class Listening {
       (resource, context) => {
         const watch = this.#watchOf(context.service);
         if (watch !== null) note(watch, resource, null);
+        this.#replies?.forget(context.service.name);
         this.#noteNeighbour(context.service, resource, null);
         return driver[action](resource, context);
       };
@@ -193,9 +197,9 @@ export class Listening {
     const before = state.fault;
     if (found === null) state.suspicion = state.fault = undefined;
     else {
-      const {text, listeners} = found;
+      const {text, waitMs} = found;
       if (state.suspicion?.text !== text) state.suspicion = {text, sinceMs: nowMs};
-      const hasLasted = nowMs - state.suspicion.sinceMs >= patienceMs(watch.programs, listeners);
+      const hasLasted = nowMs - state.suspicion.sinceMs >= waitMs;
       if (hasLasted || before !== undefined) state.fault = text;
     }
     if (state.fault !== before && watch.state === state)
@@ -207,7 +211,7 @@ export class Listening {
     if (role === null) return null;
     const addresses = await Promise.all(watch.addresses.map((one) => addressOf(watch, one)));
     if (!addresses.every((one) => one !== null)) return null;
-    const listeners = await this.#survey({
+    const whole: Question = {
       ...question,
       addresses,
       isStandby: role === 'standby',
@@ -217,14 +221,26 @@ export class Listening {
         const targets = await Promise.all([...this.#neighbours.values()].map((ask) => ask()));
         return pidsOf(targets.filter(({isWhole}) => isWhole));
       },
-    });
-    if (listeners.length === 0) return null;
-    const bound = someOf([...new Set(listeners.map(socketText))].toSorted());
+    };
     const wanted = someOf(addresses.map(({text}) => text));
+    const listeners = await this.#survey(whole);
+    if (listeners.length === 0)
+      return role === 'active' ? this.#findWrongAnswers(watch, whole, wanted) : null;
+    const bound = someOf([...new Set(listeners.map(socketText))].toSorted());
     const text =
       `the server listens on ${bound}, but not on the service address ${wanted}; ` +
       'configure it to listen on that address or on all addresses, and restart it';
-    return {text, listeners};
+    return {text, waitMs: patienceMs(watch.programs, listeners)};
+  }
+
+  async #findWrongAnswers({service}: Watch, question: Question, wanted: string) {
+    const ports = (await this.#replies?.misanswered(service.name, question)) ?? [];
+    if (ports.length === 0) return null;
+    const text =
+      `the server on UDP port ${someOf(ports.map(String))} answers requests to ${wanted} from ` +
+      'another address, so clients drop the answers; configure it to listen on the service ' +
+      'address, and restart it';
+    return {text, waitMs: 0};
   }
 }
 

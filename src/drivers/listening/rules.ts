@@ -21,7 +21,7 @@ export const proxyPrograms = new RegExp(
     'pgpool|pgcat|odyssey|proxysql|maxscale|mysqlrouter|nutcracker|systemd$|systemd-socket)',
 );
 
-const isWildcard = ({address}: BoundSocket): boolean => /^0+$/.test(address);
+export const isWildcard = ({address}: BoundSocket): boolean => /^0+$/.test(address);
 
 export const isLoopback = ({address}: BoundSocket): boolean => /^(?:7f.{6}|0{31}1)$/.test(address);
 

@@ -32,7 +32,7 @@ export interface Question {
 }
 
 /** Returns a function that reads again only if the last reading began before `sinceMs`. */
-function shared<Value>(read: () => Promise<Value>): (sinceMs: number) => Promise<Value> {
+export function shared<Value>(read: () => Promise<Value>): (sinceMs: number) => Promise<Value> {
   let last: {readonly atMs: number; readonly value: Promise<Value>} | undefined;
   return (sinceMs) => {
     if (last === undefined || last.atMs < sinceMs) last = {atMs: performance.now(), value: read()};

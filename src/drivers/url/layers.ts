@@ -4,16 +4,13 @@
  * has ended. So the URL can only say "failed": the state is then `unknown`, and never `down`.
  */
 
-import {BootFolder} from '../../base/host/boot-folder.ts';
-import {Deadline, type Driver, type DriverHost, type ProbeOutcome} from '../kit.ts';
+import {Deadline, type Driver, type ProbeOutcome} from '../kit.ts';
 import {keyOf} from '../kit/resource-groups.ts';
 import {askUrl, type Reply} from './ask.ts';
-import {Presence} from './presence.ts';
 
 export {askUrl};
 
 export class UrlLayers {
-  readonly #presence: Presence | undefined;
   readonly #started = new Set<string>();
   /** Those whose last clear state was up, and that we have not stopped since. */
   readonly #wasUp = new Set<string>();
@@ -25,18 +22,8 @@ export class UrlLayers {
    */
   readonly #byHand = new Map<string, Deadline | null>();
 
-  constructor({groups, environment}: DriverHost) {
-    this.#presence =
-      groups && new Presence(groups, new BootFolder(environment?.['HA_STATE'], 'trees'));
-  }
-
-  /** Goes directly around the driver of the type. */
-  inner(driver: Driver): Driver {
-    return this.#presence?.wrap(driver) ?? driver;
-  }
-
   /** Goes around the layers that collect evidence, so that the URL is none for them. */
-  outer(driver: Driver): Driver {
+  wrap(driver: Driver): Driver {
     return {
       ...driver,
       start: (resource, context) => {

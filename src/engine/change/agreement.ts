@@ -15,13 +15,14 @@
  */
 
 import {overlaps, ownLinks} from '../../config/cluster/own-link.ts';
+import {isLeasedByMajority} from '../../config/times/inequalities.ts';
 import type {ClusterConfig} from '../../config/types.ts';
 import {proposalSteps, type ProposalReport} from '../../heartbeat/types.ts';
 import type {NodeName} from '../../base/common/ids.ts';
 import {hasMedium} from '../../ownership/alone.ts';
 import {isReportOnDisks} from '../../ownership/deadline.ts';
 import {isEndingOutdated} from '../../ownership/outdated-endings.ts';
-import {hasQuorum, isExcludedAsDead} from '../../ownership/quorum.ts';
+import {hasQuorum, isAnswering, isExcludedAsDead} from '../../ownership/quorum.ts';
 import {isMemberWritten} from '../proof/arbiter-member.ts';
 import type {Proposal} from '../../state/change.ts';
 import {isDown} from '../../state/claims.ts';
@@ -121,8 +122,20 @@ function needsNoLinkTest(
  */
 function needNotAgree(engine: Engine, peer: PeerRuntime, {config}: Proposal): boolean {
   return config.nodes.includes(peer.name)
-    ? runsNothing(engine, peer)
+    ? runsNothing(engine, peer) && !isMissedForQuorum(engine, peer, config)
     : mayRemoveNode(engine, peer, config);
+}
+
+/**
+ * Returns true if the configuration `files` makes quorum the lease, and this node has no majority
+ * without the peer. The change would then stop the services of this node.
+ */
+function isMissedForQuorum(engine: Engine, peer: PeerRuntime, files: ClusterConfig): boolean {
+  const isNew = isLeasedByMajority(files) && !isLeasedByMajority(engine.config);
+  if (!isNew || isExcludedAsDead(engine, peer)) return false;
+  const members = [...engine.peers.values()].filter(({name}) => files.nodes.includes(name));
+  const voters = files.nodes.length - members.filter((one) => isExcludedAsDead(engine, one)).length;
+  return members.filter(isAnswering).length + 1 <= voters / 2;
 }
 
 /**

@@ -91,7 +91,7 @@ function lastAcknowledgedMs({peers, peerView, nowMs}: Engine): number {
 function whyLong(engine: Engine): string | null {
   const {ownLease, peers, config, nowMs, guard} = engine;
   for (const {name, incarnation, lease} of peers.values()) {
-    if (incarnation > 0 && lease === null) return `${name} does not have lease = short`;
+    if (incarnation > 0 && lease === null) return `${name} uses lease = long`;
   }
   // `ownLease.overdueMs` is the last time at which an acknowledgement was overdue.
   if (nowMs < ownLease.overdueMs + 2 * config.timing.beatMs)

@@ -102,7 +102,7 @@ export function restart(engine: Engine, service: ServiceRuntime, failure: Failur
  * Returns the scope of a restart. `followers` are the resources that must be restarted together
  * with the failed ones. A restart also starts anything else that it finds down, except for the
  * `spared` resources, which are left to their own policy. Those are the ones whose check is slow,
- * and the ones that have failed but are not to be restarted now.
+ * the ones without a check, and the ones that have failed but are not to be restarted now.
  */
 function restartScopeOf(
   service: ServiceRuntime,
@@ -115,8 +115,9 @@ function restartScopeOf(
   )
     .map(({rid}) => rid)
     .filter((rid) => !service.stoppedByOperator.has(rid));
-  const spared = (service.probe?.resources ?? []).filter(({rid, code}) => {
+  const spared = (service.probe?.resources ?? []).filter(({rid, code, verifiable}) => {
     if (rids.includes(rid) || followers.includes(rid)) return false;
+    if (!verifiable) return !isNew(service, rid);
     const {failures = 0, isPending = false} = service.checks.get(rid) ?? {};
     return (
       isPending || code === 'timed-out' || (failures > 0 && isRequired(policyFor(service, rid)))

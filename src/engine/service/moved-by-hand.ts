@@ -21,6 +21,7 @@
 
 import type {ServiceProbe} from '../../failover/types.ts';
 import type {Cause} from '../../base/common/words.ts';
+import {traitsOf} from '../../drivers/traits.ts';
 import {claimsToRun} from '../../state/claims.ts';
 import {cause, notice} from '../../state/emit.ts';
 import {isRunning} from './check-times.ts';
@@ -178,6 +179,38 @@ export function stopRemainingResources(
   const why = cause('dual-active', `the service runs on ${runner}; stopping what is left here`);
   notice(engine, 'alarm', service, why);
   return sendEvent(engine, service, {type: 'stop', failed: false, cause: why});
+}
+
+/**
+ * Stops a service of which only systemd units are up, although this node has not started it. That
+ * happens when an enabled unit starts at boot, or when a package upgrade starts it. Returns true if
+ * a stop was requested. A service that no daemon has ever started is left to the operator, who may
+ * be handing it over.
+ */
+export function stopStrayUnits(
+  engine: Engine,
+  service: ServiceRuntime,
+  probe: ServiceProbe,
+): boolean {
+  const {config, failed, reprobe} = service;
+  // A node that is about to start the service takes the running unit as it is.
+  const isLeftAlone =
+    service.state === 'START_READY' || isUnderFreeze(engine, service) || reprobe.isAfterLift;
+  if (!probe.partial || isLeftAlone || failed === 'stop' || wasStartedHere(engine, service))
+    return false;
+  if (service.epoch === 0 && peerRunningService(engine, service) === null) return false;
+  const up = config.resources.filter(
+    ({rid, standby, neutral}) =>
+      !standby && !neutral && probe.resources.some((one) => one.rid === rid && one.state === 'up'),
+  );
+  if (!up.every((one) => traitsOf(one).startsAtBoot === true)) return false;
+  const rids = up.map(({rid}) => rid).join(', ');
+  const detail = `systemd has started ${rids}, although the service does not run here; stopping it`;
+  const why = cause('dual-active', detail);
+  notice(engine, 'warning', service, why);
+  if (service.state !== 'UNKNOWN')
+    return sendEvent(engine, service, {type: 'stop.again', cause: why});
+  return sendEvent(engine, service, {type: 'stop', failed: failed !== null, cause: why});
 }
 
 /**

@@ -56,7 +56,7 @@ export function pendingAlarms(engine: Engine): readonly AlarmView[] {
 /** Returns a message that says which nodes the new configuration is waiting for, and why. */
 export function waitText(nodes: readonly Awaited[]): string {
   const lacks: Readonly<Record<Awaited['why'], string>> = {
-    files: 'has not loaded the same files',
+    files: 'has not loaded the same files, or has not been upgraded yet',
     silent: 'is unreachable and not confirmed powered off',
     links: 'has no contact over the new links',
     storage: 'cannot write to its state directory, or to the shared disk or the witness',

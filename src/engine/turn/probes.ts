@@ -43,7 +43,7 @@ import {requestProbe} from '../service/plans.ts';
 import {noteProbe} from '../inventory/track-use.ts';
 import {maskSharedInProbe} from '../inventory/shared.ts';
 import {heldCause} from '../resources/parts.ts';
-import {handleStopDuringFreeze, onFoundRunning} from '../service/moved-by-hand.ts';
+import {handleStopDuringFreeze, onFoundRunning, stopStrayUnits} from '../service/moved-by-hand.ts';
 import {tendFailedStop} from '../service/failed-stop.ts';
 import {restoreAddresses} from '../resources/removed-addresses.ts';
 import {onResourceDown} from '../resources/repair.ts';
@@ -210,6 +210,7 @@ function actOnProbe(engine: Engine, service: ServiceRuntime, probe: ServiceProbe
       // An instance that is found promoted here is not adopted, but demoted (stray-primary.ts).
       if (strayPrimary(engine, service) !== null) return;
       if (probe.verifiable && derived.state === 'up') onFoundRunning(engine, service);
+      else stopStrayUnits(engine, service, probe);
       return;
     case 'STOP_FAILED':
       return tendFailedStop(engine, service, probe);

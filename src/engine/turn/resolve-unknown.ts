@@ -14,8 +14,8 @@
  * 4. If a resource has failed, it *adopts* a service that last ran here, which means that the
  *    service counts as started, and repairs it. It stops any other service with a failed resource.
  * 5. It stops a service that is down but whose stop commands have not run since its start.
- * 6. It stops the resources that a manual move has left running here, or a service whose probes
- *    have been inconclusive for too long.
+ * 6. It stops the resources that a manual move has left running here or that systemd has started,
+ *    or a service whose probes have been inconclusive for too long.
  * 7. Otherwise it passes the probe's result to the state machine.
  *
  * For example, the daemon on node1 crashes after it has added the address of `web`, but before it
@@ -38,6 +38,7 @@ import {mustStayUnknownWhileHeld} from '../inventory/effective-resources.ts';
 import {finishGuardStop} from '../resources/guard-stop.ts';
 import {stopIfLeftSuspended} from '../resources/suspension.ts';
 import {askWhereItIs, isUnderFreeze, stopRemainingResources} from '../service/moved-by-hand.ts';
+import {stopStrayUnits} from '../service/moved-by-hand.ts';
 import {stopUnclear} from '../service/unclear.ts';
 import {peerRunningService} from '../service/whereabouts.ts';
 import {owesStop, wasStartedHere} from '../service/owed-stop.ts';
@@ -73,6 +74,7 @@ export function resolveUnknownState(
   if (resolveBrokenResources(engine, service, probe)) return;
   if (stopIfNeverStopped(engine, service, probe)) return;
   if (stopRemainingResources(engine, service, probe)) return;
+  if (stopStrayUnits(engine, service, probe)) return;
   if (stopUnclear(engine, service, probe)) return;
   sendEvent(engine, service, {
     type: 'probe.done',

@@ -109,7 +109,7 @@ function isUninstalledAtDisasterSite(
 
 /**
  * Returns true if the probe shows a failure that needs a repair. `derived` is the state that the
- * caller has concluded from the probe. A service that cannot be probed is never repaired, because
+ * caller has concluded from the probe. A resource that cannot be probed is never repaired, because
  * it may be working.
  */
 export function needsRepair(
@@ -120,7 +120,8 @@ export function needsRepair(
   const dead = failedResourceProbes(service, probe);
   // A resource that an operator has stopped needs no repair, so `dead` leaves it out. If no other
   // resource is down, there is nothing to repair.
-  if (!probe.verifiable || (dead.length === 0 && probe.resources.length > 0)) return false;
+  if (!probe.verifiable) return dead.length > 0;
+  if (dead.length === 0 && probe.resources.length > 0) return false;
   // A repair is needed if the service is down or partly broken, or if it counts as up although a
   // resource, such as an optional one, has failed. A resource is *unfit* if it is up but does not
   // work, and cannot be restarted alone.

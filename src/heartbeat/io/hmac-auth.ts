@@ -12,7 +12,7 @@ import {assert} from '../../base/common/assert.ts';
 import {clusterId} from '../cluster-id.ts';
 import {tagBytes} from '../layout.ts';
 import type {Authenticator, KeyScope} from '../types.ts';
-import type {ClusterKey} from './key-file.ts';
+import type {ClusterKey} from '../../base/host/key-file.ts';
 
 /**
  * The maximum number of cached derived keys. Eight nodes with eight links and two cluster keys need

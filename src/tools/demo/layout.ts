@@ -9,6 +9,7 @@ import {tmpdir} from 'node:os';
 import {join} from 'node:path';
 import {fileURLToPath} from 'node:url';
 import {singleQuoted as quoted} from '../../base/common/shell-word.ts';
+import {initialDead} from '../../config/edit/initial.ts';
 import {system} from '../../base/os/system.ts';
 
 export const demoNodes = ['node1', 'node2'] as const;
@@ -126,8 +127,8 @@ function clusterConf(directory: string, ports: DemoPorts): string {
 [cluster]
 name = demo
 nodes = node1 node2
-# The timeouts keep their defaults, because a busy machine can stall a daemon for seconds.
-beat = 200ms
+# The value that "ha init" writes on a physical machine.
+dead = ${initialDead({isPhysical: true})}
 # Only for this demo. By default, a node waits 5 minutes before it repeats a takeover.
 damping = 0
 peer_port@node1 = ${ports.peer.node1}
@@ -154,19 +155,15 @@ device = ${join(directory, 'disk')}
 `;
 }
 
-const serviceConf = `# A web server. Class exclusive: it moves only on proof.
+const serviceConf = `# A web server. It moves only when the lease of its node has expired.
 [DEFAULT]
 nodes = node1 node2
-class = exclusive
-monitor = 2s
 
 [app#0]
 script = web
 start = yes
 stop = yes
 check = yes
-timeout_fails = yes
-timeout = 60s
 `;
 
 // The launcher script for the service of the demo, as an operator would write it for a real server.

@@ -103,7 +103,13 @@ export type Action =
    * `die`: the resources of the service fail. `appear`: somebody starts them by hand. `restart`:
    * somebody restarts its programs, which then run outside their cgroups.
    */
-  | {readonly verb: 'die' | 'appear' | 'restart'; readonly node: string; readonly service: string}
+  | {
+      readonly verb: 'die' | 'appear' | 'restart';
+      readonly node: string;
+      readonly service: string;
+      /** Limits the action to one resource. */
+      readonly rid?: string;
+    }
   | {readonly verb: 'inject'; readonly kind: ForgeryKind; readonly node: string}
   | {readonly verb: 'skew'; readonly node: string; readonly kind: SkewKind}
   | {readonly verb: 'unskew'; readonly node: string}
@@ -225,7 +231,7 @@ export function formatAction(action: Action): string {
     case 'die':
     case 'appear':
     case 'restart':
-      return `${action.verb} ${action.node} ${action.service}`;
+      return `${action.verb} ${action.node} ${action.service} ${action.rid ?? ''}`.trimEnd();
     case 'inject':
       return `inject ${action.kind} ${action.node}`;
     case 'ha':

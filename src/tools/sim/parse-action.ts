@@ -57,7 +57,7 @@ export function parseAction(line: string): Action | null {
     case 'die':
     case 'appear':
     case 'restart':
-      return {verb, node: first, service: second};
+      return {verb, node: first, service: second, ...(third !== '' && {rid: third})};
     case 'clock':
     case 'load':
     case 'date':

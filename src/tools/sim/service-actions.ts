@@ -3,7 +3,7 @@
  * without the daemon.
  */
 
-import {serviceName} from '../../base/common/ids.ts';
+import {resourceId, serviceName} from '../../base/common/ids.ts';
 import type {ClusterConfig} from '../../config/types.ts';
 import type {Action} from './actions.ts';
 import type {Machine} from './machine.ts';
@@ -20,7 +20,9 @@ export function canHappen({services}: ClusterConfig, action: ServiceAction): boo
 }
 
 export function applyToService(machine: Machine, action: ServiceAction): void {
-  for (const resource of machine.resourcesOf(serviceName(action.service))) {
+  const service = serviceName(action.service);
+  const named = 'rid' in action ? machine.resource(service, resourceId(action.rid)) : null;
+  for (const resource of machine.resourcesOf(service).filter((one) => (named ?? one) === one)) {
     if (resource.behaviour.isSpared && action.verb !== 'appear') continue;
     if (action.verb === 'script') resource.behaviour[action.action] = action.mode;
     else if (action.verb === 'probe-answers') resource.setProbe(action.mode);

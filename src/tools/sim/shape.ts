@@ -235,7 +235,7 @@ export function configOf(shape: ClusterShape): ClusterConfig {
     nodes,
     takeover: shape.takeover,
     ...(shape.stopFailed && {stopFailed: shape.stopFailed}),
-    lease: shape.lease ?? null,
+    lease: shape.lease ?? 'long',
     timing,
     links,
     disks,

@@ -88,7 +88,7 @@ export const understudyForAddress = (address: string): Product => ({
 const app = `[app#1]\nscript = ${script}\nstart = yes\nstop = yes\ncheck = yes\n`;
 const exclusive = withAddress('exclusive', serviceAddress) + app;
 /** The dead time that `ha init` writes on a physical machine. Its beat is a fifth of that. */
-const byDefault = {dead: initialDead({nodes: [], isPhysical: true}), beatMs: 550};
+const byDefault = {dead: initialDead({isPhysical: true}), beatMs: 550};
 
 function withServer(cluster: Cluster, ofCluster: string, ofService: string): Installed {
   installScript(cluster);

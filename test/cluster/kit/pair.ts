@@ -37,7 +37,7 @@ export interface PairOptions extends ClusterOptions {
   readonly dead?: string;
   /** What a write to the disk may take. Its lease is 8 times that. Default 500ms. */
   readonly io?: string;
-  /** Lines for `[cluster]` besides name, nodes, beat and dead. */
+  /** Lines for `[cluster]` besides name, nodes, beat and dead. Default lease: long. */
   readonly settings?: readonly string[];
   /** Lines of further sections of cluster.conf. */
   readonly sections?: readonly string[];
@@ -99,6 +99,7 @@ export class Pair {
       'cluster.conf': lines([
         ...head,
         ...settings,
+        ...(settings.some((line) => line.startsWith('lease')) ? [] : ['lease = long']),
         ...links,
         ...(disk === 'none' ? [] : slots),
         ...fences,

@@ -6,7 +6,7 @@ import {naming} from '../../naming.ts';
 import {serviceDigest} from '../../../src/config/service/digest.ts';
 
 const text = (sections: string): string =>
-  `[DEFAULT]\nnodes = node1 node2\nclass = none\n${sections}`;
+  `[DEFAULT]\nnodes = node1 node2\nclass = data\n${sections}`;
 
 function resources(sections: string, nodeName = 'node1'): readonly unknown[] {
   const texts = {'cluster.conf': twoLinks, 'web.conf': text(sections)};
@@ -277,7 +277,7 @@ describe('a service', () => {
     };
     expect(classOf('[loop#1]\nfile = /i\n')).toBe('data');
     expect(classOf(fs('type = tmpfs\ndev = x\nmnt = /x\n'))).toBe('data');
-    expect(classOf(ip('ipname = 192.0.2.9\nipdev = eth0\n'))).toBe('exclusive');
+    expect(classOf(ip('ipname = 192.0.2.9\nipdev = eth0\n'))).toBe('address');
   });
 
   it('has another digest where what its nodes must agree on differs, and only there', () => {

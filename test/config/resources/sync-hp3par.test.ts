@@ -11,7 +11,7 @@ const group =
 const texts = (lines: string): Record<string, string> => ({
   'cluster.conf': `${twoLinks}${arrays}`,
   'svc1.conf':
-    '[DEFAULT]\nnodes = node1 node2\nclass = none\n[app#1]\nstart = /bin/true\nstop = /bin/true\n' +
+    '[DEFAULT]\nnodes = node1 node2\nclass = data\n[app#1]\nstart = /bin/true\nstop = /bin/true\n' +
     `check = /bin/true\n[sync#1]\ntype = hp3par\n${lines}`,
 });
 
@@ -50,7 +50,7 @@ describe('a remote copy group', () => {
 
   it('makes its service one of class data', () => {
     const files = texts(`${group}mode = async\n`);
-    files['svc1.conf'] = files['svc1.conf']!.replace('class = none\n', '');
+    files['svc1.conf'] = files['svc1.conf']!.replace('class = data\n', '');
     expect(accept(files).services[0]!.serviceClass).toBe('data');
   });
 

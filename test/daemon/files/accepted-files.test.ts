@@ -12,7 +12,7 @@ import {
   readAccepted,
   type AcceptedFiles,
 } from '../../../src/daemon/files/accepted-files.ts';
-import {parseKeyFile} from '../../../src/heartbeat/io/key-file.ts';
+import {parseKeyFile} from '../../../src/base/host/key-file.ts';
 import {secret} from '../harness.ts';
 
 let directory = '';

@@ -31,7 +31,7 @@ describe('what is heard of an action', () => {
     const node = nodeName('node1');
     const news = new ActionNews({
       node,
-      log: createLog({level: 'info', node, out, place: 'file', format: () => null}),
+      log: createLog({level: 'info', node, out, place: 'file', format: () => 'json' as const}),
       wallMs: () => Date.now(),
       service: (name) => (name === service.name ? service : undefined),
     });

@@ -57,9 +57,9 @@ describe('the log', () => {
 
   test('is JSON for machines and one short line for people', () => {
     const entry = {level: 'warn', node: 'node1', ...fields, msg: 'exit code 1'};
-    expect(JSON.parse(written('file', null, failure))).toMatchObject(entry);
+    expect(JSON.parse(written('file', 'json', failure))).toMatchObject(entry);
     expect(JSON.parse(written('terminal', 'json', failure))).toMatchObject(entry);
-    expect(written('terminal', null, failure)).toMatch(
+    expect(written('terminal', 'text', failure)).toMatch(
       /^\d\d:\d\d:\d\d WARNING WEB {9}start-failed-clean: exit code 1\n$/,
     );
     expect(written('file', 'text', failure)).toMatch(
@@ -68,7 +68,7 @@ describe('the log', () => {
   });
 
   test('gives each line of the journal its priority', () => {
-    expect(written('journal', null, failure)).toMatch(/^<4>\{"level":"warn".*\}\n$/);
+    expect(written('journal', 'json', failure)).toMatch(/^<4>\{"level":"warn".*\}\n$/);
     const text = written('journal', 'text', (log) => {
       log.info({service: 'web', rid: 'app#1', count: 2}, 'started');
       log.error('defect\n<7>at \u001B[2Jplace');
@@ -76,7 +76,7 @@ describe('the log', () => {
     expect(text).toMatch(/^<6>web app#1: started count=2\n<3>error: defect\n<3><7>at .+2Jplace\n$/);
     const finding = 'web.conf:4: warning: no ping';
     expect(written('journal', 'text', (log) => log.warn(finding))).toBe(`<4>${finding}\n`);
-    const form = {node: 'node1', place: 'journal', format: () => null} as const;
+    const form = {node: 'node1', place: 'journal', format: () => 'json' as const} as const;
     expect(droppedLine(3, form)).toMatch(/^<4>\{.*"droppedLines":3,/);
   });
 
@@ -98,7 +98,13 @@ describe('the log', () => {
 
   test('talks more and less in steps, between its ends', () => {
     const out = {write: () => undefined};
-    const log = createLog({level: 'info', node: 'n', out, place: 'file', format: () => null});
+    const log = createLog({
+      level: 'info',
+      node: 'n',
+      out,
+      place: 'file',
+      format: () => 'json' as const,
+    });
     expect([1, 1, -1, -1, -1, -1].map((step) => stepLevel(log, step as 1 | -1))).toEqual([
       'debug',
       'debug',

@@ -41,7 +41,7 @@ beforeEach(() => {
       node: 'n',
       out: {write: (line) => void done.push(`log ${String(JSON.parse(line).level)}`)},
       place: 'file',
-      format: () => null,
+      format: () => 'json' as const,
     }),
     orders,
     runner: {

@@ -13,7 +13,7 @@ const log = createLog({
   node: 'node1',
   out: process.stdout,
   place: 'file',
-  format: () => null,
+  format: () => 'json' as const,
 });
 const media = new Media({node: node1, give: (input) => told.push(input), log});
 afterEach(() => media.close());

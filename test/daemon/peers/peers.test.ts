@@ -22,7 +22,7 @@ test('a port that could not be had is given up once there is another one', async
     node: 'node1',
     out: process.stdout,
     place: 'file',
-    format: () => null,
+    format: () => 'json' as const,
   });
   const warn = vi.spyOn(log, 'warn').mockReturnValue(undefined);
   const withPort = (port: number) =>
@@ -64,7 +64,7 @@ test('a node that is heard but accepts no connection is an alarm, until it does'
           node,
           out: process.stdout,
           place: 'file',
-          format: () => null,
+          format: () => 'json' as const,
         }),
         heard: () => heard as unknown as PeerRuntime,
         handle: () => undefined,

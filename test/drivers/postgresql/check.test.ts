@@ -87,7 +87,7 @@ test.skipIf(process.getuid?.() !== 0 || !existsSync(programs))(
 );
 
 test.each([
-  [false, ['HA_CONF_UNIT_ENABLED']],
+  [false, ['HA_CONF_DATABASE']],
   [true, []],
 ])('the enabled unit of Debian, with start.conf on manual: %s', async (isManual, codes) => {
   const {files} = await check({});

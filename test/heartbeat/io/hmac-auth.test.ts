@@ -3,7 +3,7 @@ import {describe, expect, test} from 'vitest';
 import {clusterId} from '../../../src/heartbeat/cluster-id.ts';
 import {decodeFrame} from '../../../src/heartbeat/decode-frame.ts';
 import {HmacAuthenticator, tagsEqual} from '../../../src/heartbeat/io/hmac-auth.ts';
-import {generateKey} from '../../../src/heartbeat/io/key-file.ts';
+import {generateKey} from '../../../src/base/host/key-file.ts';
 import {tagBytes} from '../../../src/heartbeat/layout.ts';
 import {PeerView} from '../../../src/heartbeat/peer-view.ts';
 import type {KeyScope} from '../../../src/heartbeat/types.ts';

@@ -9,7 +9,7 @@ import {
   parseKeyFile,
   readKeyFile,
   renderKeyFile,
-} from '../../../src/heartbeat/io/key-file.ts';
+} from '../../../src/base/host/key-file.ts';
 import {naming} from '../../naming.ts';
 
 const directory = mkdtempSync(join(tmpdir(), 'ha-key-'));

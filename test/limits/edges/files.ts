@@ -8,7 +8,7 @@ import {snapshotOf} from '../../../src/daemon/files/carried.ts';
 import {noHistory, pruned, withGeneration} from '../../../src/daemon/files/history.ts';
 import {markOf, sumOf} from '../../../src/daemon/files/marks.ts';
 import {listTree} from '../../../src/daemon/files/tree.ts';
-import {generateKey, parseKeyFile, renderKeyFile} from '../../../src/heartbeat/io/key-file.ts';
+import {generateKey, parseKeyFile, renderKeyFile} from '../../../src/base/host/key-file.ts';
 import type {limits} from '../../../src/base/common/limit-table.ts';
 import type {HaError, Result} from '../../../src/base/common/result.ts';
 import {twoLinks, webService} from '../../config/support.ts';

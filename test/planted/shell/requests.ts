@@ -51,14 +51,14 @@ export const requests: readonly Defect[] = [
   },
   {
     name: 'a key that others can read is used',
-    file: 'heartbeat/io/key-file.ts',
+    file: 'base/host/key-file.ts',
     find: 'if ((mode & 0o077) !== 0) {',
     replace: 'if ((mode & 0o007) !== 0) {',
     by: key,
   },
   {
     name: 'a link stands in for the key',
-    file: 'heartbeat/io/key-file.ts',
+    file: 'base/host/key-file.ts',
     find: 'constants.O_RDONLY | constants.O_NOFOLLOW | constants.O_NONBLOCK',
     replace: 'constants.O_RDONLY | constants.O_NONBLOCK',
     by: key,

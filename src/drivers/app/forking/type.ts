@@ -380,7 +380,7 @@ function noteUnchecked(resource: AppResource, options: ReadOptions): void {
       ? resource.check !== null
       : names === null || names.some((name) => name.startsWith('C'));
   if (checked || resource.checkUrl !== undefined) return;
-  const message = `${resource.rid} has no "check", so ha cannot tell whether it runs`;
+  const message = `${resource.rid} has no "check", so ha sees only whether its processes are still there`;
   options.report('HA_CONF_NO_CHECK', resource.place, message);
 }
 

@@ -7,6 +7,7 @@
  * `hba_file` and `ident_file`, which ha copies into the runtime directory (`server.folder`).
  */
 
+import {createHmac} from 'node:crypto';
 import * as fs from 'node:fs';
 import {access, open, readdir, stat, statfs} from 'node:fs/promises';
 import {dirname} from 'node:path';
@@ -16,6 +17,7 @@ import {copyNames} from './config/carried.ts';
 import {withStandIn} from './config/loading.ts';
 import {positionOf} from './rules/status.ts';
 import {primaryMarkerFile, markText, readMark, type PrimaryMarker} from './rules/primary-marker.ts';
+import {readKeyFile} from '../../../base/host/key-file.ts';
 import {passwordFault, prepared} from './config/password.ts';
 import {hasFailoverSlotsIn, settingsText, sharedLimits} from './rules/settings.ts';
 import type {Copies, SettingsInputs} from './rules/settings.ts';
@@ -291,16 +293,34 @@ export function adjustSettings(server: Server, change: Partial<SettingsInputs> =
   return lastSettingsInputs !== null && writeSettings(server, {...lastSettingsInputs, ...change});
 }
 
+async function readPassword(file: string): Promise<string> {
+  const secret = (await onDisk(file, () => readSecret(file)))!;
+  if (!secret.ok) throw new PgFailure('unreadable', secret.fault);
+  const fault = passwordFault(secret.text);
+  if (fault !== null) throw new PgFailure('unsupported', `${file}: ${fault}`);
+  return prepared(secret.text);
+}
+
+/**
+ * Derives the password from the cluster key, so that all nodes know it without a further file. It
+ * reveals nothing about the key, and differs between the databases of a cluster.
+ */
+async function derivedPassword({host, resource}: Server): Promise<string> {
+  const file = `${host.environment?.['HA_CONF']}/secret.key`;
+  const keys = (await onDisk(file, () => readKeyFile(file)))!;
+  if (!keys.ok) throw new PgFailure('unreadable', keys.error.message);
+  const purpose = `postgresql password ${resource.replicationUser} ${resource.port}`;
+  return createHmac('sha256', keys.value[0]!.secret).update(purpose).digest('hex');
+}
+
 /**
  * Writes the replication password to the `pgpass` file of PostgreSQL's programs, and returns it.
  */
 export async function writePgpass(server: Server): Promise<string> {
   const {passwordFile} = server.resource;
-  const secret = (await onDisk(passwordFile, () => readSecret(passwordFile)))!;
-  if (!secret.ok) throw new PgFailure('unreadable', secret.fault);
-  const fault = passwordFault(secret.text);
-  if (fault !== null) throw new PgFailure('unsupported', `${passwordFile}: ${fault}`);
-  const password = prepared(secret.text);
+  const password = await (passwordFile === null
+    ? derivedPassword(server)
+    : readPassword(passwordFile));
   const path = `${server.folder}/pgpass`;
   const line = `*:*:*:*:${password.replaceAll(/[:\\]/g, String.raw`\$&`)}\n`;
   if (textOf(path, '') !== line) put(path, line, Number(await server.run(['id', '-u'])));

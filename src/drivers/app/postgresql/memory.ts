@@ -51,6 +51,8 @@ export class Memory {
   failure: string | null = null;
   /** The rewind or clone that the next start must perform. */
   pendingRepair: ReplicaRepair | null = null;
+  /** Says which files of the primary this standby was last found to lack (lost-files.ts). */
+  lostFiles: string | null = null;
   /** The data directories that are kept for an operator, by their paths (see kept.ts). */
   readonly kept = new Map<string, KeptCopy>();
   /** True from an attempt to run `fetch_command` until this standby streams from the primary. */
@@ -194,6 +196,8 @@ interface ManagedFilesState {
 
 /** The state that lasts until the next start, stop or change of primary. */
 interface Run {
+  /** When the files of the databases must be checked again. */
+  filesDueMs?: number;
   /** Set once it is known that no member slot of Patroni is left to drop. */
   hasNoMemberSlots?: true;
   /** The latest status query to the local server, which the probes of one round share. */

@@ -34,6 +34,7 @@ import {
 import {reviewInBackground} from './client-environment.ts';
 import {trackFlushStall, startTestWriteIfDue} from './flush.ts';
 import {unavailabilityOf, localPgStatus} from './health.ts';
+import {lossOfPrimary} from './lost-files.ts';
 import {findPostmaster, reload, type Postmaster} from './postmaster.ts';
 import {ensureReplicationRole} from './replication.ts';
 import {archiveSlot} from './rules/archive.ts';
@@ -123,10 +124,16 @@ export async function probePrimary(server: Server): Promise<ProbeOutcome> {
   const report = {quorum: run.told ?? noSyncStandbys, ...(confirmed && {confirmed})};
   await startTestWriteIfDue(background, here, own);
   if (full !== null && hasSyncStandby()) return {...unfitOutcome(full), ...report};
+  const loss = await lossOfPrimary(server, here, report.quorum.copies);
+  if (loss?.isReplaceable === true) return {...unfitOutcome(loss.why), ...report};
+  return {...upOutcome(found, full ?? stall?.why), ...report, ...(loss && {unserved: loss.why})};
+}
+
+/** Returns the outcome for a primary that stays where it is, with its fault if it has one. */
+function upOutcome(found: string | PgFailure, fault: string | undefined): ProbeOutcome {
   if (found instanceof PgFailure)
-    return {...answer('up', found.message, found.code), ...report, impaired: true};
-  const fault = full ?? stall?.why;
-  return {...answer('up', fault ?? found), ...report, ...(fault !== undefined && {impaired: true})};
+    return {...answer('up', found.message, found.code), impaired: true};
+  return {...answer('up', fault ?? found), ...(fault !== undefined && {impaired: true})};
 }
 
 /** Returns true if this node owns the service, and no action or other probe is changing it. */

@@ -198,6 +198,7 @@ async function activateDataDirectory(server: Server, copy: string, leader: strin
   const own = server.memory.origin?.layout;
   if (own && !own.configFile.startsWith(`${data}/`)) await recordLayout(server, own, copy);
   await renameDurably(server, copy, data);
+  server.memory.lostFiles = null;
   await readOrigin(server, true);
   await installFilesForStart(server);
   writeSettings(server, {awaited: allOf(server.others), follows: leader});

@@ -158,8 +158,11 @@ function mayStillGrow(server: Server, {node, own, others, record}: Candidate): b
   return sourceIn(readSettings(server), server, writer) !== null;
 }
 
-/** Returns "not ready" if the disk is full or read-only, or if replay is paused. */
+/** Returns "not ready" if files are missing, the disk is full or read-only, or replay is paused. */
 async function localObstacle(server: Server, own: PgReplicaStatus): Promise<Readiness | null> {
+  // After a promotion, a rewind would remove those files from the former primary too.
+  const {lostFiles} = server.memory;
+  if (lostFiles !== null) return {...notReady(lostFiles), bars: true};
   const full = await whyDiskUnwritable(server, own.segmentBytes);
   if (full !== null) return notReady(full);
   if (!own.isPaused) return null;
@@ -235,7 +238,7 @@ function whyUncompared({remotePrimary, resource}: Server, {state, message}: PgFa
   if (state !== states.wrongPassword)
     return `its standby cannot be compared with the primary on ${remotePrimary}: ${message}`;
   const {replicationUser, passwordFile} = resource;
-  const remedy = `Make ${passwordFile} the same on both nodes`;
+  const remedy = `Make ${passwordFile ?? 'secret.key'} the same on both nodes`;
   return `${remotePrimary} refuses the password of ${replicationUser}. ${remedy}`;
 }
 

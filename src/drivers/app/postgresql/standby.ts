@@ -26,6 +26,7 @@
 import {allOf} from '../../../base/common/copy-record.ts';
 import {endAdoption} from './adopt.ts';
 import {writePgpass, removeMark, writeSettings} from './files.ts';
+import {repairOfLoss} from './lost-files.ts';
 import {reload, type Postmaster} from './postmaster.ts';
 import {renewSlots} from './replication.ts';
 import {
@@ -78,7 +79,8 @@ async function follow(server: Server, here: Postmaster, own: PgReplicaStatus): P
   server.throwIfCancelled();
   memory.pendingRepair =
     replicaRepairFor(own, primary, server.context.roles?.held) ??
-    repairIfStuck(server, own, primary);
+    repairIfStuck(server, own, primary) ??
+    (isQueriedStatus(own) ? await repairOfLoss(server, here) : null);
   if (memory.pendingRepair !== null) return;
   // A former primary loses its primary marker before it receives any WAL from the new one.
   if (own.mark !== null) await removeMark(server);

@@ -20,7 +20,7 @@ const keys = {
   data: key.path('The data directory.', {required: '/var/lib/postgresql/15/main', scoped: true}),
   password_file: key.path(
     'The file that contains the password of `replication_user`. It must have mode 0600.',
-    {required: '/etc/ha/db.password'},
+    {otherwise: 'none; the password is derived from the cluster key'},
   ),
   settings_file: key.path(
     'A file of PostgreSQL settings for all nodes. They override the settings in `config_file`.',
@@ -218,7 +218,7 @@ export const postgresqlKind: ResourceKind<PostgresqlResource> = defineType({
     // have.
     if (part === 'primary') return {};
     const scripts = [`${programs}/pg_ctl`, `${programs}/pg_waldump`];
-    const secrets = [passwordFile, ...(resource.poolers ? [resource.poolers.passwordFile] : [])];
+    const secrets = [passwordFile, resource.poolers?.passwordFile].flatMap((path) => path ?? []);
     const foreignConfigs = Object.values(carried);
     return {scripts, secrets, foreignConfigs, units: unitsOf(data), databases: [resource]};
   },

@@ -3,7 +3,7 @@
 import {createPrivateKey, X509Certificate} from 'node:crypto';
 import type {Certified} from '../../../base/host/certificates.ts';
 import {identityOf, type IdentityFiles} from '../../../base/host/tls-identity.ts';
-import {readKeyFile} from '../../../heartbeat/io/key-file.ts';
+import {readKeyFile} from '../../../base/host/key-file.ts';
 import {err, ok, type Result} from '../../../base/common/result.ts';
 import type {TlsTexts} from '../messages.ts';
 import {derivedAuthority, ownIdentity, uncovered} from './own-certificate.ts';

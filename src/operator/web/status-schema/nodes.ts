@@ -120,7 +120,7 @@ export const node = withKeysOf<StatusJson['nodes'][string]>()(
     ],
     lease: [
       z.enum(['short', 'long']).exactOptional(),
-      'The kind of lease that the node currently holds. Present only with `lease = short`.',
+      'The kind of lease that the node currently holds. Absent with `lease = long`.',
     ],
     leaseReason: [z.string().exactOptional(), 'Why this node holds the long lease.'],
     differences: [

@@ -8,7 +8,7 @@ import {join} from 'node:path';
 import {rootNames, type Bundle} from '../../../config/edit/bundle.ts';
 import {createFile} from '../../../config/io/create-file.ts';
 import {installBundle} from '../../../daemon/files/install.ts';
-import {hideSecretWords, isHiddenName} from '../../../base/common/secret-names.ts';
+import {modeForText} from '../../../base/common/secret-names.ts';
 import type {Imported} from '../types.ts';
 
 export interface Written {
@@ -23,7 +23,7 @@ export async function writeImported(
 ): Promise<readonly Written[]> {
   await mkdir(directory, {recursive: true, mode: 0o755});
   const path = join(directory, 'cluster.conf');
-  const mode = hasSecret(cluster) ? 0o600 : 0o644;
+  const mode = modeForText(cluster, 0o644);
   const written: Written[] = [{path, isNew: await createFile(path, cluster, mode)}];
   for (const {name, text, isSecret} of copies) {
     const copy = join(directory, name);
@@ -31,17 +31,6 @@ export async function writeImported(
   }
   for (const bundle of services) written.push(await writeService(directory, bundle));
   return written;
-}
-
-/**
- * True if the text contains a key or an option whose name suggests a secret, such as `password`.
- * Such a file is made readable only by root.
- */
-function hasSecret(text: string): boolean {
-  return text.split('\n').some((line) => {
-    const key = /^[#\s]*([^\s=@]+)[^\s=]*\s*=/.exec(line)?.[1];
-    return (key !== undefined && isHiddenName(key)) || hideSecretWords(line, '') !== line;
-  });
 }
 
 async function writeService(directory: string, bundle: Bundle): Promise<Written> {

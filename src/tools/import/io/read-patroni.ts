@@ -3,7 +3,6 @@
  * files of the local database. Nothing is changed.
  */
 
-import {randomBytes} from 'node:crypto';
 import {stat} from 'node:fs/promises';
 import {isIP} from 'node:net';
 import {isObject, parseJson} from '../../../base/common/fields.ts';
@@ -33,11 +32,8 @@ export async function readPatroni(options: Options): Promise<Result<Imported, st
   if (!found.ok) return found;
   const {nodes} = found.value;
   const notes = [...read.value.notes, ...found.value.notes];
-  const password = randomBytes(24).toString('hex');
   const {conf} = options;
-  return ok(
-    convertPatroni({path, conf, settings, nodes, database: database.value, password, notes}),
-  );
+  return ok(convertPatroni({path, conf, settings, nodes, database: database.value, notes}));
 }
 
 /** Returns the local configuration on top of the dynamic one, unless ha cannot run that cluster. */

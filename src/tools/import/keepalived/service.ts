@@ -23,14 +23,14 @@ import {
   type Unit,
 } from './view.ts';
 
-const classRemark =
-  'class = address: as with VRRP, a node takes over the addresses without proof that the ' +
-  'other node is off. If the network is split, both nodes might have the addresses. With ' +
-  'class = exclusive, a takeover needs proof that the other node has stopped the service.';
+const addressRemark =
+  'Unless the cluster has a lease or fencing, this service has class address. As with VRRP, a ' +
+  'node then takes over the addresses without proof that the other node is off, so both nodes ' +
+  'might have them if the network is split.';
 const scriptedRemark =
-  'class = exclusive was chosen because this service runs scripts when it moves. With this ' +
-  'class, a node takes over only with proof that the other node has stopped the service. If ' +
-  'the scripts only send notifications, set class = address.';
+  'This service has class exclusive, because it runs scripts when it moves. With this class, a ' +
+  'node takes over only with proof that the other node has stopped the service. If the scripts ' +
+  'only send notifications, set class = address.';
 const acceptRemark =
   'With no_accept or vrrp_strict, keepalived dropped packets that were sent to its addresses. ' +
   'ha does not: add a firewall rule if they are only meant for routing.';
@@ -52,14 +52,13 @@ export function serviceOf(source: KeepalivedSource, unit: Unit): PlannedService 
   const isScripted = notifies.keys.some(([key]) => /^(?:post_start|on_passive)/.test(key));
   const drops = unit.instances.some((one) => dropsPackets(ownView(source), one));
   const remarks = [
-    isScripted ? scriptedRemark : classRemark,
+    isScripted || addresses.length === 0 ? scriptedRemark : addressRemark,
     ...preference.remarks,
     ...notifies.remarks,
     ...(drops && addresses.length > 0 ? [acceptRemark] : []),
   ];
   const keys: readonly Key[] = [
     ['nodes', preference.nodes.join(' ')],
-    ['class', isScripted ? 'exclusive' : 'address'],
     ...preference.keys,
     ...trackKeys(source, unit, addresses),
     ...notifies.keys,

@@ -32,8 +32,6 @@ export interface PatroniSource {
     /** The contents of pg_hba.conf. */
     readonly hba: string;
   };
-  /** A new password for our replication user. */
-  readonly password: string;
   readonly notes: readonly ImportNote[];
 }
 
@@ -75,7 +73,6 @@ export function convertPatroni(source: PatroniSource): Imported {
   const copies = [
     {name: `${name}.settings`, text: `${head}${isOpen ? '' : "listen_addresses = '*'\n"}`},
     {name: `${name}.hba`, text: database.hba},
-    {name: `${name}.password`, text: `${source.password}\n`},
     ...(witness.password === null ? [] : [{name: etcdPasswordFile, text: `${witness.password}\n`}]),
   ];
   const afterwards = 'Then start the daemon on all nodes, and run: ha import patroni --handover';
@@ -120,11 +117,7 @@ function webSection({settings, nodes}: PatroniSource, service: string): PlannedS
   };
 }
 
-/**
- * Chooses the class `exclusive`, because the default class would never fail over on a lease in
- * etcd alone. The exception is a cluster that would then lose commits which Patroni protects.
- */
-function defaultSection({nodes, settings}: PatroniSource): PlannedSection {
+function defaultSection({nodes}: PatroniSource): PlannedSection {
   const namesOf = (some: readonly Node[]): string => some.map(({node}) => node).join(' ');
   const main = nodes
     .filter((one) => !isNeverPromoted(one))
@@ -134,20 +127,13 @@ function defaultSection({nodes, settings}: PatroniSource): PlannedSection {
     );
   const manual = nodes.filter(isNeverPromoted);
   const page = '"PostgreSQL with a lease alone" in docs/safety.md';
-  const isExclusive = nodes.length === 2 || !isSynchronous(settings);
-  const loss =
-    "with more than one standby, confirmed commits can be lost if the primary's whole machine " +
-    `is paused and wakes up after a failover (see ${page})`;
-  const risk =
+  const failover =
     nodes.length === 2
-      ? `No confirmed commit is lost, but read ${page}.`
-      : `However, ${loss}. To prevent that, add fencing or a watchdog, and remove this key.`;
-  const failover = isExclusive
-    ? "class = exclusive lets the database fail over without fencing, once the primary's " +
-      `lease has expired. ${risk}`
-    : 'The database will not fail over automatically until you add fencing or a hardware ' +
-      'watchdog to cluster.conf. With class = exclusive it fails over on the lease in etcd ' +
-      `alone, but ${loss}.`;
+      ? "The database fails over without fencing, once the primary's lease has expired. No " +
+        `confirmed commit is lost, but read ${page}.`
+      : 'The database will not fail over automatically until you add fencing or a hardware ' +
+        'watchdog to cluster.conf. With more than one standby, a lease alone can lose confirmed ' +
+        `commits if the primary's machine is paused and wakes up after a failover (see ${page}).`;
   const remarks = [
     ...(main.length < 2 ? [] : [failover]),
     ...manual.map(
@@ -159,7 +145,6 @@ function defaultSection({nodes, settings}: PatroniSource): PlannedSection {
   const keys: readonly Key[] = [
     ['nodes', namesOf(main)],
     ...(manual.length === 0 ? [] : [['drpnodes', namesOf(manual)] as const]),
-    ...(main.length >= 2 && isExclusive ? [['class', 'exclusive'] as const] : []),
   ];
   return {name: 'DEFAULT', keys, remarks};
 }
@@ -185,10 +170,7 @@ function databaseSection({settings, nodes, database}: PatroniSource, name: strin
     programs !== null && ['programs', programs],
     port !== '5432' && ['port', port],
     user !== 'postgres' && ['user', user],
-    ...['password', 'settings', 'hba'].map((kind): Key => [
-      `${kind}_file`,
-      `{etc}/${name}.${kind}`,
-    ]),
+    ...['settings', 'hba'].map((kind): Key => [`${kind}_file`, `{etc}/${name}.${kind}`]),
     isStrict && ['synchronous_strict', 'yes'],
     slots.length > 0 && ['physical_slots', slots.join(' ')],
     nodes.some(isNeverPromoted) && ['await_other_site', 'no'],

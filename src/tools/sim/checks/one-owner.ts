@@ -81,7 +81,12 @@ export class OneOwner implements Observer {
   #isExcused(pair: readonly [Owner, Owner], sinceMs: number): boolean {
     const {ledger, circumstances} = this.#witnesses;
     const {world} = ledger;
-    const services = pair.map((one) => this.#services.get(`${one.machine.node}/${one.service}`)!);
+    // A node that has never started the service can still have a resource that was started by hand.
+    const services = pair.map(
+      ({machine, service}) =>
+        this.#services.get(`${machine.node}/${service}`) ??
+        world.config.services.find(({name}) => name === service)!,
+    );
     const starts = pair.map(({machine}, at) => circumstances.start(machine, services[at]!.name));
     const [later] = starts.flatMap((one) => one ?? []).toSorted((a, b) => b.atMs - a.atMs);
     return pair.some(({machine}, index) => {

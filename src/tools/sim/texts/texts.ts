@@ -78,7 +78,11 @@ export function readTexts(texts: Texts, cluster: ClusterConfig): Result<ClusterC
     'hb#1': {type: 'multicast'},
     ...Object.fromEntries([1, 2, 3].map((number) => [`array#array${number}`, array])),
   };
-  const files = Object.entries({...texts.services, cluster: head});
+  const accept = {HA_CONF_CLASS_UNSAFE: 'The simulator tries each class with each resource.'};
+  const services = Object.entries(texts.services).map(
+    ([name, one]) => [name, {...one, accept}] as const,
+  );
+  const files = [...services, ['cluster', head] as const];
   const {config, findings} = parseConfig({
     directory: '/etc/ha',
     facts: unknownHost(members[0]!),

@@ -75,7 +75,7 @@ export function checkDatabases(all: readonly Database[], facts: HostFacts, repor
         !(fact.isManual || (resource.carried && data.startsWith('/var/lib/postgresql/')));
       if (!starts || facts.units?.get(unit)?.file.startsWith('enabled') !== true) continue;
       const message = `${rid}: ${unit} is enabled, so systemd starts PostgreSQL at boot without ha`;
-      report('HA_CONF_UNIT_ENABLED', place, message, `Run "systemctl disable ${unit}".`);
+      report('HA_CONF_DATABASE', place, message, `Run "systemctl disable ${unit}".`);
     }
   }
 }

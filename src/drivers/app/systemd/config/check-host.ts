@@ -85,7 +85,7 @@ function checkUnit(resource: Unit, fact: UnitFact, report: Report): void {
     report('HA_CONF_UNIT_MISSING', place, message);
     return;
   }
-  if (enabled.includes(fact.file)) {
+  if (enabled.includes(fact.file) && !resource.standby) {
     const message =
       `${rid}: ${unit} is enabled, so systemd starts it at boot even ` +
       `if the service runs on another node`;

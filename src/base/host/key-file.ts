@@ -9,11 +9,11 @@
 import {randomBytes} from 'node:crypto';
 import {constants} from 'node:fs';
 import {open, type FileHandle} from 'node:fs/promises';
-import type {KeyErrorCode} from '../../base/common/error-codes.ts';
-import {err, messageOf, ok, type HaError, type Result} from '../../base/common/result.ts';
-import {foreignWriter} from '../../base/host/foreign-writer.ts';
-import {remedyOf, writerMessage} from '../../base/common/foreign-writer.ts';
-import {limits} from '../../base/common/limit-table.ts';
+import type {KeyErrorCode} from '../common/error-codes.ts';
+import {err, messageOf, ok, type HaError, type Result} from '../common/result.ts';
+import {foreignWriter} from './foreign-writer.ts';
+import {remedyOf, writerMessage} from '../common/foreign-writer.ts';
+import {limits} from '../common/limit-table.ts';
 
 /** One version of the cluster key. */
 export interface ClusterKey {
