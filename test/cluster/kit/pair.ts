@@ -54,6 +54,10 @@ export interface PairOptions extends ClusterOptions {
 /** A start that failed is not made again before a person has cleared it. */
 export const untilCleared = ['failure_memory = 0'];
 
+/** Most tests of storage have only a lease, so that the guard has to deal with their disks. */
+export const acceptedRisk = ['[accept]', 'HA_CONF_CLASS_UNSAFE = The test has only a lease.'];
+const isStorage = (line: string): boolean => /^\[(?:fs|disk|share|ocf)#/m.test(line);
+
 /** A `secret.key` by chance, as `ha init` makes it: a sample is refused. */
 export function makeSecret(): string {
   return `1 ${randomBytes(32).toString('hex')}\n`;
@@ -107,6 +111,7 @@ export class Pair {
       ]),
       ...extra,
       [`${serviceName}.conf`]: lines([
+        ...(serviceClass !== 'data' && resources.some(isStorage) ? acceptedRisk : []),
         ...service,
         ...defaults,
         ...app,
