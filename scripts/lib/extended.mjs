@@ -10,7 +10,7 @@ import {runTests} from './test.mjs';
 
 const cache = '/var/cache/understudy-tests';
 /** The supported versions of PostgreSQL that Debian 12 lacks. */
-const majors = [14, 17, 18];
+const majors = [13, 14, 16, 17, 18];
 const programsOf = (major) => `${cache}/postgresql-${major}/bin`;
 
 const replicaDriverTests = () =>

@@ -20,7 +20,7 @@ Architecture: ${architecture}
 Maintainer: ${maintainer}
 Installed-Size: ${kib}
 Depends: libc6 (>= 2.28), libgcc-s1 (>= 3.4), libstdc++6 (>= 8), init-system-helpers (>= 1.54~)
-Suggests: iproute2, nftables
+Recommends: iproute2, nftables
 Section: admin
 Priority: optional
 Description: failover daemon that takes over only on proof

@@ -11,7 +11,8 @@ export const publicKeyName = 'understudy.asc';
 /** Returns the fields of each line that gpg prints about the secret keys that match `name`. */
 function recordsOf(name) {
   try {
-    const listing = outputOf(['gpg', '--batch', '--with-colons', '--list-secret-keys', '--', name]);
+    const options = ['--batch', '--with-colons', '--with-sig-list', '--list-secret-keys'];
+    const listing = outputOf(['gpg', ...options, '--', name]);
     return listing.split('\n').map((line) => line.split(':'));
   } catch {
     return [];
@@ -20,8 +21,9 @@ function recordsOf(name) {
 
 /**
  * Finds the key, and checks that it can sign. Every signature will carry the time of the commit,
- * so that signing the same commit again gives the same bytes. A key that is newer than the commit
- * uses its own creation time, because a signature must not be older than its key.
+ * so that signing the same commit again gives the same bytes. A key that was made or renewed after
+ * the commit uses the time of its newest self-signature. Only that one is exported, and apt rejects
+ * a signature that is older.
  */
 export function findSigner(name, date) {
   const records = recordsOf(name);
@@ -38,8 +40,8 @@ export function findSigner(name, date) {
       `The key "${name}" has expired, is revoked or cannot sign. Renew it, or use another key.`,
     );
   }
-  const signing = records.filter((one) => /^s(ec|sb)$/.test(one[0]) && one[11].includes('s'));
-  const seconds = Math.max(date.getTime() / 1000, ...signing.map((one) => Number(one[5])));
+  const own = records.filter((one) => one[0] === 'sig' && one[4] === primaries[0][4]);
+  const seconds = Math.max(date.getTime() / 1000, ...own.map((one) => Number(one[5])));
   const signer = {fingerprint: records.find(([type]) => type === 'fpr')[9], seconds};
   // This asks for the passphrase now rather than after the build.
   const problem = signingProblem(signer);

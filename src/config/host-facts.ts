@@ -184,6 +184,8 @@ export interface DatabaseFact {
   /** True if Debian's start.conf keeps it from a start at boot. */
   readonly isManual: boolean;
   readonly tablespaces: readonly Readonly<{link: string; target: string; exists: boolean}>[];
+  /** What is wrong with its directories. Absent if they were not tried. */
+  readonly places?: readonly Readonly<{message: string; hint: string; isFatal?: true}>[];
   /** What is wrong with the file of the password. */
   readonly password: {readonly text: string; readonly isMissing: boolean} | null;
 }

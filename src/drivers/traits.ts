@@ -77,6 +77,8 @@ interface ProgramTraits<Config> {
   pauseMs?(resource: Config): number | undefined;
   /** The ports at which clients of a share are held back during a start or stop. */
   sharePorts?(resource: Config): readonly number[];
+  /** The port at which clients are held back until this resource has promoted its database. */
+  promotedPort?(resource: Config): number | undefined;
 }
 
 interface CopyTraits<Config> {
@@ -279,6 +281,7 @@ const traits: {readonly [Type in ResourceConfig['type']]?: Traits<ResourceOf<Typ
     isFencedByPromotion: true,
     intervalsOf: () => ({monitorMs: 2_000, readyMs: 3_000}),
     dataOf: ({data}) => data,
+    promotedPort: ({part, port}) => (part === 'primary' ? port : undefined),
     pauseMs: ({poolers}) => poolers?.timeoutMs,
     staysOnSite: ({staysOnSite}) => staysOnSite === true,
     isStrict: ({synchronousStrict}) => synchronousStrict === true,

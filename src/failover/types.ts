@@ -222,10 +222,10 @@ export interface ProbeOutcome {
    */
   readonly silent?: true;
   /**
-   * True if another cluster manager still runs the resource, so that ha only watches it. The state
-   * is `unknown`, but that is no fault.
+   * Set if the resource still belongs to another cluster manager, so that ha only watches it. The
+   * state is `unknown`, but that is no fault. It is `unmanaged` if that manager does not act either.
    */
-  readonly watched?: true;
+  readonly watched?: 'managed' | 'unmanaged';
   /** True if a check that has timed out has spent its time in a queue of ours. */
   readonly waited?: true;
   /**

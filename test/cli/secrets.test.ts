@@ -3,6 +3,8 @@
 import {mkdirSync, writeFileSync} from 'node:fs';
 import {join} from 'node:path';
 import {describe, expect, test} from 'vitest';
+import {taskLabel} from '../../src/drivers/task/driver.ts';
+import type {AnyTask} from '../../src/drivers/task/type.ts';
 import {twoLinks} from '../config/support.ts';
 import {healthy} from '../status/views.ts';
 import {Place, serve} from './cli.ts';
@@ -32,11 +34,18 @@ start = /bin/sleep 1000
 environment = PGUSER=ha PGPASSWORD=${marked}6
 pre_start = /usr/bin/curl --header=x --access-token=${marked}7
 secrets_environment = PLAIN=web/plain web/O*
+[task#1]
+command = /usr/bin/curl -fsS -u admin:${marked}a http://127.0.0.1:9/
 [container#1]
 type = podman
 image = web
 secrets_environment = PLAIN=web/plain
 `;
+
+test("a task's label, which every local user can read, has no password", () => {
+  const command = ['curl', '-u', `admin:${marked}`, `postgresql://app:${marked}@db/app`];
+  expect(taskLabel({type: 'task', command} as unknown as AnyTask)).not.toContain(marked);
+});
 
 describe('a secret in the files', () => {
   test.each([

@@ -20,6 +20,8 @@ const ip = (keys = '', name = '10.9.0.1'): string =>
 const share = '[share#1]\npath = /srv\nopts = *(rw)\n';
 const app = '[app#1]\nstart = /bin/true\nstop = /bin/true\ncheck = /bin/true\n';
 
+const database = '[app#1]\ntype = postgresql\ndata = /var/lib/pgsql/data\nport = 80\n';
+
 type Changes = Parameters<typeof withHolds>[1];
 
 /** A step fails if `during` returns false. */
@@ -93,11 +95,15 @@ async function withClient(): Promise<object> {
   const whole = [...started, ...notes.splice(0)];
   await note6(await stage(ip('hold_clients = yes', 'fd09::1') + app, note6).run('start'));
   const all = notes.splice(0);
+  const promoted = stage(ip() + database + app.replace('#1', '#2'), note);
+  await note(await promoted.run('start'));
+  await promoted.run('stop');
+  const promotion = notes.splice(0);
   const failing = async (step: string) => note(step).then(() => step !== 'start app#1');
   const kind = await stage(ip('hold_ports = 80') + app, failing).run('start');
   await comesTrue(() => !hasTable());
   await note(kind);
-  return {share: whole, stopped, restart, all, failed: notes};
+  return {share: whole, stopped, restart, all, promotion, failed: notes};
 }
 
 async function withTime(): Promise<object> {
@@ -111,7 +117,12 @@ async function withTime(): Promise<object> {
   await nfs.run('start');
   await nfs.run('stop', 'share#1');
   const halfRestart = await comesTrue(() => !hasTable());
-  const hold = {address: {family: 4, text: '10.9.0.1'}, shares: [80], programs: []} as const;
+  const hold = {
+    address: {family: 4, text: '10.9.0.1'},
+    shares: [80],
+    programs: [],
+    databases: [],
+  } as const;
   const fault = await filter(holds.hold('web', [hold], 1_000));
   const isEmpty = (): boolean => !nft('list ruleset').includes('10.9.0.1');
   return {reloaded, halfRestart, forgotten: fault ?? (await comesTrue(isEmpty))};

@@ -33,6 +33,10 @@ describe.skipIf(!canUnshare || !hasNft)('a service that is half started or half 
     expect(seen['all']).toEqual([`start ip#1: ${all}`, `start app#1: ${all}`, 'done: ']);
   });
 
+  test('holds new connections to a database until it is promoted, but not while it stops', () => {
+    expect(seen['promotion']).toEqual([]);
+  });
+
   test('holds only the listed ports, and lets go after a failed start', () => {
     const steps = ['start ip#1', 'start app#1', 'stop app#1', 'stop ip#1'];
     expect(seen['failed']).toEqual([...steps.map((one) => `${one}: new:80 udp:80`), 'failed: ']);

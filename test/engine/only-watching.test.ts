@@ -8,13 +8,14 @@ import {clusterConfig, Desk, run, web} from './rig.ts';
 
 test.each<Command>([
   {verb: 'start', service: web},
+  {verb: 'start', service: web, force: true},
   {verb: 'stop', service: web},
   {verb: 'restart', service: web},
   {verb: 'switch', service: web, to: null},
 ])('%j is refused, and runs no action', (command) => {
   const desk = new Desk(clusterConfig({}));
   const {rid} = desk.engine.services[0]!.config.resources[0]!;
-  const seen = {rid, state: 'unknown', detail: '', watched: true} as ResourceProbe;
+  const seen = {rid, state: 'unknown', detail: '', watched: 'managed'} as ResourceProbe;
   const probe = {state: 'unknown', partial: false, verifiable: true, resources: [seen]} as const;
   desk.give({type: 'probe-result', service: web, probe});
   run([desk], 500);

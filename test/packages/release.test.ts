@@ -80,6 +80,20 @@ describe('before it builds anything, the command reports', () => {
   });
 });
 
+test('a key that was renewed after the commit signs with the time of that renewal', async () => {
+  const gpgAt = (day: string): string => `gpg --batch --faked-system-time '${day}T000000!'`;
+  const script = `import {findSigner} from './scripts/package/signing.mjs';
+    console.log(findSigner('renewed', new Date('2025-06-01')).seconds);`;
+  const seconds = await run(
+    'clone',
+    `${gpgAt('20250101')} --passphrase '' --quick-gen-key renewed ed25519 sign 1y >/dev/null 2>&1
+    key=$(gpg --with-colons -K renewed 2>/dev/null | awk -F: '$1 == "fpr" {print $10}')
+    ${gpgAt('20250701')} --quick-set-expire $key never >/dev/null 2>&1
+    ${process.execPath} --input-type=module -e "${script}"`,
+  );
+  expect(Number(seconds) * 1_000).toBe(Date.parse('2025-07-01'));
+});
+
 describe('a release', () => {
   beforeAll(() => run('clone', `umask 022; ${release('first')}`, {TZ: 'UTC'}));
 

@@ -50,6 +50,8 @@ test.each([
   ['/read-only', 'primary sync async cut'],
   ['/read-only?lag=1kB', 'primary sync'],
   ['/health?lag=1', 'primary sync async cut'],
+  ['/readiness', 'primary sync async cut'],
+  ['/readiness?lag=1MB', 'primary sync'],
   ['/sync', 'sync'],
   ['/async', 'async cut'],
   ['/read-only-sync', 'primary sync'],
@@ -63,4 +65,8 @@ test('a browser still gets the page, and the paths exist only with the key', () 
   expect(routeOf(get, 'db').kind).toBe('file');
   expect(routeOf({...get, accept: '*/*'}, 'db').kind).toBe('health');
   expect(routeOf({...get, url: '/primary'}).kind).toBe('file');
+});
+
+test('the liveness check asks only about the daemon', () => {
+  expect(routeTo('/liveness')).toEqual({kind: 'health', checks: [{kind: 'daemon'}]});
 });

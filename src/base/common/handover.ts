@@ -2,8 +2,8 @@
 
 /**
  * - `look` changes nothing.
- * - `prepare` keeps Patroni's systemd units from starting again, and runs a checkpoint.
- * - `stop` stops Patroni, and then its PostgreSQL server. The daemon starts the server again.
+ * - `prepare` adds a drop-in file to Patroni's systemd units, and runs a checkpoint.
+ * - `stop` disables and stops Patroni, and then stops its server. The daemon starts that again.
  */
 export const handoverSteps = ['look', 'prepare', 'stop'] as const;
 export type HandoverStep = (typeof handoverSteps)[number];

@@ -10,12 +10,14 @@ export interface HeldPorts {
    * may be the answer to one of the service's own. Open connections go on, so a stop can end them.
    */
   readonly programs: readonly number[] | 'all';
+  /** New TCP connections to these ports, even from this node, where a standby would accept them. */
+  readonly databases: readonly number[];
 }
 
 export interface Hold extends HeldPorts {
   readonly address: Pick<IpAddress, 'family' | 'text'>;
 }
 
-export function holdsAny({shares, programs}: HeldPorts): boolean {
-  return shares.length > 0 || programs === 'all' || programs.length > 0;
+export function holdsAny({shares, programs, databases}: HeldPorts): boolean {
+  return shares.length > 0 || databases.length > 0 || programs === 'all' || programs.length > 0;
 }

@@ -259,9 +259,14 @@ function isEndpoint(value: unknown): value is {readonly address: string; readonl
   return typeof value === 'object' && value !== null && 'address' in value && 'port' in value;
 }
 
-/** In a command, the word before a secret is its name. */
+/** In a command, the word before a secret is its name, or the program shows what it is. */
 function itemOf(list: readonly unknown[], at: number, name: string): unknown {
   const [before, item] = [list[at - 1], list[at]];
+  if (typeof item === 'string' && typeof before === 'string' && before.startsWith('-')) {
+    const lead = `${String(list[0])} ${before} `;
+    const masked = hideSecretWords(lead + item, hidden).slice(lead.length);
+    if (masked.endsWith(`:${hidden}`)) return masked;
+  }
   const isValue = typeof before === 'string' && typeof item === 'string' && !item.startsWith('-');
   return withoutSecrets(item, isValue && /^-[\w-]+$/.test(before) ? `${name} ${before}` : name);
 }

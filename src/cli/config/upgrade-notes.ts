@@ -64,7 +64,10 @@ const changes: readonly Change[] = [
     (one) => traitsOf(one).startsAtBoot === true && !one.standby,
     'The unit is stopped if systemd starts it on a node that does not run the service.',
   ],
-  [(one) => one.type === 'task', 'A scheduled run that fails makes the status IMPAIRED.'],
+  [
+    (one) => one.type === 'task' && one.schedule !== null,
+    'A scheduled run that fails makes the status IMPAIRED.',
+  ],
 ];
 
 const whenAll = 'Once all nodes are upgraded,';
@@ -76,16 +79,17 @@ function ofCluster(config: ClusterConfig, texts: Texts): readonly string[] {
     ...lowered.map(
       ({name, serviceClass, usualClass}) =>
         `${name}: ${whenAll} the service gets class ${serviceClass}, so that it can fail over. ` +
-        `To prevent that, set class = ${usualClass}.`,
+        `To keep its class, set class = ${usualClass}, and run this command again.`,
     ),
     config.quorum?.isDefault === true &&
       `${whenAll} quorum serves as the lease, so a node without quorum stops its services. To ` +
-        'prevent that, set no_quorum = ignore.',
+        'prevent that, set no_quorum = ignore in [cluster].',
     isUnset('lease') &&
       hasShortLease(config) &&
       'The nodes use the short lease, so a machine that is paused for about the dead time loses ' +
-        'its services. To tolerate longer pauses, set lease = long.',
-    isUnset('log_format') && 'The log is written as text. To keep JSON, set log_format = json.',
+        'its services. To tolerate longer pauses, set lease = long in [cluster].',
+    isUnset('log_format') &&
+      'The log is written as text. To keep JSON, set log_format = json in [cluster].',
     config.web !== undefined &&
       'Unless [web] sets "look" and "tls", other machines need a token and https:// for ' +
         'everything but health checks and metrics.',

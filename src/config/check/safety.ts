@@ -129,11 +129,20 @@ function checkProofs({config, acceptances}: ClusterDraft, report: Report): void 
         `class ${serviceClass} (${classMeanings[serviceClass]}) needs ${classNeeds[serviceClass]}`;
       const pairs = group.filter((one) => isLeaseEnough(one, config.nodes));
       const isPair = serviceClass === 'data' && pairs.length > 0;
-      const hint = isPair ? leaseHint(named(pairs)) : undefined;
+      const hasOutgrown = group.every((one) => isLeaseEnough(one, config.nodes.slice(0, 2)));
+      const hint = isPair
+        ? leaseHint(named(pairs))
+        : serviceClass === 'data' && hasOutgrown
+          ? outgrownHint
+          : undefined;
       report('HA_CONF_PROOF_MISSING', group[0]!.place, message, hint);
     }
   }
 }
+
+const outgrownHint =
+  'Add fencing, or watchdogs and a lease. A lease alone protects PostgreSQL only in a cluster of ' +
+  'two nodes.';
 
 const leaseHint = (services: string): string =>
   `Add fencing. Or add a witness, bucket or disk, and write no class for ${services}: a ` +

@@ -15,6 +15,7 @@ import {
   originOf,
 } from '../../drivers/app/postgresql/config/origin.ts';
 import {passwordFault} from '../../drivers/app/postgresql/config/password.ts';
+import {placeFaults} from '../../drivers/app/postgresql/config/places-trial.ts';
 import type {DatabasePaths} from '../declare/kind.ts';
 import {fileBytesMax} from '../findings/limits.ts';
 import type {DatabaseFact} from '../host-facts.ts';
@@ -58,7 +59,11 @@ async function databaseFact(configured: DatabasePaths, options: Options): Promis
   const beside = paths.authDirectory ?? dirname(configFile);
   const file = entries.findLast(({name}) => name === 'hba_file')?.value ?? `${beside}/pg_hba.conf`;
   const text = await textOf(file);
-  const asked = options.mayRun ? await askPrograms(paths, options, seen.has(configFile)) : null;
+  const asUser = options.mayRun ? await runnerFor(paths, options) : null;
+  const [asked, places] = await Promise.all([
+    asUser && askPrograms(paths, asUser, seen.has(configFile)),
+    asUser && placeFaults(paths, async (argv) => (await asUser(argv)).stdout),
+  ]);
   const packaged = /\/(?:postgresql\/|pgsql-)(\d+)\/bin$/.exec(programs)?.[1];
   // On a new installation, `settings_file` is expected to differ from the package's settings.
   const databases = (await namesIn(`${data}/base`)).filter((name) => /^\d+$/.test(name));
@@ -70,6 +75,7 @@ async function databaseFact(configured: DatabasePaths, options: Options): Promis
     entries,
     ...(changes.length > 0 && {changes}),
     ...(carried && {carried}),
+    ...(places && {places}),
     loading: asked?.loading ?? null,
     admission: text === null ? null : {file, text},
     major: Number.parseInt((await textOf(`${data}/PG_VERSION`)) ?? '', 10) || null,
@@ -94,18 +100,23 @@ async function carriedTexts(
   return texts;
 }
 
-/** Only PostgreSQL knows all its settings. It runs as the user who may change these files. */
-async function askPrograms(
-  {user, programs, configFile}: DatabasePaths,
-  {deadlineMs}: Options,
-  hasFile: boolean,
-): Promise<{major: string | undefined; loading: string | null} | null> {
+type Runner = (argv: readonly string[]) => Promise<RunResult>;
+
+/** Returns a function that runs a command as the database user, who may change these files. */
+async function runnerFor({user}: DatabasePaths, {deadlineMs}: Options): Promise<Runner | null> {
   const plain = {group: null, cwd: null, umask: null, environment: new Map(), limits: new Map()};
   const limits = {deadline: Deadline.in(deadlineMs), signal: AbortSignal.timeout(deadlineMs)};
   const before = await wordsBefore({...plain, user}, limits);
-  if (!before.ok) return null;
-  const ask = (words: readonly string[]): Promise<RunResult> =>
-    run({argv: [`${programs}/postgres`, ...words], before: before.value, deadlineMs});
+  return before.ok ? (argv) => run({argv, before: before.value, deadlineMs}) : null;
+}
+
+/** Only PostgreSQL knows all its settings. */
+async function askPrograms(
+  {programs, configFile}: DatabasePaths,
+  asUser: Runner,
+  hasFile: boolean,
+): Promise<{major: string | undefined; loading: string | null}> {
+  const ask = (words: readonly string[]) => asUser([`${programs}/postgres`, ...words]);
   const version = await ask(['--version']);
   const major = /\) (\d+)/.exec(version.stdout)?.[1];
   const tried = hasFile && major !== undefined ? await ask(trialWords(configFile)) : version;

@@ -15,16 +15,22 @@ function portsOf(resource: ResourceConfig): readonly number[] {
   return traitsOf(resource).sharePorts?.(resource) ?? [];
 }
 
+/** Returns the port of a database that is promoted by the start of this resource. */
+export function promotedPortOf(resource: ResourceConfig): number | undefined {
+  return traitsOf(resource).promotedPort?.(resource);
+}
+
 /** `resources` are those of one service. */
 export function heldAddresses(resources: readonly ResourceConfig[]): readonly HeldAddress[] {
   const own = resources.filter(({disabled, encap, standby}) => !disabled && !encap && !standby);
   const shares = [...new Set(own.flatMap(portsOf))];
+  const databases = own.flatMap((one) => promotedPortOf(one) ?? []);
   return own
     .filter(isPlainAddress)
     .filter(({holds}) => holds !== 'none')
     .map((resource) => {
       const programs = resource.holds === 'none' ? [] : (resource.holds ?? []);
-      return {resource, shares, programs};
+      return {resource, shares, programs, databases};
     })
     .filter(holdsAny);
 }

@@ -4,7 +4,11 @@
  * meanwhile, and it sends them again. A hold that fails is logged, and fails no start or stop.
  */
 
-import {heldAddresses, type HeldAddress} from '../../config/service/held-clients.ts';
+import {
+  heldAddresses,
+  promotedPortOf,
+  type HeldAddress,
+} from '../../config/service/held-clients.ts';
 import type {ResourceConfig} from '../../config/types.ts';
 import {apart, settled} from '../../base/host/faults.ts';
 import {filter} from '../../base/host/packet-filter.ts';
@@ -47,10 +51,18 @@ export function withHolds(options: RunnerOptions, changes: Partial<HoldPorts> = 
       if (all.length === 0) return driver[action](resource, context);
       const holder = holders.get(name) ?? new Holder(name, {...ports, holds}, options.driverFor);
       holders.set(name, holder);
+      const databases = action === 'start' ? portsAwaitingPromotion(resource, resources) : [];
       const running = begun(context);
       return Deadline.in(context.deadlineMs / 4)
-        .race(holder.before(resource, all, context))
-        .then(() => driver[action](resource, restOf(running)));
+        .race(
+          holder.before(
+            resource,
+            all.map((one) => ({...one, databases})),
+            context,
+          ),
+        )
+        .then(() => driver[action](resource, restOf(running)))
+        .finally(() => holder.ended(resource));
     };
   return {
     ...options,
@@ -65,6 +77,15 @@ export function withHolds(options: RunnerOptions, changes: Partial<HoldPorts> = 
       else holder.after(plan, outcome.kind === 'done', tell);
     },
   };
+}
+
+/** Returns the ports of the databases that are still standbys while `resource` is being started. */
+function portsAwaitingPromotion(
+  resource: ResourceConfig,
+  resources: readonly ResourceConfig[],
+): readonly number[] {
+  const rest = resources.slice(resources.findIndex(({rid}) => rid === resource.rid));
+  return rest.flatMap((one) => (one.disabled ? [] : (promotedPortOf(one) ?? [])));
 }
 
 /** The holds of one service. One call of the packet filter runs at a time. */
@@ -110,6 +131,17 @@ class Holder {
     );
     this.#context = context;
     return this.#want(wanted.filter(holdsAny));
+  }
+
+  /** The clients of a database are let in as soon as its promotion has ended. */
+  ended(resource: ResourceConfig): void {
+    const port = promotedPortOf(resource);
+    if (!this.#wanted.some(({databases}) => databases.some((one) => one === port))) return;
+    const rest = this.#wanted.map((one) => ({
+      ...one,
+      databases: one.databases.filter((other) => other !== port),
+    }));
+    void this.#want(rest.filter(holdsAny));
   }
 
   /**

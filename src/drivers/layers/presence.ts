@@ -27,7 +27,8 @@ interface Order {
  */
 type Mark = 'started' | 'held' | 'stopped' | null;
 
-export const emptiedText = 'no process of its start is left';
+export const emptiedText =
+  'no process of its start is left (if that is normal, add a check or set leftovers = keep)';
 
 /** No probe waits longer for the state directory, ms. */
 const readMsMax = 500;

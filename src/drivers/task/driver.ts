@@ -6,6 +6,7 @@
 
 import type {AnyTask} from './type.ts';
 import {ok} from '../../base/common/result.ts';
+import {hideInOutput} from '../../base/common/secret-names.ts';
 import {wordsBefore} from '../../base/host/run-as.ts';
 import {inWorker, confirmEnd} from '../worker/worker-runs.ts';
 import {removeContainer, runContainer} from '../container/image/run-once.ts';
@@ -70,9 +71,9 @@ export function createTaskDriver(host: DriverHost): TaskDriver {
 }
 
 export function taskLabel(resource: AnyTask): string {
-  if (resource.type === 'task') return commandLine(resource.command);
+  if (resource.type === 'task') return hideInOutput(commandLine(resource.command));
   const {engine, image, command} = resource.container;
-  return commandLine([engine, image, ...command]);
+  return hideInOutput(commandLine([engine, image, ...command]));
 }
 
 async function runOnce({host, resource, context}: Act<AnyTask>): Promise<StepOutcome> {

@@ -105,8 +105,10 @@ function onServiceCommand(
   asked: CommandSender,
 ): void {
   if (handleDeclareIfSuspended(engine, service, command, asked)) return;
-  const isPlainStart = command.verb === 'start' && command.force !== true;
-  if ((isPlainStart || stoppingVerbs.includes(command.verb)) && isOnlyWatched(service)) {
+  if (
+    (command.verb === 'start' || stoppingVerbs.includes(command.verb)) &&
+    isOnlyWatched(service)
+  ) {
     const text =
       `Another cluster manager still runs ${service.config.name}, so ha does not start or ` +
       `stop it. To see how to hand it over, run ha status ${service.config.name}`;

@@ -95,7 +95,7 @@ function kindOf(service: ServiceRuntime, seen: ResourceProbe): FaultKind | null 
   const isUnclear = countsAtAll(seen) && seen.state === 'unknown';
   // If it is unknown whether the service runs here, no other node starts the service. A resource
   // with an unclear probe result then blocks the service, so report that resource as a fault.
-  if (state === 'UNKNOWN') return isUnclear && seen.watched !== true ? 'unknown' : null;
+  if (state === 'UNKNOWN') return isUnclear && seen.watched === undefined ? 'unknown' : null;
   if (state !== 'STARTED' && state !== 'FROZEN_START') return null;
   // The resource has failed, is up but unusable (`isUnfit`), or was taken by another node (`lost`).
   if (isDead(seen) || isUnfit(seen) || seen.lost === true) return 'broken';

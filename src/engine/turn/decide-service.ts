@@ -212,8 +212,11 @@ function reviewUnknown(engine: Engine, service: ServiceRuntime, reading: TurnEvi
   const heldCause = isResourceHeld ? refuseIfResourceHeld({engine, service, reading})!.cause : null;
   const obstacle = whyLeftoverBlocksProbe(service) ?? heldCause;
   if (obstacle !== null) return setWaitReason(service, obstacle, null);
-  const watched = probe?.resources.find((one) => one.watched === true);
-  if (watched) return setWaitReason(service, cause('only-watching', watched.detail), null);
+  const watched = probe?.resources.find((one) => one.watched !== undefined);
+  if (watched) {
+    const reason = watched.watched === 'managed' ? 'only-watching' : 'unmanaged';
+    return setWaitReason(service, cause(reason, watched.detail), null);
+  }
   const detail =
     interrupted !== null
       ? `a ${interrupted.kind} action of the previous daemon may still be running`

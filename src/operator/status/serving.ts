@@ -177,7 +177,12 @@ export function asKnown(view: DaemonView, service: ServiceView, down: Item): rea
 /** Returns the note that another cluster manager still runs the service, or null if none does. */
 export function watchingItem({name, instances}: ServiceView): readonly Item[] | null {
   const waiting = instances.find(({local}) => local !== null)?.local?.waiting;
-  if (waiting?.reason !== 'only-watching') return null;
+  if (waiting?.reason !== 'only-watching' && waiting?.reason !== 'unmanaged') return null;
+  const unmanaged = {
+    level: 'ALARM',
+    severity: 'critical',
+    title: `no cluster manager is in charge of ${name}`,
+  } as const;
   return [
     {
       code: 'WATCHING',
@@ -187,6 +192,7 @@ export function watchingItem({name, instances}: ServiceView): readonly Item[] | 
       ageMs: null,
       sentences: [waiting.detail],
       commands: [],
+      ...(waiting.reason === 'unmanaged' && unmanaged),
     },
   ];
 }

@@ -20,7 +20,9 @@ export type Check =
       readonly which: (typeof replicaKinds)[number];
       readonly lagBytesMax: number | null;
     }
-  | {readonly kind: 'node'};
+  | {readonly kind: 'node'}
+  /** Passes while the daemon works, whatever the state of the node and its services is. */
+  | {readonly kind: 'daemon'};
 
 /** The gate passes the daemon's reply on, and the HTTP process makes the answer of it. */
 export type Read =
@@ -61,7 +63,7 @@ export function isCommand(question: Question): question is Command {
 
 /** True for the questions of load balancers. They share no limit with the others. */
 export function isCheck(question: Question): question is Check {
-  return ['service', 'replica', 'node'].includes(question.kind);
+  return ['service', 'replica', 'node', 'daemon'].includes(question.kind);
 }
 
 type Test = (value: unknown) => boolean;
@@ -99,6 +101,7 @@ const questions: Readonly<Record<Question['kind'], Shape>> = {
     lagBytesMax: (value) => value === null || whole(0)(value),
   },
   node: {},
+  daemon: {},
   metrics: {},
   status: {},
   copies: {},

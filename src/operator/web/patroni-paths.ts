@@ -19,6 +19,7 @@ const paths = new Map<string, readonly [passesPrimary: boolean, Replicas | null]
   ['/replica', [false, 'all']],
   ['/read-only', [true, 'all']],
   ['/health', [true, 'all']],
+  ['/readiness', [true, 'all']],
   ['/sync', [false, 'synchronous']],
   ['/synchronous', [false, 'synchronous']],
   ['/quorum', [false, 'synchronous']],
@@ -32,6 +33,7 @@ const paths = new Map<string, readonly [passesPrimary: boolean, Replicas | null]
 /** Returns the checks of which one must pass, or null if Patroni has no such health check. */
 export function patroniChecks(url: URL, service: string): readonly Check[] | null {
   const path = url.pathname.replace(/(?<=.)\/$/, '');
+  if (path === '/liveness') return [{kind: 'daemon'}];
   const row = paths.get(path);
   if (row === undefined) return null;
   const [passesPrimary, which] = row;

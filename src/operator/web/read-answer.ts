@@ -23,6 +23,8 @@ export function readAnswer(read: Read, reply: Reply, records: readonly string[])
       return replicaAnswer(view, read);
     case 'node':
       return nodeAnswer(view);
+    case 'daemon':
+      return view.hasStalled === true ? word(503, 'STALLED') : word(200, 'ALIVE');
     case 'status':
       return json(200, statusJson(view, null));
     case 'metrics':

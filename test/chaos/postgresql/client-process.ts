@@ -1,6 +1,6 @@
 /**
- * A client of one host, through PostgreSQL's own library: `write|watch HOST PAUSE_MS FILE`. It
- * keeps its connection, also to a standby, and appends a sighting for each confirmed commit, or
+ * A client of one host, through PostgreSQL's own library: `write|watch HOST PAUSE_MS FILE [PORT]`.
+ * It keeps its connection, also to a standby, and appends a sighting for each confirmed commit, or
  * for each answer of a primary.
  */
 
@@ -9,7 +9,7 @@ import {setTimeout as delay} from 'node:timers/promises';
 import koffi from 'koffi';
 import {nowMs, type Sighting} from './sightings.ts';
 
-const [job, host = '', pause, file = ''] = process.argv.slice(2);
+const [job, host = '', pause, file = '', port = '5432'] = process.argv.slice(2);
 const library = koffi.load('libpq.so.5');
 const connect = library.func('void *PQconnectdb(const char *)');
 const statusOf = library.func('int PQstatus(void *)');
@@ -23,7 +23,7 @@ const ignore = koffi.register(() => undefined, notice);
 const connected = 0;
 
 /** It gives up a host that is gone, but never a commit that waits. */
-const settings = `host=${host} dbname=app user=app password=secret
+const settings = `host=${host} port=${port} dbname=app user=app password=secret
   sslmode=disable gssencmode=disable
   connect_timeout=2 tcp_user_timeout=2000 keepalives_idle=1 keepalives_interval=1`;
 

@@ -62,6 +62,14 @@ async function act(
 }
 
 describe('CARP of the kernel', () => {
+  it('keeps a unicast peer through a start and a stop', async () => {
+    change(({members}) => (members['node1']!.peer = '10.0.0.2'));
+    for (const action of ['start', 'stop'] as const) {
+      expect((await act('node1', action)).kind).toBe('done');
+      change(({members}) => expect(members['node1']!.peer).toBe('10.0.0.2'));
+    }
+  });
+
   it('answers where it was ordered to, whoever was elected', async () => {
     expect(await probe('node1')).toMatchObject({
       state: 'down',

@@ -13,10 +13,10 @@ const [warning, error] = ['HA_CONF_DATABASE', 'HA_CONF_DATABASE_UNFIT'];
 const site = 'data/conf.d/site.conf';
 
 /** `->` begins the target of a link. */
-async function check(changes: Readonly<Record<string, string>>, asksAgents = false) {
+async function check(changes: Readonly<Record<string, string>>, asksAgents = false, mode = 0o777) {
   const base = await mkdtemp('/tmp/ha-pg-check-');
   onTestFinished(() => rm(base, {recursive: true}));
-  await chmod(base, 0o755);
+  await chmod(base, mode);
   const files = {
     'conf/cluster.conf': twoLinks,
     'conf/db.conf': `[DEFAULT]\nnodes = node1 node2\n[app#1]\ntype = postgresql
@@ -47,6 +47,7 @@ test.each([
   [{[site]: 'MAX_WAL_SENDERS 0'}, error, 'max_wal_senders'],
   [{[site]: 'max_wal_senders = 3'}, warning, 'max_wal_senders'],
   [{[site]: 'max_replication_slots = 0'}, error, 'max_replication_slots'],
+  [{[site]: 'max_replication_slots = 1'}, warning, 'max_replication_slots'],
   [{[site]: "listen_addresses = 'localhost'"}, error, 'listen_addresses'],
   [{[site]: "fsync = 'off'"}, warning, 'fsync'],
   [{[site]: 'port = 5433'}, warning, '5433'],
@@ -83,6 +84,14 @@ test.skipIf(process.getuid?.() !== 0 || !existsSync(programs))(
     expect((await check({}, true)).own).toEqual([]);
     const {own} = await check({[site]: '\nwork_men = 1'}, true);
     expect(own.map(({message}) => message)).toEqual([expect.stringMatching(/work_men.*conf.* 2/)]);
+  },
+);
+
+test.skipIf(process.getuid?.() !== 0 || !existsSync(programs))(
+  'the database user tries the directories',
+  async () => {
+    const {own} = await check({}, true, 0o755);
+    expect(own).toMatchObject([{code: error, hint: expect.stringContaining('chown postgres')}]);
   },
 );
 

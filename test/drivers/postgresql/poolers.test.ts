@@ -7,6 +7,7 @@ import {
   pauseMsMax,
   recoveryCommands,
   selectDatabases,
+  stalledDatabases,
   successorMs,
   vacancyMsMax,
   whereaboutsOf,
@@ -65,6 +66,17 @@ test('only the databases that lead to the service are selected on a shared poole
   expect(select('other-host', 'pgbouncer', 'missing')).toEqual(['other-host']);
 });
 
+test('clients count as held only if they wait although no server connection is in use', () => {
+  const pool = (database: string, maxwait: string, active: string) => ({
+    database,
+    maxwait,
+    sv_active: active,
+    sv_login: '0',
+  });
+  const pools = [pool('held', '9', '0'), pool('full', '9', '20'), pool('new', '0', '0')];
+  expect(stalledDatabases([...pools, pool('full', '9', '0')])).toEqual(['held']);
+});
+
 test('a service is moving only while no node is its primary', () => {
   const [here, there] = [nodeName('node1'), nodeName('node2')];
   const vacant = {primary: null, promoting: null, demoting: null, living: [], out: []};
@@ -73,10 +85,6 @@ test('a service is moving only while no node is its primary', () => {
     [...changes, {demoting: there}, {}].map((one) => whereaboutsOf({...vacant, ...one}, here)),
   ).toEqual(['here', 'elsewhere', 'moving', 'moving', 'nowhere']);
   expect(whereaboutsOf(undefined, here)).toBe('nowhere');
-  const serving = [here, there].map((one) =>
-    whereaboutsOf({...vacant, promoting: one}, here, true),
-  );
-  expect(serving).toEqual(['here', 'moving']);
 });
 
 test.each<[Partial<Duty>, string]>([

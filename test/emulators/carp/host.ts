@@ -24,7 +24,7 @@ function shown(device: string): string {
   return `${device}: flags=8943<UP,BROADCAST,RUNNING,SIMPLEX,MULTICAST> metric 0 mtu 1500
 \tinet 10.0.0.10 netmask ${mine}
 \tcarp: ${state} vhid 1 advbase ${advbase} advskew ${advskew}
-`;
+${own.peer === undefined ? '' : `\t      peer ${own.peer} peer6 ff02::12\n`}`;
 }
 
 /** sbin/ifconfig/carp.c: setcarp_callback(). Before FreeBSD 10 it is ifcarp.c, without `state`. */
@@ -42,6 +42,8 @@ function ifconfig([device = '', ...orders]: readonly string[]): never {
     end(1, `ifconfig: ${orders[0]}: bad value\n`);
   }
   if (isNew && asked.get('vhid') !== '1') end(1, 'ifconfig: SIOCGVH: No such file or directory\n');
+  // carp_ctor() makes multicast the default of every command that changes a group.
+  own.peer = asked.get('peer');
   own.advskew = Number(asked.get('advskew') ?? own.advskew);
   const state = asked.get('state')?.toUpperCase() as State | undefined;
   // carp_ioctl() of sys/netinet/ip_carp.c takes no order for a group without carrier.

@@ -16,6 +16,8 @@ export interface Member {
   preempt: boolean;
   /** Without carrier, or without power: it neither hears nor speaks. */
   isCut: boolean;
+  /** The address to which it advertises, since FreeBSD 14. Absent for multicast. */
+  peer?: string | undefined;
   /** When a master speaks next, and when a backup gives the master up, ms. */
   dueMs: number;
 }

@@ -112,6 +112,12 @@ export async function comeAndGoBack(site: PatroniCluster, shared: string): Promi
   expect((await run(one, 'ha import patroni --handover --yes')).code).toBe(107);
   await one.type(`ha unfreeze db; [ "$(grep -c pause ${patroniData}/patroni.dynamic.json)" = 0 ]`);
 
+  // A database that ha could not start again is not stopped.
+  await two.type(`chown root ${patroniData}/..; chmod 755 ${patroniData}/..`);
+  const unfit = await run(one, 'ha import patroni --handover --yes');
+  expect([unfit.code, unfit.stderr]).toEqual([107, expect.stringContaining('chown postgres')]);
+  await two.type(`chown postgres ${patroniData}/..`);
+
   // The first attempt fails after it has stopped the standby's Patroni.
   const sinceMs = nowMs();
   const first = await run(one, 'ha import patroni --handover --yes');
@@ -157,6 +163,7 @@ export async function comeAndGoBack(site: PatroniCluster, shared: string): Promi
   await waitFor('the daemon has noticed that Patroni has exited', async () =>
     (await two.type('ha status || true')).includes('Patroni,'),
   );
+  for (const machine of [one, two]) await untilStatus(machine, ({level}) => level === 'ALARM');
   expect(await sql(two, startTime)).toBe(standbyStarted);
   await two.type('ha import patroni --handover --yes');
   await untilReady(site.machines, 'db');

@@ -17,6 +17,8 @@ export const adminPassword = 'battery-staple';
 const appUrl = 'postgresql://app:secret@127.0.0.1:6432/app';
 const adminUrl = `postgresql://ha:${adminPassword}@127.0.0.1:6432/pgbouncer`;
 
+const program = process.env['HA_TEST_PGBOUNCER'] ?? 'pgbouncer';
+
 interface Program {
   readonly child: ChildProcess;
   readonly ended: Promise<unknown>;
@@ -27,6 +29,7 @@ export class Pgbouncer {
   readonly #namespace: string;
   readonly #directory = mkdtempSync(join(tmpdir(), 'pgbouncer-'));
   readonly #programs: Program[] = [];
+  #pooler!: Program;
 
   private constructor({network}: Cluster) {
     this.#namespace = network.namespaceOf('client');
@@ -34,23 +37,33 @@ export class Pgbouncer {
 
   /**
    * Starts the pooler with the recipe's files. It gets a second database, which leads elsewhere.
-   * `loginRetry` replaces the recipe's `server_login_retry`, and is given in seconds.
+   * `edit` changes the commands that write those files.
    */
-  static async start(cluster: Cluster, loginRetry?: number): Promise<Pgbouncer> {
+  static async start(cluster: Cluster, edit = (same: string): string => same): Promise<Pgbouncer> {
     const pooler = new Pgbouncer(cluster);
     const directory = pooler.#directory;
-    const files = pageSection(page, 'Set up the pooler')[1]!
-      .text.replaceAll('/etc/pgbouncer', directory)
+    const files = edit(pageSection(page, 'Set up the pooler')[1]!.text)
+      .replaceAll('/etc/pgbouncer', directory)
       .replace('/var/run/postgresql', '')
-      .replace(/(?<=^server_login_retry = )\d+/m, (seconds) => String(loginRetry ?? seconds))
       .replace('[databases]\n', '$&unrelated = host=127.0.0.1 port=1\n');
     await must(['sh', '-ec', `${files}\nchown -R postgres ${directory}`]);
     writeFileSync(join(directory, 'insert.sql'), 'insert into pooled default values;\n');
-    pooler.#spawn(['pgbouncer', '-u', 'postgres', join(directory, 'pgbouncer.ini')]);
+    pooler.#launch();
     await waitFor('PgBouncer serves', () =>
       pooler.query('create table if not exists pooled (id serial); select 1'),
     );
     return pooler;
+  }
+
+  /** Kills the pooler, which thereby forgets its pauses, and starts it again. */
+  async restart(): Promise<void> {
+    this.#pooler.child.kill('SIGKILL');
+    await this.#pooler.ended;
+    this.#launch();
+  }
+
+  #launch(): void {
+    this.#pooler = this.#spawn([program, '-u', 'postgres', join(this.#directory, 'pgbouncer.ini')]);
   }
 
   async close(): Promise<void> {
@@ -60,7 +73,7 @@ export class Pgbouncer {
   }
 
   get log(): string {
-    return this.#programs[0]!.output();
+    return this.#pooler.output();
   }
 
   /** Returns the process control commands that the pooler has received, such as `PAUSE app`. */
@@ -117,8 +130,8 @@ export class Pgbouncer {
     let output = '';
     for (const stream of [child.stdout, child.stderr])
       stream.setEncoding('utf8').on('data', (text: string) => (output += text));
-    const program = {child, ended: once(child, 'close'), output: () => output};
-    this.#programs.push(program);
-    return program;
+    const started = {child, ended: once(child, 'close'), output: () => output};
+    this.#programs.push(started);
+    return started;
   }
 }

@@ -8,7 +8,7 @@ import {recipeSection, replaced} from '../../chaos/postgresql/set-up.ts';
 import {waitFor} from '../../cluster/harness/wait-for.ts';
 import {naming} from '../../naming.ts';
 import type {Machine} from '../../recipes/kit/machine.ts';
-import {callsOf, storiesOn, untilStatus} from './story.ts';
+import {callsOf, daemonLogOf, storiesOn, untilStatus} from './story.ts';
 
 const keys = 'physical_slots = barman\nslot_limit = 128m\n';
 const story = storiesOn(
@@ -134,4 +134,32 @@ story('a slot that is removed from the key is dropped on the standby', async (sc
   await untilStatus(primary, ({alarms}) => JSON.stringify(alarms).includes('barman'));
   await sql(primary, `select pg_drop_replication_slot('barman')`);
   await sql(standby, `select pg_drop_replication_slot('mine')`);
+});
+
+story('no consumer delays a shutdown, and no slot of ha holds VACUUM back', async (scene) => {
+  const {primary, standby, machines} = scene;
+  for (const machine of machines)
+    await sql(
+      machine,
+      `alter system set hot_standby_feedback = on; alter system set wal_level = logical;
+        select pg_reload_conf();`,
+    );
+  await primary.type('ha restart db');
+  await untilSql(primary, 'select count(xmin) > 0 from pg_replication_slots');
+  await primary.type(`cd /; setsid runuser -u postgres -- pg_recvlogical -d postgres -S feed \\
+    --create-slot --start --no-loop -f /dev/null >/dev/null 2>&1 &`);
+  await untilSql(
+    primary,
+    `select count(*) = 1 from pg_stat_replication
+    where application_name = 'pg_recvlogical' and state = 'streaming'`,
+  );
+  await primary.type('pkill -STOP -x pg_recvlogical');
+  await sql(primary, 'create table churn as select generate_series(1, 100)');
+  const signals = (): number => daemonLogOf(primary).split('sending SIGQUIT').length;
+  const earlier = signals();
+  await primary.type('ha switch db --yes; pkill -KILL -x pg_recvlogical');
+  expect([signals(), daemonLogOf(primary)]).toEqual([earlier, naming('disconnecting')]);
+  await untilSql(primary, `select pg_is_in_recovery()`);
+  await sql(standby, 'delete from churn');
+  await untilSql(standby, `vacuum churn; select pg_relation_size('churn') = 0`);
 });

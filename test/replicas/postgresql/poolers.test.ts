@@ -24,10 +24,10 @@ afterAll(() => current?.close());
 
 type Body = (scene: Database & Roles, pooler: Pgbouncer) => Promise<void>;
 
-function story(title: string, body: Body, loginRetry?: number) {
+function story(title: string, body: Body, edit?: (files: string) => string) {
   plainStory(title, async (scene) => {
     await current?.close();
-    current = await Pgbouncer.start(scene.cluster, loginRetry);
+    current = await Pgbouncer.start(scene.cluster, edit);
     await typeBlocks(scene.machines, pageSection(page, 'List the poolers'));
     await body({...scene, ...(await untilWell(scene))}, current);
     expect(await current.isPaused()).toBe(false);
@@ -126,19 +126,60 @@ story('the next daemon resumes only the pause of one that was killed', async (sc
   const {primary} = scene;
   const restartDaemon = async (): Promise<void> => {
     await primary.type('kill -KILL $(head -n 1 /run/ha/daemon.pid); systemctl start ha');
-    expect((await untilWell(scene)).primary).toBe(primary);
   };
   await pooler.admin('pause app');
   await restartDaemon();
+  await untilWarnsOfPooler(primary);
   expect(pooler.commands()).toEqual(['PAUSE app']);
   await pooler.admin('resume app');
+  expect((await untilWell(scene)).primary).toBe(primary);
 
   const endBench = await pooler.bench();
   await beginBlockedSwitch(scene, pooler);
   await restartDaemon();
   await untilPaused(pooler, false);
+  expect((await untilWell(scene)).primary).toBe(primary);
   expect(await endBench()).toBe(0);
   await endLongQuery(primary);
+});
+
+story('a PAUSE that arrives after the switchover is undone', async (scene, pooler) => {
+  const {primary} = scene;
+  await primary.type(setTimeoutTo('1s'));
+  // The word begins after the TCP header with its timestamps, and the header of the message.
+  const rule = `tcp dport 6432 @th,296,40 0x${Buffer.from('PAUSE').toString('hex')} drop`;
+  const input = `table inet late { chain out { type filter hook output priority 0; ${rule}; }; }`;
+  await primary.node.must(['nft', '-f', '-'], {input});
+  expect(await primary.type('ha switch db 2>&1')).toEqual(naming(poolerAddress));
+  await untilWell(scene);
+  const earlier = pooler.commands().length;
+  expect(pooler.commands()).not.toContain('PAUSE app');
+  await primary.node.must(['nft', 'delete table inet late']);
+  await waitFor('the pooler is resumed', () => pooler.commands().length >= earlier + 2);
+  expect(pooler.commands().slice(earlier)).toEqual(pauseAndResume);
+});
+
+story(
+  'an unused database of the entry * is resumed, and is no fault',
+  async (scene, pooler) => {
+    await pooler.query('select 1');
+    await scene.primary.type('ha switch db');
+    await waitFor('the pooler is resumed', () => pooler.commands().includes('RESUME app'));
+    expect(await said(scene.primary, 'ha check --json')).not.toContain('HA_CONF_POOLER');
+    expect(await pooler.query('select 1')).toBe('1\n');
+  },
+  (files) => files.replace('app = host', '* = host'),
+);
+
+plainStory('a pooler that may share its port is reported, and not paused', async (scene) => {
+  await current?.close();
+  const shared = (files: string): string => files.replace('[pgbouncer]\n', '$&so_reuseport = 1\n');
+  current = await Pgbouncer.start(scene.cluster, shared);
+  await typeBlocks(scene.machines, pageSection(page, 'List the poolers'));
+  expect(await scene.primary.type('ha restart db 2>&1')).toEqual(naming('so_reuseport'));
+  expect(current.commands()).not.toContain('PAUSE app');
+  await current.close();
+  current = await Pgbouncer.start(scene.cluster);
 });
 
 story('a pooler is resumed although the service stays stopped', async (scene, pooler) => {
@@ -149,7 +190,7 @@ story('a pooler is resumed although the service stays stopped', async (scene, po
 });
 
 /** After a failover, ha must overcome PgBouncer's default of `server_login_retry` too. */
-const defaultLoginRetry = 15;
+const defaultLoginRetry = (files: string): string => files.replace('server_login_retry = 1\n', '');
 
 for (const isPaused of [false, true]) {
   const losePower: Body = async (scene, pooler) => {

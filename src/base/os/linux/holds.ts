@@ -17,10 +17,11 @@ function nft(lines: readonly string[], ...options: readonly string[]): FilterCom
   return {argv: ['nft', ...options, '-f', '-'], input: `${lines.join('\n')}\n`};
 }
 
+const syn = 'tcp flags & (syn | ack) == syn';
+const to = (protocol: string, ports: readonly number[], rest = ''): readonly string[] =>
+  ports.length === 0 ? [] : [`${protocol} dport {${ports.join(', ')}} ${rest}`];
+
 function matchesOf({shares, programs}: Hold): readonly string[] {
-  const syn = 'tcp flags & (syn | ack) == syn';
-  const to = (protocol: string, ports: readonly number[], rest = ''): readonly string[] =>
-    ports.length === 0 ? [] : [`${protocol} dport {${ports.join(', ')}} ${rest}`];
   const ofPrograms = programs === 'all' ? [syn] : [to('tcp', programs, syn), to('udp', programs)];
   return [to('tcp', shares), to('udp', shares), ...ofPrograms].flat();
 }
@@ -29,8 +30,12 @@ function matchesOf({shares, programs}: Hold): readonly string[] {
 function linesOf(service: string, all: readonly Hold[], forMs: number): readonly string[] {
   const table = tableOf(service);
   const chain = `${table} clients`;
+  // A standby starts without the address, and must not drop what it only routes to the primary.
+  const local = `${table} databases`;
   return [
     `add table ${table}`,
+    `add chain ${local} {type filter hook input priority ${priority};}`,
+    `flush chain ${local}`,
     `add chain ${chain} {type filter hook prerouting priority ${priority};}`,
     `flush chain ${chain}`,
     `add rule ${chain} iif lo accept`,
@@ -42,12 +47,20 @@ function linesOf(service: string, all: readonly Hold[], forMs: number): readonly
         `flush set ${table} ${set}`,
         `add element ${table} ${set} {${hold.address.text} timeout ${Math.ceil(forMs / 1_000)}s}`,
         ...matchesOf(hold).map((one) => `add rule ${chain} ${match} daddr @${set} ${one} drop`),
+        ...to('tcp', hold.databases, syn).map(
+          (one) => `add rule ${local} ${match} daddr @${set} ${one} drop`,
+        ),
       ];
     }),
   ];
 }
 
-const sample: Hold = {address: {family: 4, text: '192.0.2.1'}, shares: [1], programs: 'all'};
+const sample: Hold = {
+  address: {family: 4, text: '192.0.2.1'},
+  shares: [1],
+  programs: 'all',
+  databases: [1],
+};
 
 export const holds: Holds = {
   hold: (...order) => nft(linesOf(...order)),

@@ -3,6 +3,7 @@
 import {lstat, readdir, stat} from 'node:fs/promises';
 import {dirname} from 'node:path';
 import {requireAuthoritativeData} from './adopt.ts';
+import {fixedFault, placeFaults} from './config/places-trial.ts';
 import {
   dataFile,
   whyDiskUnwritable,
@@ -72,10 +73,7 @@ export async function admit(server: Server, isStart = false): Promise<Admitted> 
     // An old replica may be replaced once the programs and the primary have both been upgraded.
     const isUpgraded = stored < major && !(primary instanceof PgFailure) && primary.major === major;
     if (isUpgraded && !(await isUnmanagedPrimary(server))) return {data: 'outgrown', leader};
-    throw new PgFailure(
-      'mismatch',
-      `${data} belongs to PostgreSQL ${stored}, but ${programs} has ${major}. Correct the paths`,
-    );
+    throw versionMismatch(server, stored, major);
   }
   const control = await readControl(server);
   const {system, segmentBytes} = control;
@@ -101,6 +99,23 @@ export async function admit(server: Server, isStart = false): Promise<Admitted> 
   const full = await whyDiskUnwritable(server, segmentBytes);
   if (full !== null) throw new PgFailure('degraded', full);
   return {data: isNew ? 'newcomer' : 'copy', leader};
+}
+
+function versionMismatch({resource}: Server, stored: number | null, major: number): PgFailure {
+  const {data, programs} = resource;
+  const what = `${data} belongs to PostgreSQL ${stored}, but ${programs} has ${major}`;
+  return new PgFailure('mismatch', `${what}. Correct the paths`);
+}
+
+/** Throws if a server that is running now could not be started again by ha. */
+export async function requireRestartable(server: Server): Promise<void> {
+  const faults = await placeFaults(server.resource, (argv) => server.run(argv));
+  const fault = faults.find(({isFatal}) => isFatal);
+  if (fault !== undefined) throw new PgFailure('unsupported', `${fault.message}. ${fault.hint}`);
+  const [major, stored] = await Promise.all([majorOf(server), storedMajor(server)]);
+  if (stored !== major) throw versionMismatch(server, stored, major);
+  const full = await whyDiskUnwritable(server, (await readControl(server)).segmentBytes);
+  if (full !== null) throw new PgFailure('degraded', full);
 }
 
 /** Returns true if the data is set up for a recovery from a backup, and not as a standby. */
@@ -140,8 +155,8 @@ async function storedMajor(server: Server): Promise<number | null> {
   if (found === null) return null;
   const [own, above, names] = found;
   if (own.isSymbolicLink() || own.dev !== above.dev) {
-    const why = 'is a link or a mount point, so a newly cloned standby could not replace it';
-    throw new PgFailure('unsupported', `${data} ${why}. Keep the data in a directory below it`);
+    const {message, hint} = fixedFault(data);
+    throw new PgFailure('unsupported', `${message}. ${hint}`);
   }
   if (names.length === 0) return null;
   const major = Number.parseInt((await dataFile(server, 'PG_VERSION')) ?? '', 10);

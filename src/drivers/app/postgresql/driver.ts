@@ -20,7 +20,7 @@ import {installFilesInBackground, validateManagedFiles} from './managed-files.ts
 import type {Carried, Tried} from './config/carried.ts';
 import {isUnusedServer} from './unused.ts';
 import {handBack} from './hand-back.ts';
-import {readOrigin, whyManagedElsewhere, whySettingsWouldChange} from './handover.ts';
+import {readOrigin, whyManagedElsewhere, whySettingsWouldChange, whyUnmanaged} from './handover.ts';
 import {unqueryableStandbyStatus, localReplicaStatus, staysShutDown} from './disk.ts';
 import {unavailabilityOf, localPgStatus, trackUnresponsiveness} from './health.ts';
 import {checkNewClients, expectNotStopped} from './new-clients.ts';
@@ -167,11 +167,15 @@ async function whyOnlyWatching(server: Server): Promise<ProbeOutcome | null> {
   const {origin, runningActions} = server.memory;
   if (origin === null || origin.isManaged || runningActions > 0) return null;
   const manager = await whyManagedElsewhere(server);
+  const unmanaged = manager && (await whyUnmanaged(server, manager));
   const hasSettings =
     server.resource.part !== 'primary' && (manager !== null || !(await isUnusedServer(server)));
-  const why = [manager, hasSettings && (await whySettingsWouldChange(server))].filter(Boolean);
+  const why = [unmanaged ?? manager, hasSettings && (await whySettingsWouldChange(server))].filter(
+    Boolean,
+  );
   if (why.length === 0) return null;
-  return {...answer('unknown', why.join(' '), 'busy'), ...(manager !== null && {watched: true})};
+  const watched = manager !== null && ({watched: unmanaged ? 'unmanaged' : 'managed'} as const);
+  return {...answer('unknown', why.join(' '), 'busy'), ...watched};
 }
 
 /**
@@ -361,7 +365,9 @@ async function checkServer(server: Server): Promise<ProbeOutcome> {
   if (wrongLimit !== null) return {...broken(wrongLimit), needsRestart: true};
   // If an action has run or the primary has changed since `own` was read, that status is stale.
   if (run === memory.run) followInBackground(server, here, own);
-  const lag = typeof run.lagBytes === 'number' && {lagBytes: run.lagBytes};
+  // Readers see only what has been replayed, so the lag includes the WAL that is merely received.
+  const unreplayed = isQueriedStatus(own) ? Math.max(0, own.position - own.applied) : 0;
+  const lag = typeof run.lagBytes === 'number' && {lagBytes: run.lagBytes + unreplayed};
   const detail = `${title}, standby${isQueriedStatus(own) ? '' : ', not yet open for queries'}`;
   return {...answer('up', detail), ...restart, role: 'standby', replica: {...pending, ...lag}};
 }

@@ -7,7 +7,7 @@
  */
 
 import {stat} from 'node:fs/promises';
-import {readOrNull} from '../../../base/common/fields.ts';
+import {isObject, parseJson, readOrNull} from '../../../base/common/fields.ts';
 import {resourceId} from '../../../base/common/ids.ts';
 import {promotedBy} from '../../../base/common/roles.ts';
 import {localFiles, namesIn, realPath, textOf} from '../../../base/host/local-files.ts';
@@ -125,8 +125,27 @@ const watchingText = (manager: string, node: string): string =>
     : `To hand the database over, stop ${manager} on all nodes.`);
 
 const unfinishedText = (node: string): string =>
-  `ha only watches, because PostgreSQL on ${node} was started by Patroni, which has stopped. ` +
-  'Nothing fails over until you run ha import patroni --handover, or start Patroni again.';
+  `ha only watches, because PostgreSQL on ${node} was started by Patroni, which has stopped.`;
+
+/** Patroni saves its dynamic configuration in the data directory when it has acted on a change. */
+export async function isPatroniPaused(server: Server): Promise<boolean> {
+  const dynamic = parseJson((await dataFile(server, patroniFile)) ?? '');
+  return isObject(dynamic) && Boolean(dynamic['pause']);
+}
+
+/**
+ * Given the reason for which ha only watches, returns why Patroni does not manage the database
+ * either, or null if it does.
+ */
+export async function whyUnmanaged(server: Server, watching: string): Promise<string | null> {
+  const isStopped = watching === unfinishedText(server.node);
+  if (!isStopped && !(await isPatroniPaused(server))) return null;
+  const cause = isStopped ? watching : 'ha only watches, and Patroni is paused.';
+  return (
+    `${cause} Nothing fails over. If the primary works, run ha import patroni --handover. ` +
+    'Otherwise, or to keep Patroni, enable and start it on all nodes, and run patronictl resume.'
+  );
+}
 
 /**
  * Returns why ha only watches because of another cluster manager, or null. With `needsAnswers`,

@@ -30,6 +30,8 @@ export interface Postmaster {
 const cleanStopMs = 30_000;
 /** How long archiving may delay an ordinary stop, and a stop that is part of a switchover. */
 const archiveMs = {stop: 10_000, move: 1_000} as const;
+/** How long other programs that receive WAL may delay a shutdown, and how long listing them may. */
+const consumerMs = {grace: 1_000, query: 500} as const;
 /** How long to wait for an immediate shutdown. PostgreSQL itself kills its processes after 5 s. */
 const quickStopMs = 7_000;
 
@@ -121,7 +123,7 @@ async function childTitles(pid: number): Promise<readonly (readonly [number, str
 export async function halt(server: Server, archivingMs?: number): Promise<void> {
   const found = await findPostmaster(server);
   server.isTouched = true;
-  if (found !== null) await terminate(server, found.pid, archivingMs);
+  if (found !== null) await terminate(server, found, archivingMs);
   const left = await survivorsOf(server);
   if (left !== null) throw new PgFailure('timed-out', left);
   server.memory.isPromoting = false;
@@ -143,7 +145,8 @@ export async function survivorsOf({memory}: Server): Promise<string | null> {
  * Escalates from a fast shutdown (SIGINT) to an immediate one (SIGQUIT) and then to SIGKILL. It
  * starts with SIGQUIT if the server cannot commit, and with SIGKILL if the server hangs.
  */
-async function terminate(server: Server, pid: number, archivingMs?: number): Promise<void> {
+async function terminate(server: Server, here: Postmaster, archivingMs?: number): Promise<void> {
+  const {pid} = here;
   const steps = [
     ['INT', cleanStopMs],
     ['QUIT', quickStopMs],
@@ -153,6 +156,7 @@ async function terminate(server: Server, pid: number, archivingMs?: number): Pro
   const graceMs =
     archivingMs ?? archiveMs[server.context.roles?.heir === undefined ? 'stop' : 'move'];
   const skippedSteps = server.context.hangs === true ? 2 : server.memory.cannotCommit ? 1 : 0;
+  const consumers = skippedSteps === 0 ? await consumersOf(server, here) : [];
   for (const [signal, withinMs] of steps.slice(skippedSteps)) {
     const pids = [pid, ...(signal === 'KILL' ? await system.processes.childrenOf(pid) : [])];
     // Remember the processes of a server that was in trouble, for `survivorsOf`.
@@ -163,6 +167,8 @@ async function terminate(server: Server, pid: number, archivingMs?: number): Pro
     const isOver = async () => !(await Promise.all(pids.map(isAlive))).includes(true);
     // After `graceMs`, a fast shutdown is cut short as soon as its checkpoint has been sent.
     const dueMs = signal === 'INT' ? performance.now() + graceMs : Infinity;
+    if (signal === 'INT' && consumers.length > 0 && !(await server.until(consumerMs.grace, isOver)))
+      await disconnect(server, pid, consumers);
     await server.until(
       Math.min(withinMs, server.remainingMs / 2),
       async () =>
@@ -173,6 +179,28 @@ async function terminate(server: Server, pid: number, archivingMs?: number): Pro
     if (await isOver()) return;
   }
   throw new PgFailure('timed-out', `PostgreSQL (process ${pid}) does not exit`);
+}
+
+/**
+ * Returns the WAL senders that serve other programs than the service's standbys. A primary writes
+ * its shutdown checkpoint only once each logical consumer has confirmed everything, and no physical
+ * one has a full socket. They are listed in advance, because a server that stops accepts no query.
+ */
+async function consumersOf(server: Server, here: Postmaster): Promise<readonly number[]> {
+  // `datid` is set for a logical consumer.
+  const query = `select pid from pg_stat_activity
+    where backend_type = 'walsender' and not pg_is_in_recovery() and (datid is not null
+      or application_name not in ('${[server.node, ...server.others].join("', '")}'))`;
+  const answer = await server.sql(here, [query], {withinMs: consumerMs.query}).catch(asPgFailure);
+  return answer instanceof PgFailure ? [] : answer.split('\n').filter(Boolean).map(Number);
+}
+
+/** Terminates those of the WAL senders that are left. The shutdown is still a clean one. */
+async function disconnect(server: Server, pid: number, senders: readonly number[]): Promise<void> {
+  const left = (await system.processes.childrenOf(pid)).filter((one) => senders.includes(one));
+  if (left.length === 0) return;
+  server.context.log(`disconnecting the consumers that delay the shutdown (${left.join(', ')})`);
+  await server.run(['sh', '-c', `kill -s TERM ${left.join(' ')}`]).catch(asPgFailure);
 }
 
 /**

@@ -9,14 +9,14 @@
 
 import {existsSync} from 'node:fs';
 import {stat} from 'node:fs/promises';
-import {isObject, parseJson} from '../../../base/common/fields.ts';
 import type {HandoverState, HandoverStep} from '../../../base/common/handover.ts';
 import {apart} from '../../../base/host/faults.ts';
 import {system} from '../../../base/os/system.ts';
+import {requireRestartable} from './admit.ts';
 import {patroniFile, slotsFile} from './config/former-start.ts';
-import {dataFile, hasFile, onDisk} from './files.ts';
+import {hasFile, onDisk} from './files.ts';
 import {askOtherNodes, isForThisData, managerProcesses, readOrigin} from './handover.ts';
-import {whySettingsWouldChange} from './handover.ts';
+import {isPatroniPaused, whySettingsWouldChange} from './handover.ts';
 import {findPostmaster, halt, isAlive, recoveryOf} from './postmaster.ts';
 import {managerUnits, showUnits, type ManagerCommand} from './rules/former-manager.ts';
 import {asPgFailure, PgFailure, type Server} from './server.ts';
@@ -45,7 +45,7 @@ async function tryStep(server: Server, step: HandoverStep): Promise<HandoverStat
   const role = (await hasFile(server, 'standby.signal')) ? 'standby' : 'primary';
   const state = {
     data,
-    patroni: pids.length === 0 ? 'stopped' : (await isPaused(server)) ? 'paused' : 'active',
+    patroni: pids.length === 0 ? 'stopped' : (await isPatroniPaused(server)) ? 'paused' : 'active',
     server: here === null ? 'stopped' : role,
     units: await unitsOf(server, pids),
   } as const;
@@ -60,12 +60,6 @@ async function tryStep(server: Server, step: HandoverStep): Promise<HandoverStat
 
 type Found = Omit<HandoverState, 'obstacle'>;
 
-/** Patroni saves its dynamic configuration in the data directory when it has acted on a change. */
-async function isPaused(server: Server): Promise<boolean> {
-  const dynamic = parseJson((await dataFile(server, patroniFile)) ?? '');
-  return isObject(dynamic) && Boolean(dynamic['pause']);
-}
-
 /** Returns the reason why the daemon could not start the server again, or null. */
 async function obstacleOf(server: Server, state: Found): Promise<string | null> {
   if (!(await hasFile(server, patroniFile)))
@@ -75,7 +69,8 @@ async function obstacleOf(server: Server, state: Found): Promise<string | null> 
     if (!(await recoveryOf(here)).receives)
       return 'The standby does not stream from the primary. Repair it with Patroni first.';
   }
-  return whySettingsWouldChange(server);
+  const unfit = await requireRestartable(server).catch(asPgFailure);
+  return unfit instanceof PgFailure ? unfit.message : whySettingsWouldChange(server);
 }
 
 function systemctl(server: Server, words: readonly string[]): Promise<string> {
@@ -116,6 +111,7 @@ async function lacksConfiguration({words}: ManagerCommand): Promise<boolean> {
   return path !== undefined && (await onDisk(`stat ${path}`, () => stat(path))) === null;
 }
 
+/** Changes nothing that would have to be undone if Patroni stays in charge. */
 async function prepare(server: Server, units: readonly string[]): Promise<void> {
   // Disabling is not enough, because another unit or a package upgrade can still start the unit.
   // The condition holds again after `--hand-back`, which removes that file. With any other
@@ -129,7 +125,7 @@ async function prepare(server: Server, units: readonly string[]): Promise<void> 
     const path = `${server.host.root ?? ''}/etc/systemd/system/${unit}.d/understudy.conf`;
     await server.run(['sh', '-c', script, 'sh', path], {before: [], input});
   }
-  if (units.length > 0) await systemctl(server, ['disable', ...units]);
+  if (units.length > 0) await systemctl(server, ['daemon-reload']);
   const here = await findPostmaster(server);
   if (here === null) return;
   // The checkpoint only shortens the shutdown, so a failure is ignored.
@@ -140,7 +136,10 @@ async function prepare(server: Server, units: readonly string[]): Promise<void> 
 }
 
 async function stop(server: Server, state: Found, pids: readonly number[]): Promise<void> {
-  if (state.units.length > 0) await systemctl(server, ['stop', ...state.units]);
+  if (state.units.length > 0) {
+    await systemctl(server, ['disable', ...state.units]);
+    await systemctl(server, ['stop', ...state.units]);
+  }
   const living = async (): Promise<readonly number[]> => {
     const areAlive = await Promise.all(pids.map(isAlive));
     return pids.filter((_, at) => areAlive[at]);

@@ -15,6 +15,8 @@ import {asPgFailure, type Server, type Target} from './server.ts';
 export interface Slot extends SlotState {
   /** The position that a logical slot's consumer has confirmed. */
   readonly confirmed: number | null;
+  /** True if the slot keeps VACUUM on the primary from removing rows, through standby feedback. */
+  readonly holdsRows: boolean;
   /** True for a logical slot that is valid and not temporary. */
   readonly isLasting: boolean;
   /** True for a logical slot with the `failover` option. It is null before version 17. */
@@ -26,6 +28,7 @@ export interface Slot extends SlotState {
 const slotsQuery = `select coalesce(jsonb_agg(jsonb_build_object('name', slot_name,
   'isActive', active, 'from', restart_lsn - '0/0', 'confirmed', confirmed_flush_lsn - '0/0',
   'isPhysical', slot_type = 'physical', 'isInvalid', wal_status is not distinct from 'lost',
+  'holdsRows', xmin is not null and current_setting('hot_standby_feedback')::bool,
   'isLasting', slot_type = 'logical' and not temporary and wal_status is distinct from 'lost'
     and to_jsonb(slot) ->> 'invalidation_reason' is null,
   'failsOver', to_jsonb(slot) -> 'failover', 'isSynced', to_jsonb(slot) -> 'synced')

@@ -10,7 +10,7 @@ import {adjustSettings} from './files.ts';
 import {dropMemberSlots} from './handover.ts';
 import {maintainPhysicalSlots} from './physical-slots.ts';
 import {reload, type Postmaster} from './postmaster.ts';
-import {dropFormerSlots, limitSlots, prepareSlots} from './replication.ts';
+import {dropFormerSlots, dropSlots, limitSlots, prepareSlots, renew} from './replication.ts';
 import {archiveSlot} from './rules/archive.ts';
 import {streamsTo, type PgStatus} from './rules/status.ts';
 import {slotOf} from './rules/settings.ts';
@@ -56,6 +56,7 @@ export async function maintainStandby(
     (one) => one.failsOver,
   );
   const slots = await slotsOn(server, here);
+  await releaseRows(server, here, slots);
   await replaceStaleFailoverSlots(server, here, slots, wanted);
   // Slot synchronization stays on while a synchronized slot remains, because only PostgreSQL itself
   // can drop the copy of a slot that is gone from the primary.
@@ -65,24 +66,43 @@ export async function maintainStandby(
   await dropFormerSlots(server, here, own);
 }
 
+const isOurs = ({others, resource}: Server, {name}: Slot): boolean =>
+  [archiveSlot, ...others.map(slotOf), ...(resource.physicalSlots ?? [])].includes(name);
+
 /**
- * Returns a warning if one of the user's idle slots on this standby retains more than `slot_limit`.
- * Its consumer has moved on to the new primary, so nothing will ever advance it.
+ * Recreates those of ha's slots that still have an `xmin` from this server's time as the primary.
+ * Advancing a slot leaves that value, and the standby would report it to the primary for ever.
+ */
+async function releaseRows(server: Server, here: Postmaster, slots: readonly Slot[]) {
+  const names = slots
+    .filter((one) => one.holdsRows && one.isPhysical && !one.isActive && isOurs(server, one))
+    .map(({name}) => name);
+  if (names.length === 0) return;
+  await dropSlots(server, here, names);
+  await server.sql(here, renew(names));
+}
+
+/**
+ * Returns a warning if one of the user's idle slots on this standby holds VACUUM back, or retains
+ * more than `slot_limit`. Its consumer has moved on to the new primary, so nothing will advance it.
  */
 function abandonedSlotWarning(
-  {others, resource}: Server,
+  server: Server,
   own: PgStatus,
   slots: readonly Slot[],
 ): string | null {
-  const ours = new Set([archiveSlot, ...others.map(slotOf), ...(resource.physicalSlots ?? [])]);
-  const idle = slots.filter(
-    ({name, isActive, isSynced}) => !ours.has(name) && !isActive && !isSynced,
-  );
-  const {name} =
-    idle.find(({from}) => own.position - (from ?? Infinity) > resource.slotLimit) ?? {};
-  if (name === undefined) return null;
-  const drop = `select pg_drop_replication_slot('${name}')`;
-  return `the unused slot ${name} retains more WAL than slot_limit. To drop it, run there: ${drop}`;
+  const slot = slots
+    .filter((one) => !isOurs(server, one) && !one.isActive && !one.isSynced)
+    .find(
+      ({from, holdsRows}) =>
+        holdsRows || own.position - (from ?? Infinity) > server.resource.slotLimit,
+    );
+  if (slot === undefined) return null;
+  const harm = slot.holdsRows
+    ? 'keeps VACUUM on the primary from removing dead rows'
+    : 'retains more WAL than slot_limit';
+  const drop = `select pg_drop_replication_slot('${slot.name}')`;
+  return `the unused slot ${slot.name} ${harm}. To drop it, run there: ${drop}`;
 }
 
 /**

@@ -29,7 +29,7 @@ export interface IpResource
    * already on the interface.
    */
   readonly prefix: number | null;
-  /** Whose packets are held back during a start or stop. If absent, those of the shares. */
+  /** Whose packets are held back during a start or stop. If absent, those of shares and databases. */
   readonly holds?: 'none' | 'all' | readonly number[];
   /** Set by `wake_clients = no`. */
   readonly leavesClients?: true;
@@ -60,7 +60,7 @@ const keys = {
   hold_clients: key.boolean(
     'If `yes`, new TCP connections are [held back](#clients-during-a-start-or-stop) while the ' +
       'service starts or stops. If `no`, no client is held back.',
-    {otherwise: 'only clients of shares are held back'},
+    {otherwise: 'only clients of shares and of PostgreSQL are held back'},
   ),
   hold_ports: key.text(
     'Holds back new TCP connections and UDP packets only on these ports, for example `53 443`.',

@@ -50,6 +50,19 @@ function isOld({device}: CarpResource): boolean {
   return /^carp\d+$/.test(device);
 }
 
+/**
+ * Returns the arguments that keep the group's unicast peers. Some versions of ifconfig reset a peer
+ * to the multicast address whenever they change a group without being told the peer.
+ */
+function peersIn(text: string, vhid: number): readonly string[] {
+  const group = new RegExp(String.raw`carp: \w+ vhid ${vhid} .*\n\s+peer (\S+) peer6 (\S+)`);
+  const [, peer = '224.0.0.18', peer6 = 'ff02::12'] = group.exec(text) ?? [];
+  return [
+    ...(peer === '224.0.0.18' ? [] : ['peer', peer]),
+    ...(peer6.startsWith('ff02:') ? [] : ['peer6', peer6]),
+  ];
+}
+
 function argvFor(resource: CarpResource, action: 'start' | 'stop'): readonly string[] {
   const {device, vhid, advskew} = resource;
   const skew = ['advskew', String(action === 'start' ? advskew : passiveSkew)];
@@ -63,12 +76,13 @@ const linkless = 'its interface is down or has no carrier';
 /** `isLinkless`: the group is INIT, in which the kernel ignores each requested state. */
 async function look(
   act: Act<CarpResource>,
-): Promise<CarpVerdict & {readonly isLinkless?: boolean}> {
+): Promise<CarpVerdict & {readonly isLinkless?: boolean; readonly peers?: readonly string[]}> {
   const {resource} = act;
   const seen = await runQuery(act, ['ifconfig', resource.device]);
   if (typeof seen === 'string') return {state: 'unknown', detail: seen, adrift: false};
   const line = parseCarpLines(seen.stdout).find(({vhid}) => vhid === resource.vhid) ?? null;
-  return {...judgeCarp(resource, {line, text: seen.stdout}), isLinkless: line?.state === 'INIT'};
+  const group = {isLinkless: line?.state === 'INIT', peers: peersIn(seen.stdout, resource.vhid)};
+  return {...judgeCarp(resource, {line, text: seen.stdout}), ...group};
 }
 
 /** A start only changes the advskew of a group that rc.conf has made. */
@@ -125,7 +139,7 @@ async function turn(act: Act<CarpResource>, action: 'start' | 'stop'): Promise<U
   const isStart = action === 'start';
   if (isStart && before.isLinkless === true) return refused(`${before.detail}: ${linkless}`);
   if (before.state === wanted && !before.adrift) return done(before.detail);
-  const argv = argvFor(resource, action);
+  const argv = [...argvFor(resource, action), ...(before.peers ?? [])];
   const told = await runStep(act, action, argv);
   if (told.kind !== 'done') return told;
   for (;;) {

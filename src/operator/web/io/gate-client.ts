@@ -28,6 +28,7 @@ const keptMs: Readonly<Record<Question['kind'], number>> = {
   service: 100,
   replica: 100,
   node: 100,
+  daemon: 100,
   metrics: 500,
   status: 500,
   copies: 10_000,

@@ -205,6 +205,7 @@ function operationOf(read: Read): Operation {
     case 'replica':
       return {op: 'view', about: read.service};
     case 'node':
+    case 'daemon':
       // No service has this name.
       return {op: 'view', about: '-'};
     case 'status':

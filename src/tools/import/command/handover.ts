@@ -79,9 +79,18 @@ export async function handOver(invocation: Invocation, path: string | null): Pro
   const failure = await retirePatroni(job, states);
   if (failure === null) return awaitStart(job);
   const hint =
-    `${again} Until then there may be no automatic failover. To keep Patroni instead, ` +
-    'see "Back to Patroni" in docs/migration.md.';
-  return refuse(invocation, {message: failure, hint}, exitCodes.failed);
+    !failure.hasBegunStop && (await resumePatroni(job, states))
+      ? `Patroni has been resumed, and is in charge again. ${again}`
+      : `${again} Until then there may be no automatic failover. To keep Patroni instead, ` +
+        'see "Back to Patroni" in docs/migration.md.';
+  return refuse(invocation, {message: failure.why, hint}, exitCodes.failed);
+}
+
+/** Undoes the pause that this command has made. Returns true if Patroni has accepted that. */
+async function resumePatroni({settings}: Job, before: readonly NodeState[]): Promise<boolean> {
+  if (typeof settings === 'string' || before.some(({patroni}) => patroni !== 'active'))
+    return false;
+  return (await askPatroni(settings, '/config', {pause: null})).ok;
 }
 
 /** True if an earlier run has paused Patroni everywhere, and has stopped it on some node. */
@@ -99,8 +108,13 @@ function planLine({node, patroni, server, units}: NodeState): string {
   return `${where} No systemd unit runs Patroni, so disable whatever else starts it.`;
 }
 
-/** Returns the reason for a failure, or null once all servers have been told to stop. */
-async function retirePatroni(job: Job, before: readonly NodeState[]): Promise<string | null> {
+interface Failure {
+  readonly why: string;
+  readonly hasBegunStop?: boolean;
+}
+
+/** Returns the failure, or null once all servers have been told to stop. */
+async function retirePatroni(job: Job, before: readonly NodeState[]): Promise<Failure | null> {
   const {invocation, service, settings} = job;
   const isActive = ({patroni}: NodeState): boolean => patroni === 'active';
   let states = before;
@@ -108,28 +122,33 @@ async function retirePatroni(job: Job, before: readonly NodeState[]): Promise<st
     say(invocation, 'Pausing Patroni.');
     const paused = await askPatroni(settings, '/config', {pause: true});
     if (!paused.ok)
-      return `Patroni cannot be paused (${paused.error}). Run patronictl pause --wait.`;
+      return {why: `Patroni cannot be paused (${paused.error}). Run patronictl pause --wait.`};
   }
   // The roles are read again, because they may have changed before the pause.
   const deadline = Deadline.in(limitMs.pause);
   do {
     await sleep(pollMs);
     states = await runStep(job, 'look', service.nodes);
-  } while (states.some(isActive) && deadline.leftMs > 0);
+  } while (
+    states.some(isActive) &&
+    states.every((one) => one.obstacle === null) &&
+    deadline.leftMs > 0
+  );
   const obstacle = whyNotStoppable(states, []);
-  if (obstacle !== null) return obstacle;
+  if (obstacle !== null) return {why: obstacle};
   const primaries = states.filter(({server}) => server === 'primary').map(({node}) => node);
   const others = service.nodes.filter((node) => !primaries.includes(node));
   const steps = [
-    ['prepare', primaries, 'Disabling Patroni and running a checkpoint'],
-    ['prepare', others, 'Disabling Patroni and running a checkpoint'],
-    ['stop', others, 'Stopping Patroni'],
-    ['stop', primaries, 'Stopping Patroni and restarting PostgreSQL'],
+    ['prepare', primaries, 'Running a checkpoint'],
+    ['prepare', others, 'Running a checkpoint'],
+    ['stop', others, 'Disabling and stopping Patroni'],
+    ['stop', primaries, 'Disabling and stopping Patroni, and restarting PostgreSQL'],
   ] as const;
   for (const [step, nodes, title] of steps.filter((one) => one[1].length > 0)) {
     say(invocation, `${title} on ${nodes.join(', ')}.`);
     const failed = (await runStep(job, step, nodes)).find((one) => one.obstacle !== null);
-    if (failed !== undefined) return `${failed.node}: ${failed.obstacle}`;
+    if (failed !== undefined)
+      return {why: `${failed.node}: ${failed.obstacle}`, hasBegunStop: step === 'stop'};
   }
   return null;
 }

@@ -54,6 +54,7 @@ export function checkDatabases(all: readonly Database[], facts: HostFacts, repor
       ...settingFaults(resource, fact),
       ...hbaFaults(resource, fact),
       ...dataFaults(resource, fact),
+      ...(fact.places ?? []),
       ...carriedFaults(resource, fact),
       ...encodingFaults(resource, fact),
       ...adoptionFaults(fact),
@@ -127,7 +128,7 @@ const settingChecks: Readonly<Record<string, SettingCheck>> = {
   wal_level: (value) =>
     /^minimal$/i.test(value) ? fatal('allows no standby', 'Remove the line.') : null,
   max_wal_senders: requireCapacity(3),
-  max_replication_slots: requireCapacity(0),
+  max_replication_slots: requireCapacity(1),
   fsync: requireOn,
   unix_socket_directories: (value, {carried}) =>
     carried && value === '' ? fatal("locks out ha's health check", 'Remove the line.') : null,

@@ -5,12 +5,21 @@ import {Deadline} from '../../../../base/os/deadline.ts';
 import type {ServiceConfig} from '../../../../config/types.ts';
 import {clientAddress} from '../../../traits.ts';
 import type {PostgresqlResource} from '../type.ts';
-import {PoolerFault, requireAdmin, visit, visitMs, type Access, type Console} from './console.ts';
-import {recoveryCommands, selectDatabases, type Row, type Selection} from './rules.ts';
+import {PoolerFault, requirePausable, visit, visitMs} from './console.ts';
+import type {Access, Console} from './console.ts';
+import {Ledger} from './ledger.ts';
+import {
+  recoveryCommands,
+  selectDatabases,
+  stalledDatabases,
+  type Row,
+  type Selection,
+} from './rules.ts';
 
 /** A pooler, and the way to recognise the service's databases on it. */
 export interface Target extends Access {
   readonly selection: Selection;
+  readonly ledger: Ledger;
 }
 
 /** Returns a target for each pooler of the resource. */
@@ -18,34 +27,90 @@ export function targetsOf(
   {poolers: settings, port}: PostgresqlResource,
   {resources}: ServiceConfig,
   signal: AbortSignal,
+  ledgerOf = (_pooler: string): Ledger => new Ledger(),
 ): readonly Target[] {
   if (settings === undefined) return [];
   const hosts = resources.flatMap((one) => clientAddress(one) ?? []);
   const selection = {names: settings.databases, hosts, port};
-  return settings.all.map((pooler) => ({pooler, settings, selection, signal}));
+  return settings.all.map((pooler) => ({
+    pooler,
+    settings,
+    selection,
+    signal,
+    ledger: ledgerOf(pooler.name),
+  }));
 }
 
 /** The longest time for which a pause is put off because the pooler is logging in to the server. */
 const loginsMsMax = 1_000;
 /** A pause needs one connection for each database, and opens at most this many at a time. */
 const parallelMax = 32;
+/** How often hidden databases are revealed. The pooler hides them again three times a second. */
+const revealsMax = 4;
+/** A database that every server has, and that an entry `*` therefore leads to. */
+const anyDatabase = 'postgres';
 
 const isPaused = ({paused}: Row): boolean => paused === '1';
 const namesOf = (rows: readonly Row[]): readonly string[] => rows.map(({name}) => name!);
 
-async function databasesOn(admin: Console, {selection}: Target): Promise<readonly Row[]> {
-  return selectDatabases(await admin.show('DATABASES'), selection);
+/**
+ * Returns the service's databases. PgBouncer hides a database of the entry `*` while it has no
+ * connection, even if it is paused. Those in `expected` are therefore revealed with `WAIT_CLOSE`,
+ * which has no other effect on an unused database.
+ */
+async function databasesOn(
+  admin: Console,
+  {selection, ledger}: Target,
+  expected: readonly string[],
+): Promise<readonly Row[]> {
+  const listed = new Map<string, Row>();
+  const hidden = new Set(expected);
+  for (let reveals = 0; ; reveals += 1) {
+    for (const row of await admin.show('DATABASES')) listed.set(row['name']!, row);
+    for (const name of listed.keys()) hidden.delete(name);
+    if (hidden.size === 0 || reveals === revealsMax) break;
+    for (const name of hidden) if (!(await admin.run('WAIT_CLOSE', name))) hidden.delete(name);
+  }
+  const rows = selectDatabases([...listed.values()], selection);
+  for (const name of namesOf(rows)) ledger.noteListed(name);
+  for (const name of namesOf(rows.filter(isPaused))) ledger.noteArrived(name);
+  return rows;
 }
 
-/** Returns the names of the service's databases, if this pooler can be paused. */
-export function inspect(target: Target): Promise<readonly string[] | PoolerFault> {
+/** Returns the service's databases, including every hidden one that ha may have paused. */
+const allDatabasesOn = (admin: Console, target: Target): Promise<readonly Row[]> =>
+  databasesOn(admin, target, [...target.selection.names, ...target.ledger.known]);
+
+/** Runs a command. One that pauses the database stays in the ledger until it is answered. */
+async function run(admin: Console, {ledger}: Target, command: string, name: string) {
+  const pauses = command === 'PAUSE' || command === 'KILL';
+  if (pauses) ledger.noteSent(name);
+  await admin.run(command, name);
+  if (pauses) ledger.noteArrived(name);
+}
+
+/** The service's databases on a pooler that can be paused. */
+export interface Inspection {
+  readonly names: readonly string[];
+  /** Those whose clients are not served, because the database or the whole pooler is paused. */
+  readonly paused: readonly string[];
+}
+
+export function inspect(target: Target): Promise<Inspection | PoolerFault> {
   return visit(target, async (admin) => {
-    await requireAdmin(target, admin);
-    const rows = await databasesOn(admin, target);
-    if (rows.length > 0) return namesOf(rows);
-    const hint =
-      'List the entries of its [databases] that lead to the primary in pooler_databases.';
-    throw new PoolerFault(target.pooler, 'has no database that is known to use this service', hint);
+    await requirePausable(target, admin);
+    const {selection, ledger} = target;
+    const listed = await databasesOn(admin, target, [...selection.names, ...ledger.unanswered]);
+    const rows = listed.length > 0 ? listed : await databasesOn(admin, target, [anyDatabase]);
+    if (rows.length === 0) {
+      const hint =
+        'List the entries of its [databases] that lead to the primary in pooler_databases.';
+      const what = 'has no database that is known to use this service';
+      throw new PoolerFault(target.pooler, what, hint);
+    }
+    const stalled = stalledDatabases(await admin.show('POOLS'));
+    const paused = rows.filter((row) => isPaused(row) || stalled.includes(row['name']!));
+    return {names: namesOf(rows), paused: namesOf(paused)};
   });
 }
 
@@ -65,7 +130,7 @@ export async function pause(
     await untilNoLogins(admin, names, deadline.atMost(loginsMsMax));
     for (let name = left.pop(); name !== undefined; name = left.pop()) {
       busy.add(name);
-      const answer = admin.run('PAUSE', name).then(() => true);
+      const answer = run(admin, target, 'PAUSE', name).then(() => true);
       // A `PAUSE` that is sent just before the deadline still gets the time for a round trip.
       if (!(await Deadline.in(Math.max(deadline.leftMs, 100)).race(answer, false))) return;
       busy.delete(name);
@@ -74,7 +139,14 @@ export async function pause(
   const ends = await Promise.all(
     names.slice(0, parallelMax).map(() => visit(target, pauseSome, timeoutMs + visitMs)),
   );
-  return ends.find((end) => end instanceof PoolerFault) ?? [...busy, ...left];
+  const fault = ends.find((end) => end instanceof PoolerFault);
+  if (fault !== undefined || busy.size === 0) return fault ?? [];
+  // A `PAUSE` that waits for a transaction looks like one that was lost, until the pooler is asked.
+  return visit(target, async (admin) => {
+    const paused = namesOf((await databasesOn(admin, target, [...busy])).filter(isPaused));
+    if ([...busy].some((name) => !paused.includes(name))) throw new Error('it does not respond');
+    return [...busy, ...left];
+  });
 }
 
 /**
@@ -93,7 +165,7 @@ async function untilNoLogins(
 
 /** Returns true if any of the service's databases is paused. */
 export function isAnyPaused(target: Target): Promise<boolean | PoolerFault> {
-  return visit(target, async (admin) => (await databasesOn(admin, target)).some(isPaused));
+  return visit(target, async (admin) => (await allDatabasesOn(admin, target)).some(isPaused));
 }
 
 /** A promotion on this node, after which the pooler may still use the former primary. */
@@ -112,7 +184,7 @@ export function resume(
   promotion: Promotion | null,
 ): Promise<readonly string[] | PoolerFault> {
   return visit(target, async (admin) => {
-    const databases = await databasesOn(admin, target);
+    const databases = await allDatabasesOn(admin, target);
     const servers = promotion && (await sortServers(admin, namesOf(databases), promotion));
     const ran: string[] = [];
     for (const database of databases) {
@@ -120,7 +192,7 @@ export function resume(
       const plain = isPaused(database) ? ['RESUME'] : [];
       const found = servers && {...servers(name), isPaused: isPaused(database)};
       for (const command of found ? recoveryCommands(found) : plain) {
-        await admin.run(command, name);
+        await run(admin, target, command, name);
         ran.push(`${command} ${name}`);
       }
     }

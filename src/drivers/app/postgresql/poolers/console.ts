@@ -34,8 +34,8 @@ export type EarlyLogin = Promise<Session | null>;
 
 export interface Console {
   show(what: string): Promise<readonly Row[]>;
-  /** Runs a command such as `PAUSE` for one database. */
-  run(command: string, database: string): Promise<void>;
+  /** Runs a command such as `PAUSE` for one database. Returns false if that does not exist. */
+  run(command: string, database: string): Promise<boolean>;
 }
 
 /** Logs in, runs `work`, and closes the connection. Every failure becomes a `PoolerFault`. */
@@ -80,12 +80,16 @@ async function logInAndRun<Value>(
   const {signal} = access;
   const early = await access.early;
   const session = early?.isOpen === true ? early : await logIn(access);
-  const run = async (command: string, database: string): Promise<void> => {
+  const run = async (command: string, database: string): Promise<boolean> => {
     try {
       await session.rows(`${command} "${database.replaceAll('"', '""')}"`, signal);
+      return true;
     } catch (error) {
-      // Another node may have resumed the database a moment ago.
-      if (command !== 'RESUME' || !(error as Error).message.endsWith('is not paused')) throw error;
+      const {message} = error as Error;
+      if (message.startsWith('no such database')) return false;
+      // Another node may have resumed the database a moment ago, or an operator paused the pooler.
+      if (message.endsWith('is not paused') || message === 'already paused') return true;
+      throw error;
     }
   };
   try {
@@ -106,10 +110,17 @@ function faultOf({pooler, settings: {user, passwordFile}}: Access, error: Error)
   return new PoolerFault(pooler, `refuses the user ${user} (${cause})`, hint);
 }
 
-/** Throws unless the user may pause. A user in `stats_users` can log in, but only run `SHOW`. */
-export async function requireAdmin({pooler, settings}: Access, admin: Console): Promise<void> {
-  const admins = (await admin.show('CONFIG')).find(({key}) => key === 'admin_users')?.['value'];
-  if (admins?.split(/[\s,]+/).includes(settings.user) === true) return;
-  const hint = `Add ${settings.user} to its admin_users.`;
-  throw new PoolerFault(pooler, `does not let the user ${settings.user} pause it`, hint);
+/** Throws unless this user can pause the pooler, and can be sure to resume it afterwards. */
+export async function requirePausable({pooler, settings}: Access, admin: Console): Promise<void> {
+  const config = new Map((await admin.show('CONFIG')).map(({key, value}) => [key, value]));
+  // A user in `stats_users` can log in, but only run `SHOW`.
+  if (!(config.get('admin_users') ?? '').split(/[\s,]+/).includes(settings.user)) {
+    const hint = `Add ${settings.user} to its admin_users.`;
+    throw new PoolerFault(pooler, `does not let the user ${settings.user} pause it`, hint);
+  }
+  // The kernel chooses a process for each connection, so a `RESUME` could miss the paused one.
+  if (config.get('so_reuseport') === '1') {
+    const hint = 'Give each of its processes a port of its own, or remove it from "poolers".';
+    throw new PoolerFault(pooler, 'may share its port with other processes (so_reuseport)', hint);
+  }
 }

@@ -3,30 +3,32 @@
  * paused.
  *
  * A node has a *duty* towards a pooler from when that pooler may have been paused by ha until the
- * node has seen it running. A duty arises on three occasions:
+ * node has seen it running. A duty arises on four occasions:
  * - This node pauses the pooler.
  * - This node is promoted, because the former primary may have paused it.
  * - The primary's node becomes unreachable, because it may have been in the middle of a pause.
+ * - A check finds a database paused for which a command of this node was never answered.
  *
- * Duties are kept in a file in the runtime directory, so the next daemon takes them over. Without a
- * duty, ha does not resume a pooler, because an administrator has paused it.
+ * Duties are saved with the ledgers, so the next daemon takes them over. Without a duty, ha only
+ * reports a pause, because an administrator has made it.
  *
  * All of this runs in the background, so that no start, stop or probe waits for a pooler.
  */
 
-import {readFileSync} from 'node:fs';
 import {setTimeout as sleep} from 'node:timers/promises';
 import {formatDuration, type ProbeOutcome, type Untimed} from '../../../kit.ts';
 import type {PauseResult} from '../../../../base/common/pause.ts';
 import type {Roles} from '../../../../base/common/roles.ts';
 import {apart} from '../../../../base/host/faults.ts';
+import {printable} from '../../../../base/host/output.ts';
 import {put} from '../files.ts';
 import {findPostmaster} from '../postmaster.ts';
 import {checkpointAhead} from '../promote.ts';
 import {asPgFailure, type Server} from '../server.ts';
 import {inspect, isAnyPaused, pause, resume, targetsOf} from './actions.ts';
-import type {Promotion, Target} from './actions.ts';
+import type {Inspection, Promotion, Target} from './actions.ts';
 import {logInEarly, PoolerFault, type EarlyLogin} from './console.ts';
+import {Ledger, savedLedgers, type SavedLedger} from './ledger.ts';
 import {nextStep, whereaboutsOf, type Whereabouts} from './rules.ts';
 
 /** How often a duty looks at the service's state. Clients wait for up to this much longer. */
@@ -43,8 +45,6 @@ interface Duty {
   readonly sinceMs: number;
   /** Set if this node has been promoted since the pooler was last seen running. */
   readonly isPromoted: boolean;
-  /** True if a `PAUSE` was not answered, so that it may still arrive after the `RESUME`. */
-  isUnconfirmed: boolean;
   readonly end: AbortController;
 }
 
@@ -87,6 +87,7 @@ class PoolerKeeper {
   /** The log of the latest call that has one. */
   #log: (line: string) => void = () => undefined;
   readonly #duties = new Map<string, Duty>();
+  readonly #ledgers = new Map<string, Ledger>();
   readonly #faults = new Map<string, PoolerFault>();
   readonly #earlyLogins = new Map<string, EarlyLogin>();
   readonly #closed = new AbortController();
@@ -97,7 +98,10 @@ class PoolerKeeper {
 
   constructor(server: Server) {
     this.#server = server;
-    for (const name of savedDuties(this.#file)) this.#assume(name);
+    for (const [name, saved] of savedLedgers(this.#file)) {
+      this.#ledgers.set(name, new Ledger(() => this.#save(), saved));
+      if (saved.hasDuty) this.#assume(name);
+    }
   }
 
   /** Starts the background checks that are due, and adds their last warning to the outcome. */
@@ -137,7 +141,7 @@ class PoolerKeeper {
     const ends = await Promise.all(
       targets.map(async (target, index) => {
         const seen = found[index]!;
-        return seen instanceof PoolerFault ? seen : this.#pauseOne(target, seen);
+        return seen instanceof PoolerFault ? seen : this.#pauseOne(target, seen.names);
       }),
     );
     const busy = ends.filter((end) => typeof end === 'string');
@@ -165,13 +169,9 @@ class PoolerKeeper {
   async #pauseOne(target: Target, names: readonly string[]): Promise<string | PoolerFault | null> {
     if (target.signal.aborted) return null;
     const {name} = target.pooler;
-    const duty = this.#assume(name);
-    duty.isUnconfirmed = true;
-    // The duty must be saved BEFORE the pause, because the daemon may be killed at any moment.
-    this.#save();
+    this.#assume(name);
     const busy = await pause(target, names);
     if (busy instanceof PoolerFault) return busy;
-    duty.isUnconfirmed = false;
     this.#log(`pooler ${name}: ${names.map((one) => `PAUSE ${one}`).join(', ')}`);
     return busy.length === 0 ? null : `${busy.join(', ')} on the pooler ${name}`;
   }
@@ -191,15 +191,8 @@ class PoolerKeeper {
 
   /** Begins a duty, which replaces any earlier one towards that pooler. */
   #assume(name: string, isPromoted = false): Duty {
-    const earlier = this.#duties.get(name);
-    earlier?.end.abort();
-    const isUnconfirmed = earlier?.isUnconfirmed === true;
-    const duty = {
-      sinceMs: performance.now(),
-      isPromoted,
-      isUnconfirmed,
-      end: new AbortController(),
-    };
+    this.#duties.get(name)?.end.abort();
+    const duty = {sinceMs: performance.now(), isPromoted, end: new AbortController()};
     this.#duties.set(name, duty);
     apart(`resuming the pooler ${name}`, () => this.#discharge(name, duty));
     return duty;
@@ -213,7 +206,7 @@ class PoolerKeeper {
       await sleep(restMs, null, {ref: false});
       if (signal.aborted) return;
       const nowMs = performance.now();
-      const whereabouts = this.#whereaboutsFor(duty);
+      const whereabouts = this.#whereabouts;
       if (whereabouts !== last.whereabouts) last = {whereabouts, sinceMs: nowMs};
       const times = {ageMs: nowMs - duty.sinceMs, unchangedMs: nowMs - last.sinceMs};
       const step = nextStep({isHeld: this.#hold !== null, whereabouts, ...times});
@@ -245,25 +238,18 @@ class PoolerKeeper {
     }
     if (end === true) return watchMs;
     if (end !== false && end.length > 0) this.#log(`pooler ${name}: ${end.join(', ')}`);
-    if (this.#faults.has(name)) this.#checkDueMs = 0;
-    if (!duty.isUnconfirmed || duty.isPromoted) return null;
-    duty.isUnconfirmed = false;
-    return retryMs;
+    if (this.#faults.has(name) || target.ledger.unanswered.length > 0) this.#checkDueMs = 0;
+    return null;
   }
 
-  /** Clients need not wait for the end of the start if the promotion was its last action. */
-  #whereaboutsFor({isPromoted}: Duty): Whereabouts {
-    const {node, context, resource} = this.#server;
-    const {resources, triggers = []} = context.service;
-    const isLast =
-      [...triggers, ...(resource.triggers ?? [])].every(({action}) => action !== 'start') &&
-      resources.every(({type, starts}) => !starts || type === 'ip' || type === 'app.postgresql');
-    return whereaboutsOf(this.#roles, node, isPromoted && isLast);
+  /** The service is here once its start has ended, and thus no longer holds new connections. */
+  get #whereabouts(): Whereabouts {
+    return whereaboutsOf(this.#roles, this.#server.node);
   }
 
   #promotionOf(duty: Duty): Promotion | null {
     const {isPromoted, sinceMs} = duty;
-    if (!isPromoted || this.#whereaboutsFor(duty) !== 'here') return null;
+    if (!isPromoted || this.#whereabouts !== 'here') return null;
     const backends = async (): Promise<ReadonlySet<string>> => {
       const server = this.#server.forBackground(backendsMs);
       const here = await findPostmaster(server);
@@ -282,14 +268,31 @@ class PoolerKeeper {
   /** Tests each pooler on every node, because any node may have to resume it after a failover. */
   async #check(): Promise<void> {
     this.#checkDueMs = Infinity;
-    const checks = this.#targets().map(async (target) => {
-      const seen = await inspect(target);
-      if (seen instanceof PoolerFault) this.#faults.set(target.pooler.name, seen);
-      else this.#faults.delete(target.pooler.name);
-      return seen instanceof PoolerFault;
-    });
-    const hasFault = (await Promise.all(checks)).includes(true);
-    this.#checkDueMs = performance.now() + (hasFault ? checkMs.faulty : checkMs.healthy);
+    const needsAttention = await Promise.all(this.#targets().map((one) => this.#checkOne(one)));
+    const restMs = needsAttention.includes(true) ? checkMs.faulty : checkMs.healthy;
+    this.#checkDueMs = performance.now() + restMs;
+  }
+
+  /** Compares a pooler's pauses with those that ha owns. Returns true if it needs another look. */
+  async #checkOne(target: Target): Promise<boolean> {
+    const {pooler, ledger} = target;
+    const [{unanswered}, wasSettled] = [ledger, this.#isSettled(pooler.name)];
+    const seen = await inspect(target);
+    if (unanswered.some((name) => !ledger.unanswered.includes(name))) {
+      this.#assume(pooler.name, this.#duties.get(pooler.name)?.isPromoted);
+      this.#save();
+    }
+    const isSettled = wasSettled && this.#isSettled(pooler.name);
+    const fault =
+      seen instanceof PoolerFault ? seen : isSettled ? foreignPause(target, seen) : null;
+    if (fault === null) this.#faults.delete(pooler.name);
+    else this.#faults.set(pooler.name, fault);
+    return fault !== null || ledger.unanswered.length > 0;
+  }
+
+  /** Only the primary's node knows that no operation of ha is pausing the pooler. */
+  #isSettled(name: string): boolean {
+    return this.#whereabouts === 'here' && this.#hold === null && !this.#duties.has(name);
   }
 
   #faultOf({pooler}: Target): PoolerFault | undefined {
@@ -297,7 +300,10 @@ class PoolerKeeper {
   }
 
   #targets(signal = this.#closed.signal): readonly Target[] {
-    return targetsOf(this.#server.resource, this.#server.context.service, signal);
+    return targetsOf(this.#server.resource, this.#server.context.service, signal, (name) => {
+      if (!this.#ledgers.has(name)) this.#ledgers.set(name, new Ledger(() => this.#save()));
+      return this.#ledgers.get(name)!;
+    });
   }
 
   get #roles(): Roles | undefined {
@@ -310,18 +316,21 @@ class PoolerKeeper {
 
   /** A failure is only logged, because this daemon still knows its duties. */
   #save(): void {
+    const saved = [...this.#ledgers].map(([name, {known, unanswered}]): [string, SavedLedger] => [
+      name,
+      {hasDuty: this.#duties.has(name), known, unanswered},
+    ]);
     try {
-      put(this.#file, [...this.#duties.keys()].join('\n'), null);
+      put(this.#file, JSON.stringify(Object.fromEntries(saved)), null);
     } catch (error) {
       this.#log(`the list of paused poolers could not be saved: ${(error as Error).message}`);
     }
   }
 }
 
-function savedDuties(path: string): readonly string[] {
-  try {
-    return readFileSync(path, 'utf8').split('\n').filter(Boolean);
-  } catch {
-    return [];
-  }
+function foreignPause({pooler}: Target, {paused}: Inspection): PoolerFault | null {
+  if (paused.length === 0) return null;
+  const what = `holds the clients of ${printable(paused.join(', '), 150)}, and ha has not paused it`;
+  const hint = 'Run RESUME, with the name if only that database is paused, on its admin console.';
+  return new PoolerFault(pooler, what, hint);
 }

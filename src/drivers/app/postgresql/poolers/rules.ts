@@ -23,16 +23,25 @@ export function selectDatabases(rows: readonly Row[], wanted: Selection): readon
   });
 }
 
+/** Clients that wait for this long, although no server connection is in use, are being held. */
+const stalledSeconds = 5;
+
+/**
+ * Returns the databases of `SHOW POOLS` whose clients are held. This reveals a pause of the whole
+ * pooler, which `SHOW DATABASES` does not show.
+ */
+export function stalledDatabases(pools: readonly Row[]): readonly string[] {
+  const isWorking = (pool: Row): boolean => pool['sv_active'] !== '0' || pool['sv_login'] !== '0';
+  const working = new Set(pools.filter(isWorking).map(({database}) => database));
+  return pools
+    .filter(({database, maxwait}) => Number(maxwait) >= stalledSeconds && !working.has(database))
+    .map(({database}) => database!);
+}
+
 /** Where the service runs, as this node sees it. It is `moving` during a start or stop. */
 export type Whereabouts = 'here' | 'elsewhere' | 'moving' | 'nowhere';
 
-/** `isServing` is true if this node's start has nothing left to do but its final check. */
-export function whereaboutsOf(
-  roles: Roles | undefined,
-  node: string,
-  isServing = false,
-): Whereabouts {
-  if (isServing && roles?.promoting === node) return 'here';
+export function whereaboutsOf(roles: Roles | undefined, node: string): Whereabouts {
   if (roles?.primary != null) return roles.primary === node ? 'here' : 'elsewhere';
   return (roles?.promoting ?? roles?.demoting ?? null) === null ? 'nowhere' : 'moving';
 }

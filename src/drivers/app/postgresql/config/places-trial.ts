@@ -1,0 +1,44 @@
+/**
+ * Tries whether the directories of a database allow a start, a rewind and a clone. `ha check`
+ * reports the findings, and the handover from Patroni stops nothing while one of them is fatal.
+ */
+
+export interface PlaceFault {
+  readonly message: string;
+  readonly hint: string;
+  readonly isFatal?: true;
+}
+
+/**
+ * Prints each unfit path after a word for its fault. Only a process of the database user can tell,
+ * because groups and access control lists count too.
+ */
+const script = `parent=\${1%/*}
+  [ ! -d "$parent" ] || [ -w "$parent" ] || echo "unwritable $parent"
+  [ ! -L "$1" ] && ! df -P "$1" 2>/dev/null | awk '{print $NF}' | grep -Fqx "$1" || echo "fixed $1"
+  for one in "$1"/pg_tblspc/*/lost+found "$1"/pg_wal/lost+found; do
+    [ ! -d "$one" ] || [ -r "$one" ] || echo "unreadable $(cd "\${one%/*}" && pwd -P)/lost+found"
+  done`;
+
+/** The fault of a data directory that cannot be renamed, which every rewind and clone does. */
+export const fixedFault = (data: string): PlaceFault => ({
+  message: `${data} is a link or a mount point, so a newly cloned standby could not replace it`,
+  hint: 'Keep the data in a directory below it.',
+  isFatal: true,
+});
+
+/** `run` runs a command as the database user, and returns its output. */
+export async function placeFaults(
+  {data, user}: {readonly data: string; readonly user: string},
+  run: (argv: readonly string[]) => Promise<string>,
+): Promise<readonly PlaceFault[]> {
+  const lines = (await run(['sh', '-c', script, 'sh', data])).matchAll(/^(\w+) (\/.*)$/gm);
+  return [...lines].map(([, kind, path = '']) => {
+    if (kind === 'fixed') return fixedFault(path);
+    const hint = `Run "chown ${user} ${path}".`;
+    if (kind === 'unreadable')
+      return {message: `${user} cannot read ${path}, so each rewind ends in a full clone`, hint};
+    const message = `${user} cannot write to ${path}, where ha keeps logs and clones of the data`;
+    return {message, hint, isFatal: true};
+  });
+}

@@ -1,0 +1,106 @@
+/**
+ * Switchovers through PgBouncer under load, each with one fault at a random moment. `ROUNDS` sets
+ * their number, and `SEED` repeats a run.
+ */
+
+import {readFileSync, writeFileSync} from 'node:fs';
+import {join} from 'node:path';
+import {setTimeout as sleep} from 'node:timers/promises';
+import {expect, onTestFinished} from 'vitest';
+import {Chance} from '../../src/base/common/chance.ts';
+import {
+  equipment,
+  faultsOf,
+  setUp,
+  sql,
+  untilSql,
+  untilWell,
+} from '../chaos/postgresql/database.ts';
+import type {Roles} from '../chaos/postgresql/database.ts';
+import {hurried, pageSection, recipeSection} from '../chaos/postgresql/set-up.ts';
+import {lostOf, nowMs, type Sighting} from '../chaos/postgresql/sightings.ts';
+import {clusterTest} from '../cluster/harness/cluster-test.ts';
+import {startOnStation} from '../cluster/harness/station-process.ts';
+import {waitFor} from '../cluster/harness/wait-for.ts';
+import type {Machine} from '../recipes/kit/machine.ts';
+import {typeBlocks} from '../recipes/kit/type-blocks.ts';
+import {page, Pgbouncer} from '../replicas/postgresql/pgbouncer.ts';
+
+const rounds = Number(process.env['ROUNDS'] ?? 12);
+const seed = Number(process.env['SEED'] ?? Date.now() % 1_000_000);
+/** A fault begins within this time after the command, which covers all steps of a switchover. */
+const spanMs = 2_000;
+
+const killDaemon = (machine: Machine): Promise<unknown> =>
+  machine.type('kill -KILL $(head -n 1 /run/ha/daemon.pid); systemctl start ha');
+
+/** Drops the packets between the nodes and the pooler's console. TCP sends them again later. */
+async function interrupt({primary, standby}: Roles, match: string, forMs: number): Promise<void> {
+  const hook = match === 'sport' ? 'input' : 'output';
+  const chain = `chain all { type filter hook ${hook} priority 0; tcp ${match} 6432 drop; }`;
+  const onBoth = (input: string) =>
+    Promise.all([primary, standby].map(({node}) => node.must(['nft', '-f', '-'], {input})));
+  await onBoth(`table inet pooler { ${chain}; }`);
+  await sleep(forMs);
+  await onBoth('delete table inet pooler');
+}
+
+const faults: Readonly<Record<string, (roles: Roles, pooler: Pgbouncer) => Promise<unknown>>> = {
+  'the daemon of the primary is killed': ({primary}) => killDaemon(primary),
+  'the daemon of the standby is killed': ({standby}) => killDaemon(standby),
+  'replies are late': (roles) => interrupt(roles, 'sport', 1_000),
+  'replies are lost': (roles) => interrupt(roles, 'sport', 4_000),
+  'commands are late': (roles) => interrupt(roles, 'dport', 4_000),
+  'the pooler is restarted': (_roles, pooler) => pooler.restart(),
+};
+
+/** Waits until each server has exactly the slot of the other node, and VACUUM removes new rows. */
+async function untilClean({primary, standby}: Roles): Promise<void> {
+  const slots = 'select slot_name, active from pg_replication_slots';
+  await untilSql(primary, slots, `ha_${standby.name}|t`);
+  await untilSql(standby, slots, `ha_${primary.name}|f`);
+  await sql(primary, 'insert into churn select generate_series(1, 100); delete from churn;');
+  await untilSql(primary, `vacuum churn; select pg_relation_size('churn') = 0`);
+}
+
+clusterTest(`${rounds} switchovers with a fault lose no commit`, equipment, async (cluster) => {
+  const database = await setUp(cluster, hurried(recipeSection('Set up'), '3s'), {pauseMs: 200});
+  const pooler = await Pgbouncer.start(cluster);
+  onTestFinished(() => pooler.close());
+  await typeBlocks(database.machines, pageSection(page, 'List the poolers'));
+  const feedback = `alter system set hot_standby_feedback = on;
+    alter system set wal_receiver_status_interval = 1; select pg_reload_conf();`;
+  for (const machine of database.machines) await sql(machine, feedback);
+  await sql((await untilWell(database)).primary, 'create table churn (number int)');
+  const file = join(cluster.shared, 'pooled');
+  writeFileSync(file, '');
+  const client = new URL('../chaos/postgresql/client-process.ts', import.meta.url);
+  const words = ['write', '127.0.0.77', '20', file, '6432'];
+  await startOnStation(cluster.network.namespaceOf('client'), client, words);
+  const lines = (): readonly string[] => readFileSync(file, 'utf8').split('\n').slice(0, -1);
+  const parsed = (line: string): Sighting => JSON.parse(line) as Sighting;
+
+  const chance = new Chance(seed);
+  let roles = await untilWell(database);
+  for (let round = 1; round <= rounds; round += 1) {
+    const [name, inject] = chance.pick(Object.entries(faults));
+    const [delayMs, before] = [chance.between(0, spanMs), roles];
+    console.log(`seed ${seed}, round ${round}: after ${delayMs} ms, ${name}`);
+    const fault = sleep(delayMs).then(() => inject(before, pooler));
+    await Promise.all([before.primary.type('ha switch db --yes || true'), fault]);
+    const sinceMs = nowMs();
+    roles = await untilWell(database);
+    const wellMs = nowMs();
+    await waitFor('a commit through the pooler', () =>
+      lines()
+        .slice(-1)
+        .some((line) => parsed(line).askedMs > wellMs),
+    );
+    await untilClean(roles);
+    console.log(`clean after ${Math.round(nowMs() - sinceMs)} ms, on ${roles.primary.name}`);
+  }
+  const commits = lines().map(parsed);
+  const stored = (await pooler.query('table numbers')).split('\n').map(Number);
+  expect([...lostOf(commits, stored), ...(await faultsOf(database))]).toEqual([]);
+  console.log(`${commits.length} commits through the pooler`);
+});
