@@ -59,7 +59,7 @@ _ha() {
     key) flags="--conf --state --run --nodename --help --json --dry-run --yes" words="change" ;;
     witness) flags="--conf --state --run --nodename --help --json --yes --dry-run --force" words="" ;;
     import) flags="--conf --state --run --nodename --help --dry-run --nodes --handover --yes" words="heartbeat keepalived opensvc pacemaker patroni" ;;
-    check) flags="--conf --state --run --nodename --help --json --all" words="" ;;
+    check) flags="--conf --state --run --nodename --help --json --all --upgrade" words="" ;;
     array) flags="--conf --state --run --nodename --help --json --yes --dry-run" words="check" ;;
     proxy) flags="--conf --state --run --nodename --help" words="check import" ;;
     web) flags="--conf --state --run --nodename --help --json --role --for --yes" words="token certificate openapi" ;;

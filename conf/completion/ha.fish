@@ -452,6 +452,7 @@ complete -c ha -n '__fish_seen_subcommand_from check' -l nodename -r -d 'name of
 complete -c ha -n '__fish_seen_subcommand_from check' -l help -s h -d 'show this help'
 complete -c ha -n '__fish_seen_subcommand_from check' -l json -d 'print JSON, for scripts'
 complete -c ha -n '__fish_seen_subcommand_from check' -l all -d 'show all details; with freeze, the whole cluster; with drill, every fault'
+complete -c ha -n '__fish_seen_subcommand_from check' -l upgrade -d 'list what an upgrade from the previous release changes'
 complete -c ha -f -n '__fish_seen_subcommand_from array' -a 'check'
 complete -c ha -n '__fish_seen_subcommand_from array' -l conf -r -d 'configuration directory (HA_CONF)'
 complete -c ha -n '__fish_seen_subcommand_from array' -l state -r -d 'state directory (HA_STATE)'

@@ -13,7 +13,7 @@ import type {ConfigFiles} from './config-files.ts';
 import {clusterDigest} from './digest.ts';
 import type {MediaDraft} from './cluster/drafts.ts';
 import {readFences} from './cluster/fence.ts';
-import {Acceptances} from './findings/accept.ts';
+import {Acceptances} from './service/accept.ts';
 import type {Report} from './findings/findings.ts';
 import {hbSections} from './cluster/hb-sections.ts';
 import type {KeyFate} from './section/known-keys.ts';

@@ -31,7 +31,7 @@ import type {Finding} from './findings/place.ts';
 import type {ClusterConfig, ServiceConfig} from './types.ts';
 import {checkClaims, namesToResolve} from './service/claims.ts';
 import {clusterFile} from './service/service-names.ts';
-import {Acceptances} from './findings/accept.ts';
+import {Acceptances} from './service/accept.ts';
 import {collectFindings} from './findings/collect.ts';
 
 /**

@@ -60,7 +60,9 @@ command = /usr/bin/curl https://hooks.example/T0/B0/SECREThook
     const print = async (...more: string[]) =>
       (await place.ha(['config', 'print', ...more])).stdout;
     for (const output of [report, await print(), await print('--json')]) {
-      expect(output).toEqual(naming('production', 'https://hooks.example/***'));
+      expect(output).toEqual(
+        naming('production', `https://hooks.example/${output === report ? '(left out)' : '***'}`),
+      );
       expect(output).not.toMatch(/SECRET[a-z ]|JalrSECRET|=abc/);
     }
   });

@@ -17,7 +17,7 @@ describe('ha init', () => {
     const place = new Place();
     await place.ha(['init', '--nodes', 'node1,node2'], {isVirtual});
     const text = readFileSync(`${place.env['HA_CONF']!}/cluster.conf`, 'utf8');
-    expect(text.match(/^(?:dead|lease) = .*/gm)).toEqual([`dead = ${dead}`, 'lease = short']);
+    expect(text.match(/^(?:dead|lease) = .*/gm)).toEqual([`dead = ${dead}`]);
   });
 
   test('makes a key that the daemon accepts and a configuration that is valid', async () => {
@@ -185,11 +185,12 @@ describe('ha check', () => {
   test('says place, expected, found and what to write, and ends with 78', async () => {
     const place = await initialised();
     const path = `${place.env['HA_CONF']!}/cluster.conf`;
-    writeFileSync(path, readFileSync(path, 'utf8').replace('lease = short', 'profile = quick'));
+    writeFileSync(path, readFileSync(path, 'utf8').replace('[cluster]\n', '$&profile = quick\n'));
     const {exit, stdout} = await place.ha(['check']);
     expect(exit).toBe(78);
+    const line = readFileSync(path, 'utf8').split('\n').indexOf('profile = quick') + 1;
     expect(stdout).toContain(
-      'cluster.conf:15: error: "profile" must be default or fast, but is "quick"',
+      `cluster.conf:${line}: error: "profile" must be default or fast, but is "quick"`,
     );
     expect(stdout).toContain('/tmp/ha/conf: 1 error, 0 warnings, 0 notes\n');
   });
@@ -270,7 +271,6 @@ describe('ha config print', () => {
       [service#web]
       nodes = node1 node2
       orchestrate = ha
-      monitor = 10s
       restarts = 1
       monitor_actions = none
       start_retries = 1
@@ -290,6 +290,7 @@ describe('ha config print', () => {
       triggers = none
       postsync = none
       class = exclusive
+      monitor = 10s
       digest = DIGEST
 
       [service#web app#1]

@@ -1,7 +1,7 @@
 import {describe, expect, it} from 'vitest';
 import {accept, openhaFiles, webService, withDisk, type Texts} from './support.ts';
 import {agreedLines} from '../../src/config/options/cluster-keys.ts';
-import {withFormerDefaults} from '../../src/daemon/migration/former-defaults.ts';
+import {withFormerDefaults} from '../../src/daemon/files/former-defaults.ts';
 import {key} from '../../src/config/read/key.ts';
 
 const base: Texts = {'cluster.conf': withDisk, 'web.conf': webService};

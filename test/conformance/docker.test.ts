@@ -9,6 +9,7 @@ import {createImageDriver} from '../../src/drivers/container/image/driver.ts';
 import {nodeName} from '../../src/base/common/ids.ts';
 import {accept, twoLinks} from '../config/support.ts';
 import {contextFor, makeFolder, type Folder} from '../drivers/scripts.ts';
+import {acceptsWeakClass} from '../accepted-risk.ts';
 
 let folder: Folder;
 beforeAll(async () => (folder = await makeFolder()));
@@ -32,7 +33,7 @@ it.each([
 ])('a container of docker that is %s', async (_, inspect, state) => {
   const docker = await folder.script('docker', inspect);
   const text = '[container#0]\ntype = docker\nimage = box:1\nname = web\n';
-  const conf = `[DEFAULT]\nnodes = node1 node2\nclass = none\n${text}`;
+  const conf = `[DEFAULT]\nnodes = node1 node2\nclass = none\n${text}${acceptsWeakClass}`;
   const [service] = accept({'cluster.conf': twoLinks, 'web.conf': conf}).services;
   const resource = service!.resources.find((one) => one.type === 'container.image')!;
   const driver = createImageDriver({node: nodeName('node1'), programs: {docker}});

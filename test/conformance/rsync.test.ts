@@ -8,6 +8,7 @@ import {nodeName} from '../../src/base/common/ids.ts';
 import {accept, twoLinks} from '../config/support.ts';
 import {contextFor, makeFolder, until, type Folder} from '../drivers/scripts.ts';
 import {naming} from '../naming.ts';
+import {acceptsWeakClass} from '../accepted-risk.ts';
 
 const driver = createRsyncDriver({node: nodeName('node1')});
 
@@ -27,7 +28,7 @@ describe.skipIf(!existsSync('/usr/bin/rsync'))('rsync', {timeout: 60_000}, () =>
 
   const copy = async (src: string, more = '') => {
     const lines = `type = rsync\nsrc = ${path}/${src}\ndst = ${path}/dst\ntarget = local\n${more}`;
-    const text = `[DEFAULT]\nnodes = node1 node2\nclass = none\n[sync#1]\n${lines}`;
+    const text = `[DEFAULT]\nnodes = node1 node2\nclass = none\n[sync#1]\n${lines}${acceptsWeakClass}`;
     const [service] = accept({'cluster.conf': twoLinks, 'web.conf': text}).services;
     const resource = service!.resources.find((one) => one.type === 'task.rsync')!;
     return driver.copy(resource, null, contextFor(resource, {deadlineMs: 30_000}));

@@ -6,6 +6,7 @@ import {afterEach, beforeEach, expect, test} from 'vitest';
 import {resourceId, serviceName} from '../../src/base/common/ids.ts';
 import {eventually} from '../eventually.ts';
 import {patient, Site} from './harness.ts';
+import {acceptsWeakClass} from '../accepted-risk.ts';
 
 let site: Site;
 beforeEach(async () => {
@@ -48,7 +49,7 @@ start = {initd}/run serve
 type = flag
 [task#1]
 command = {initd}/run work
-`;
+${acceptsWeakClass}`;
   site.writeConf('old.conf', text);
 }
 

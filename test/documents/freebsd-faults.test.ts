@@ -1,5 +1,6 @@
 /** The faults of a pair of FreeBSD machines, with the files of our recipe and our rc.d script. */
 
+import {acceptsWeakClass} from '../accepted-risk.ts';
 import {expect} from 'vitest';
 import type {Cluster} from '../cluster/harness/cluster.ts';
 import {must} from '../cluster/harness/command.ts';
@@ -141,7 +142,7 @@ freebsdTest('the daemon is restarted, doubled and stopped', {}, async (machines)
 const exclusive = (text: string): string =>
   withoutFences(text, arbitratorSection('10s')).replace(
     '[DEFAULT]\n',
-    '[DEFAULT]\nclass = exclusive\n',
+    `${acceptsWeakClass}[DEFAULT]\nclass = exclusive\n`,
   );
 
 // RB_NOSYNC is 4.

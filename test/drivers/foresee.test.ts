@@ -7,11 +7,12 @@ import {nodeName} from '../../src/base/common/ids.ts';
 import {accept, twoLinks} from '../config/support.ts';
 import {canEmulate} from './emulated-host.ts';
 import {contextFor, makeFolder} from './scripts.ts';
+import {acceptsWeakClass} from '../accepted-risk.ts';
 
 const {driverFor} = createRegistry({node: nodeName('node1')});
 
 async function foreseen(section: string, action: 'start' | 'stop'): Promise<readonly string[]> {
-  const text = `[DEFAULT]\nnodes = node1 node2\nclass = none\n${section}`;
+  const text = `[DEFAULT]\nnodes = node1 node2\nclass = none\n${section}${acceptsWeakClass}`;
   const [service] = accept({'cluster.conf': twoLinks, 'web.conf': text}).services;
   const [resource] = service!.resources;
   const context = contextFor(resource!);

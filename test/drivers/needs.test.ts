@@ -5,11 +5,12 @@ import {needsOf} from '../../src/drivers/types.ts';
 import {createRegistry} from './all-drivers.ts';
 import {nodeName} from '../../src/base/common/ids.ts';
 import {accept, filesOf, twoLinks} from '../config/support.ts';
+import {acceptsWeakClass} from '../accepted-risk.ts';
 
 const {driverFor} = createRegistry({node: nodeName('node1')});
 
 function described(sections: string): Readonly<Record<string, readonly string[]>> {
-  const text = `[DEFAULT]\nnodes = node1 node2\nclass = none\n${sections}`;
+  const text = `[DEFAULT]\nnodes = node1 node2\nclass = none\n${sections}${acceptsWeakClass}`;
   const [service] = accept({'cluster.conf': twoLinks, 'web.conf': text}).services;
   const [resource] = service?.resources ?? [];
   if (resource === undefined) throw new Error('no resource');

@@ -10,6 +10,7 @@ import {accept, twoLinks} from '../config/support.ts';
 import {makeRig} from '../failover/io/rig.ts';
 import {naming} from '../naming.ts';
 import {makeFolder, until, type Folder} from './scripts.ts';
+import {acceptsWeakClass} from '../accepted-risk.ts';
 
 let folder: Folder;
 beforeEach(async () => {
@@ -23,7 +24,7 @@ afterEach(() => folder.remove());
 
 /** Returns the check of the last resource. `~` stands for the folder of the test. */
 function checker(text: string, host: Partial<DriverHost> = {}): () => Promise<Check> {
-  const conf = `[DEFAULT]\nnodes = node1 node2\nclass = none\n${text.replaceAll('~', folder.path)}`;
+  const conf = `[DEFAULT]\nnodes = node1 node2\nclass = none\n${text.replaceAll('~', folder.path)}${acceptsWeakClass}`;
   const other = '[DEFAULT]\nnodes = node1 node2\n[app#1]\nstart = /bin/true\n';
   const {services} = accept({'cluster.conf': twoLinks, 'web.conf': conf, 'base.conf': other});
   const service = services.find(({name}) => name === 'web')!;

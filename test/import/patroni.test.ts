@@ -94,10 +94,8 @@ describe('the conversion', () => {
     const {cluster, service, file} = await converted();
     expect(cluster.get('arbitrator#1', 'endpoints')).toBe('http://a:2379 http://b:2379');
     expect([cluster.get('web', 'listen'), cluster.get('web', 'patroni')]).toEqual(['*:8008', 'db']);
-    expect([service.get('DEFAULT', 'nodes'), service.get('DEFAULT', 'class')]).toEqual([
-      'node2 node1',
-      'exclusive',
-    ]);
+    expect(service.get('DEFAULT', 'nodes')).toBe('node2 node1');
+    expect(service.get('DEFAULT', 'class')).toBeNull();
     expect(service.get('app#1', 'programs')).toBe('/opt/pg/bin');
     expect(file('db.hba')).toMatchObject({
       isSecret: true,
@@ -106,13 +104,10 @@ describe('the conversion', () => {
     expect(file('db.settings')!.text).toMatch(/^#.*\n$/);
   });
 
-  test.each([
-    [true, false],
-    [false, true],
-  ])('three nodes with synchronous_mode %s get class exclusive: %s', async (isOn, isExclusive) => {
+  test('three nodes get no weak class, even if they were asynchronous', async () => {
     const members = [1, 2, 3].map((number) => member(number));
-    const {service} = await converted({members, dynamic: {synchronous_mode: isOn}});
-    expect(service.get('DEFAULT', 'class') === 'exclusive').toBe(isExclusive);
+    const {service} = await converted({members, dynamic: {synchronous_mode: false}});
+    expect(service.get('DEFAULT', 'class')).toBeNull();
   });
 
   test('a server that listens on its own address must not pass that on to a clone', async () => {

@@ -158,7 +158,7 @@ export const sections: Readonly<Record<string, Place>> = {
   'SERVICE.conf [DEFAULT]': service(
     '[DEFAULT]',
     ['nodes = node1 node2', 'scsireserv = yes'],
-    `${app}[disk#1]\ntype = raw\ndevs = /dev/sdb\n`,
+    `${app}[disk#1]\ntype = raw\ndevs = /dev/sdb\n[accept]\nHA_CONF_CLASS_UNSAFE = A test.\n`,
   ),
   'SERVICE.conf [DEFAULT] flex': service('[DEFAULT]', ['nodes = node1 node2', 'topology = flex']),
   'SERVICE.conf [track#N]': service('[track#1]', ['check = /opt/web/fit']),

@@ -10,6 +10,7 @@ import {programTrials} from '../../src/tools/selftest/programs.ts';
 import {systemTrials} from '../../src/tools/selftest/system.ts';
 import {ask, tryOne, verdict, type Host, type Trial} from '../../src/tools/selftest/trial.ts';
 import {Place} from '../cli/cli.ts';
+import {acceptsWeakClass} from '../accepted-risk.ts';
 
 /** The beginning of a command, and its answer. The first match counts. */
 const answers = Object.entries({
@@ -129,7 +130,7 @@ test('the command probes configured resources without a daemon, and runs no scri
   const app = '[app#1]\nstart = /bin/true\nstop = /bin/true\ncheck = /bin/true\n';
   writeFileSync(
     join(conf, 'web.conf'),
-    `[DEFAULT]\nnodes = node1 node2\nclass = none\n${fs}${app}`,
+    `[DEFAULT]\nnodes = node1 node2\nclass = none\n${fs}${app}${acceptsWeakClass}`,
   );
   const {exit, stdout} = await place.ha(['report', '--platform', '--json']);
   const found = (JSON.parse(stdout) as {trials: {name: string; result: string}[]}).trials;

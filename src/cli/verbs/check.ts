@@ -11,7 +11,7 @@ import {draftCluster} from '../../config/draft.ts';
 import {silent} from '../../config/findings/findings.ts';
 import type {LoadedConfig} from '../../config/io/read-directory.ts';
 import {upgradeNotes} from '../config/upgrade-notes.ts';
-import {Acceptances} from '../../config/findings/accept.ts';
+import {Acceptances} from '../../config/service/accept.ts';
 import type {Finding} from '../../config/findings/place.ts';
 import type {ClusterConfig} from '../../config/types.ts';
 import type {Timeline} from '../../config/times/timeline.ts';

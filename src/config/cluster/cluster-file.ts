@@ -1,6 +1,6 @@
 /** Reads cluster.conf, and groups its sections by their purpose. */
 
-import {acceptSection, checkAcceptSection} from '../findings/accept.ts';
+import {acceptSection, checkAcceptSection} from '../service/accept.ts';
 import {quote, type Report} from '../findings/findings.ts';
 import {readIni, type IniSection} from '../read/ini.ts';
 import {withHeartbeatNames} from '../language/aliases.ts';

@@ -4,7 +4,6 @@
  * severity separately, so that a flood of notes can not crowd out an error.
  */
 
-import type {Acceptances} from './accept.ts';
 import type {CodeEntry} from './code-entry.ts';
 import {findingsMax} from './limits.ts';
 import {configCodes, type ConfigCode} from './codes.ts';
@@ -19,7 +18,8 @@ export interface Findings {
 
 const endChars = 480;
 
-export function collectFindings(acceptances?: Acceptances): Findings {
+/** `acceptances` turns the findings that an operator has accepted into notes. */
+export function collectFindings(acceptances?: {apply(finding: Finding): Finding}): Findings {
   const kept: Record<Finding['severity'], Finding[]> = {error: [], warning: [], note: []};
   const told = new Set<string>();
   let leftOut = 0;

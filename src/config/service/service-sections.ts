@@ -7,7 +7,7 @@
 
 import {filesRid} from '../../base/common/sync-verbs.ts';
 import {lacksContainer} from './container-mode.ts';
-import {acceptSection, checkAcceptSection} from '../findings/accept.ts';
+import {acceptSection, checkAcceptSection} from './accept.ts';
 import {quote, type Report} from '../findings/findings.ts';
 import {unquote, type IniDocument, type IniSection} from '../read/ini.ts';
 import {instead} from '../language/generations.ts';

@@ -15,7 +15,7 @@ import {err, ok, type Result} from '../../base/common/result.ts';
 import {readAccepted, type KeptFiles, type AcceptedFiles} from './accepted-files.ts';
 import {dateOf} from './files-alarm.ts';
 import {findingLine} from '../log/findings-text.ts';
-import {lastDigest, usesNewDefaults, withFormerDefaults} from '../migration/former-defaults.ts';
+import {lastDigest, usesNewDefaults, withFormerDefaults} from './former-defaults.ts';
 import type {DaemonOptions} from '../process/options.ts';
 import type {Conf, RefusedConf} from './read-conf.ts';
 import type {StartFailure} from '../process/start-failure.ts';

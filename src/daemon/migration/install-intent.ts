@@ -12,7 +12,7 @@ import {replaceFile} from '../../base/host/replace-file.ts';
 import {markAt, stagePrefix} from '../files/install.ts';
 import {isFolder, markOf, noSum} from '../files/marks.ts';
 import type {Stage, Step} from '../files/stage.ts';
-import {storedText} from './stored-text.ts';
+import {storedText} from '../files/stored-text.ts';
 
 const intentField = object({
   service: anyText,

@@ -11,7 +11,7 @@ import type {ClusterConfig} from '../../config/types.ts';
 import {historyFileName} from '../files/history-file.ts';
 import {factsFileName} from '../saved-state/facts-store.ts';
 import {viewFileName} from '../saved-state/view-file.ts';
-import {storedText} from './stored-text.ts';
+import {storedText} from '../files/stored-text.ts';
 
 export interface Warning {
   readonly service: ServiceName;

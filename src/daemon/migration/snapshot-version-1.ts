@@ -6,7 +6,7 @@ import {openNew, syncDirectory} from '../../base/host/durable-file.ts';
 import {replaceFile} from '../../base/host/replace-file.ts';
 import {sealSnapshot, unsealSnapshot} from '../saved-state/facts-format.ts';
 import {factsFileName, logFileName} from '../saved-state/facts-store.ts';
-import {storedText} from './stored-text.ts';
+import {storedText} from '../files/stored-text.ts';
 
 /** Leaves the file unchanged if it is unreadable or damaged. `readFacts` then reports that. */
 export async function convertSnapshot(state: string): Promise<void> {

@@ -13,7 +13,7 @@ import type {ClusterConfig} from '../../config/types.ts';
 import {copyingOf} from '../../engine/create-copies.ts';
 import {noFacts} from '../../state/facts.ts';
 import type {ServiceFacts} from '../../state/saved-state.ts';
-import {storedText} from './stored-text.ts';
+import {storedText} from '../files/stored-text.ts';
 
 type Services = ReadonlyMap<ServiceName, ServiceFacts>;
 

@@ -11,7 +11,7 @@ import type {ResourceConfig} from '../../config/types.ts';
 import {mayLiveUnseen} from '../../failover/plan.ts';
 import type {Driver, DriverContext, StepOutcome} from '../../failover/types.ts';
 import type {HeldProcesses} from '../kit/held-processes.ts';
-import {answer} from '../kit/verdict.ts';
+import {answer} from '../kit.ts';
 import {traitsOf} from '../traits.ts';
 
 const pollMs = 10;

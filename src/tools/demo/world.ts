@@ -15,7 +15,7 @@ import {hangMs} from './patience.ts';
 import type {NodeSight, Sight} from './sight.ts';
 import type {ProcessLine} from '../../base/os/parts/processes.ts';
 
-const endMs = 10_000;
+const endMs = 60_000;
 const lookMs = 50;
 /** Limits the memory of a demo that is left running. A step adds far fewer records. */
 const journalMax = 1_000;

@@ -14,6 +14,7 @@ import {figure, medianOf, row, type Row} from '../measure.ts';
 import {addressRows} from './addresses.ts';
 import {startMeasured, type Cost, type MeasuredCluster} from './cluster.ts';
 import {measuredLines, unmeasured, type MeasuredLine} from './lines.ts';
+import {acceptsWeakClass} from '../../accepted-risk.ts';
 
 const counts = [10, 100, 1_000] as const;
 const repetitions = 5;
@@ -37,7 +38,7 @@ class = none
 monitor = 0
 [fs#1]
 type = flag
-`;
+${acceptsWeakClass}`;
 
 type Costs = ReadonlyMap<string, readonly Cost[]>;
 

@@ -57,6 +57,6 @@ test('nodemgr set changes cluster.conf, unless that adds an error', async () => 
   expect(text()).toBe(before);
   expect(await nodemgr(port)).toMatchObject({exit: 0});
   expect(text()).toBe(before.replace(/^port = 10000/m, 'port = 1234'));
-  expect(await nodemgr('unset --param cluster.lease')).toMatchObject({exit: 0});
-  expect(text()).not.toMatch(/^lease/m);
+  expect(await nodemgr('unset --param hb#1.port')).toMatchObject({exit: 0});
+  expect(text()).not.toMatch(/^port = 1234/m);
 });

@@ -18,6 +18,7 @@ import {trialSteps, type TrialOrder} from '../../../src/base/common/trial.ts';
 import type {Answer} from './drive.ts';
 import {seize, suspend} from './seize.ts';
 import {isDataCopy} from '../../../src/drivers/traits.ts';
+import {acceptsWeakClass} from '../../accepted-risk.ts';
 
 export interface DriveOrder extends Grounds {
   readonly node: string;
@@ -49,7 +50,7 @@ export function serviceOf({node, conf}: Pick<DriveOrder, 'node' | 'conf'>): Serv
   const outcome = parseConfig({
     texts: new Map([
       ['cluster.conf', '[cluster]\nnodes = node1 node2\n[hb#1]\ntype = multicast\niface = eth0\n'],
-      ['web.conf', `[DEFAULT]\nnodes = node1 node2\nclass = none\n${conf}`],
+      ['web.conf', `[DEFAULT]\nnodes = node1 node2\nclass = none\n${conf}${acceptsWeakClass}`],
     ]),
     directory: '/etc/ha',
     facts: unknownHost(node),

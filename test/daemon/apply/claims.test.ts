@@ -5,6 +5,7 @@ import {exitCodes} from '../../../src/base/common/exit-codes.ts';
 import {eventually} from '../../eventually.ts';
 import {naming} from '../../naming.ts';
 import {startPair, type Pair} from './pair.ts';
+import {acceptsWeakClass} from '../../accepted-risk.ts';
 
 let pair: Pair;
 
@@ -21,7 +22,7 @@ class = none
 [disk#1]
 type = raw
 devs = /dev/disk/by-id/shop
-`;
+${acceptsWeakClass}`;
 
 const alarms = async (): Promise<readonly string[]> =>
   (await pair.one.daemon.view()).alarms.map(({code}) => code);

@@ -14,6 +14,7 @@ import {noNodeFacts} from '../../../src/state/saved-state.ts';
 import {eventually} from '../../eventually.ts';
 import {naming} from '../../naming.ts';
 import {Site} from '../harness.ts';
+import {acceptsWeakClass} from '../../accepted-risk.ts';
 
 const node = process.execPath;
 let site: Site;
@@ -28,7 +29,7 @@ afterEach(async () => {
 
 const source = () => ({directory: site.conf, nodeName: 'node1'});
 const service = (more = ''): string =>
-  `[DEFAULT]\nnodes = node1 node2\nclass = none\n${more}\n[fs#1]\ntype = flag\n`;
+  `[DEFAULT]\nnodes = node1 node2\nclass = none\n${more}\n[fs#1]\ntype = flag\n${acceptsWeakClass}`;
 
 async function read(options?: ReaderOptions) {
   const reading = await readInChild(source(), options);

@@ -14,6 +14,7 @@ import {eventually} from '../../eventually.ts';
 import {patient, Site, type TestDaemon} from '../harness.ts';
 import {lastThrown, order as orderIn, plantable, type PlantOrder, type Told} from './plants.ts';
 import {naming} from '../../naming.ts';
+import {acceptsWeakClass} from '../../accepted-risk.ts';
 
 const [web, db, app] = [serviceName('web'), serviceName('db'), serviceName('app')];
 const flag = serviceName('flag');
@@ -89,7 +90,7 @@ target = nodes local
 options = -e /bin/false
 src = ${site.path}/src/
 dst = ${site.path}/dst
-`;
+${acceptsWeakClass}`;
 }
 
 /**
@@ -102,7 +103,7 @@ orchestrate = no
 class = address
 [fs#1]
 type = flag
-`;
+${acceptsWeakClass}`;
 
 /** Never started, so that node1 keeps checking whether its copy is ready. */
 function idleConf(): string {
@@ -119,7 +120,7 @@ target = nodes
 options = -e /bin/false
 src = ${site.path}/idle/
 dst = ${site.path}/idle
-`;
+${acceptsWeakClass}`;
 }
 
 beforeEach(async () => {

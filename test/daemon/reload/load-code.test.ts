@@ -9,6 +9,7 @@ import {eventually} from '../../eventually.ts';
 import {naming} from '../../naming.ts';
 import {projectRoot} from '../../tidy/files.ts';
 import {patient, Site, type TestDaemon} from '../harness.ts';
+import {acceptsWeakClass} from '../../accepted-risk.ts';
 
 const reload = {op: 'reload', node: null, actor: 'test'} as const;
 let site: Site;
@@ -70,7 +71,10 @@ test('a daemon whose files an upgrade has removed refuses a new type, and works 
   for (const part of globSync(at('dist/daemon/part-*'))) rmSync(part);
   expect((await node1.ask(reload)).exit).toBe(0);
 
-  site.writeConf('new.conf', '[DEFAULT]\nnodes = node1 node2\nclass = none\n[fs#1]\ntype = flag\n');
+  site.writeConf(
+    'new.conf',
+    `[DEFAULT]\nnodes = node1 node2\nclass = none\n[fs#1]\ntype = flag\n${acceptsWeakClass}`,
+  );
   expect(await node1.ask(reload)).toMatchObject({
     exit: exitCodes.failed,
     text: naming('fs.flag', at('dist/daemon'), 'ha daemon stop --keep'),

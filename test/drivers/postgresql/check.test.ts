@@ -13,10 +13,10 @@ const [warning, error] = ['HA_CONF_DATABASE', 'HA_CONF_DATABASE_UNFIT'];
 const site = 'data/conf.d/site.conf';
 
 /** `->` begins the target of a link. */
-async function check(changes: Readonly<Record<string, string>>, asksAgents = false, mode = 0o777) {
+async function check(changes: Readonly<Record<string, string>>, asksAgents = false) {
   const base = await mkdtemp('/tmp/ha-pg-check-');
   onTestFinished(() => rm(base, {recursive: true}));
-  await chmod(base, mode);
+  await chmod(base, 0o755);
   const files = {
     'conf/cluster.conf': twoLinks,
     'conf/db.conf': `[DEFAULT]\nnodes = node1 node2\n[app#1]\ntype = postgresql
@@ -79,19 +79,14 @@ test.each([
 });
 
 test.skipIf(process.getuid?.() !== 0 || !existsSync(programs))(
-  'PostgreSQL is asked whether the files load',
+  'the database user tries the directories, and PostgreSQL is asked whether the files load',
   async () => {
-    expect((await check({}, true)).own).toEqual([]);
+    // The directory above the data belongs to root here.
+    const unwritable = {code: error, hint: expect.stringContaining('chown postgres') as string};
+    expect((await check({}, true)).own).toMatchObject([unwritable]);
     const {own} = await check({[site]: '\nwork_men = 1'}, true);
-    expect(own.map(({message}) => message)).toEqual([expect.stringMatching(/work_men.*conf.* 2/)]);
-  },
-);
-
-test.skipIf(process.getuid?.() !== 0 || !existsSync(programs))(
-  'the database user tries the directories',
-  async () => {
-    const {own} = await check({}, true, 0o755);
-    expect(own).toMatchObject([{code: error, hint: expect.stringContaining('chown postgres')}]);
+    const message = expect.stringMatching(/work_men.*conf.* 2/) as string;
+    expect(own).toMatchObject([unwritable, {message}]);
   },
 );
 
@@ -112,5 +107,5 @@ test.each([
     units: new Map([['postgresql.service', unit]]),
   };
   const found = parseConfig({...files, texts, facts}).findings.map(({code}) => code);
-  expect(found.filter((code) => code.includes('_UNIT_'))).toEqual(codes);
+  expect(found.filter((code) => code.includes('_UNIT_') || code === warning)).toEqual(codes);
 });

@@ -15,7 +15,8 @@ const node3 = nodeName('node3');
 const script = appResource({keepsCopy: true});
 const service = {resources: [script], monitorMs: 1_000};
 const stores = {
-  arbiter: clusterConfig({serviceClass: 'exclusive', service, change: {arbiter}}),
+  // The arbiter of `Site` grants only the long lease.
+  arbiter: clusterConfig({serviceClass: 'exclusive', service, change: {arbiter, lease: 'long'}}),
   disk: clusterConfig({serviceClass: 'exclusive', service, disk: true}),
 };
 const bare = clusterConfig({serviceClass: 'data', service});

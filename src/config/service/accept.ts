@@ -9,11 +9,11 @@
 import type {ConfigFiles} from '../config-files.ts';
 import {readIni, unquote, type IniSection} from '../read/ini.ts';
 import {didYouMean} from '../read/nearest.ts';
-import {clusterFile, serviceOfFile} from '../service/service-names.ts';
-import type {CodeEntry} from './code-entry.ts';
-import {configCodes} from './codes.ts';
-import {printable, quote, silent, type Report} from './findings.ts';
-import type {Finding} from './place.ts';
+import {clusterFile, serviceOfFile} from './service-names.ts';
+import type {CodeEntry} from '../findings/code-entry.ts';
+import {configCodes} from '../findings/codes.ts';
+import {printable, quote, silent, type Report} from '../findings/findings.ts';
+import type {Finding} from '../findings/place.ts';
 
 export const acceptSection = 'accept';
 
