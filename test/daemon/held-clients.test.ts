@@ -34,7 +34,9 @@ describe.skipIf(!canUnshare || !hasNft)('a service that is half started or half 
   });
 
   test('holds new connections to a database until it is promoted, but not while it stops', () => {
-    expect(seen['promotion']).toEqual([]);
+    const held = ['ip#1', 'app#1', 'app#1.primary'].map((rid) => `start ${rid}: new:80`);
+    const open = ['start app#2', 'done', 'stop app#2', 'stop app#1.primary', 'stop ip#1'];
+    expect(seen['promotion']).toEqual([...held, ...open.map((step) => `${step}: `)]);
   });
 
   test('holds only the listed ports, and lets go after a failed start', () => {

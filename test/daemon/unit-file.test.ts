@@ -201,14 +201,14 @@ describe.skipIf(!hasNspawn)('the shipped unit', () => {
       });
     await inside('systemctl start ha');
     await isStarted();
-    await logged('info', /^\{"level":"info",.*"msg":"understudy /m);
+    await logged('info', /^info: understudy /m);
     const pid = await mainPid();
     expect(await inside(`ps -o comm= -p ${pid}`)).toBe('ha-daemon');
     expect(await inside(`ps -o args= -p ${pid}`)).toBe('/usr/lib/understudy/bin/ha daemon');
-    await inside('echo "log_format = text" >>/etc/ha/cluster.conf');
+    await inside('echo "log_format = json" >>/etc/ha/cluster.conf');
     await ha('daemon reload');
     await inside(`kill -USR1 ${pid}`);
-    await logged('err', /^error: SIGUSR1: the log level is now debug$/m);
+    await logged('err', /^\{"level":"error",.*"SIGUSR1: the log level is now debug"/m);
     await inside('sed -i /^log_format/d /etc/ha/cluster.conf; systemctl stop ha');
     await order();
   });
