@@ -1,5 +1,5 @@
 /**
- * Switchovers through PgBouncer under load, each with one fault at a random moment. `ROUNDS` sets
+ * Switchovers through PgBouncer under load, each with one fault at a random step. `ROUNDS` sets
  * their number, and `SEED` repeats a run.
  */
 
@@ -28,8 +28,24 @@ import {page, Pgbouncer} from '../replicas/postgresql/pgbouncer.ts';
 
 const rounds = Number(process.env['ROUNDS'] ?? 12);
 const seed = Number(process.env['SEED'] ?? Date.now() % 1_000_000);
-/** A fault begins within this time after the command, which covers all steps of a switchover. */
-const spanMs = 2_000;
+/** The steps of a switchover, as the node that takes each one and the words in its daemon's log. */
+const steps = [
+  ['primary', 'move-waits'],
+  ['primary', 'PAUSE'],
+  ['primary', 'STOPPING'],
+  ['primary', 'sending SIGINT'],
+  ['standby', 'START_READY'],
+  ['standby', 'ip addr add'],
+  ['standby', 'promote'],
+] as const;
+
+/** Returns a function that waits until these words have been logged after this call. */
+async function watch({node}: Machine, words: string): Promise<() => Promise<unknown>> {
+  const log = '/run/logs/daemon.log';
+  const size = Number(await node.must(['stat', '-c', '%s', log]));
+  const script = `grep -qm1 '${words}' <(timeout 20 tail -f -c +${size + 1} ${log} 2>&-)`;
+  return () => node.must(['bash', '-c', script]);
+}
 
 const killDaemon = (machine: Machine): Promise<unknown> =>
   machine.type('kill -KILL $(head -n 1 /run/ha/daemon.pid); systemctl start ha');
@@ -37,7 +53,7 @@ const killDaemon = (machine: Machine): Promise<unknown> =>
 /** Drops the packets between the nodes and the pooler's console. TCP sends them again later. */
 async function interrupt({primary, standby}: Roles, match: string, forMs: number): Promise<void> {
   const hook = match === 'sport' ? 'input' : 'output';
-  const chain = `chain all { type filter hook ${hook} priority 0; tcp ${match} 6432 drop; }`;
+  const chain = `chain cut { type filter hook ${hook} priority 0; tcp ${match} 6432 drop; }`;
   const onBoth = (input: string) =>
     Promise.all([primary, standby].map(({node}) => node.must(['nft', '-f', '-'], {input})));
   await onBoth(`table inet pooler { ${chain}; }`);
@@ -84,9 +100,10 @@ clusterTest(`${rounds} switchovers with a fault lose no commit`, equipment, asyn
   let roles = await untilWell(database);
   for (let round = 1; round <= rounds; round += 1) {
     const [name, inject] = chance.pick(Object.entries(faults));
-    const [delayMs, before] = [chance.between(0, spanMs), roles];
-    console.log(`seed ${seed}, round ${round}: after ${delayMs} ms, ${name}`);
-    const fault = sleep(delayMs).then(() => inject(before, pooler));
+    const [[role, words], before] = [chance.pick(steps), roles];
+    console.log(`seed ${seed}, round ${round}: at "${words}", ${name}`);
+    const untilStep = await watch(before[role], words);
+    const fault = untilStep().then(() => inject(before, pooler));
     await Promise.all([before.primary.type('ha switch db --yes || true'), fault]);
     const sinceMs = nowMs();
     roles = await untilWell(database);

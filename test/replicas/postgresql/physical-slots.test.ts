@@ -155,11 +155,13 @@ story('no consumer delays a shutdown, and no slot of ha holds VACUUM back', asyn
   );
   await primary.type('pkill -STOP -x pg_recvlogical');
   await sql(primary, 'create table churn as select generate_series(1, 100)');
-  const signals = (): number => daemonLogOf(primary).split('sending SIGQUIT').length;
-  const earlier = signals();
+  const crashes = (): Promise<string> =>
+    primary.type("grep -c 'system was interrupted' /run/logs/postgresql.log || true");
+  const earlier = await crashes();
   await primary.type('ha switch db --yes; pkill -KILL -x pg_recvlogical');
-  expect([signals(), daemonLogOf(primary)]).toEqual([earlier, naming('disconnecting')]);
+  expect(daemonLogOf(primary)).toContain('disconnecting the consumers');
   await untilSql(primary, `select pg_is_in_recovery()`);
+  expect(await crashes()).toBe(earlier);
   await sql(standby, 'delete from churn');
   await untilSql(standby, `vacuum churn; select pg_relation_size('churn') = 0`);
 });
