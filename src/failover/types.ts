@@ -223,7 +223,8 @@ export interface ProbeOutcome {
   readonly silent?: true;
   /**
    * Set if the resource still belongs to another cluster manager, so that ha only watches it. The
-   * state is `unknown`, but that is no fault. It is `unmanaged` if that manager does not act either.
+   * state is `unknown`, but that is no fault. It is `unmanaged` if that manager does not act
+   * either, or if the primary is lost.
    */
   readonly watched?: 'managed' | 'unmanaged';
   /** True if a check that has timed out has spent its time in a queue of ours. */

@@ -14,6 +14,7 @@ import {derivedKey, keyOf} from '../../src/base/common/reservation-key.ts';
 import {nodeName} from '../../src/base/common/ids.ts';
 import {contextFor, reservationResource} from '../drivers/scripts.ts';
 import {ScsiTarget} from '../emulators/scsi.ts';
+import {acceptsWeakClass} from '../accepted-risk.ts';
 import {naming} from '../naming.ts';
 import {clusterObstacle} from './harness/obstacle.ts';
 import {waitFor} from './harness/wait-for.ts';
@@ -165,7 +166,7 @@ async function attachDisks(pair: Pair): Promise<void> {
   const lines = ['[disk#1]', 'type = scsireserv', 'timeout = 10s'];
   for (const [name, paths] of devices) lines.push(`devs@${name} = ${paths}`);
   const file = `${serviceName}.conf`;
-  const text = `${pair.files()[file]}${lines.join('\n')}\n`;
+  const text = `${pair.files()[file]}${lines.join('\n')}${acceptsWeakClass}`;
   for (const node of pair.cluster.nodes) node.configure({[file]: text});
 }
 

@@ -35,6 +35,19 @@ const untilPending = (pair: Pair, node: string) =>
 const canFailOver = async (pair: Pair, node: string): Promise<boolean> =>
   (await askView(pair.node(node))).takeover.possible;
 
+/** Waits until all nodes have a heartbeat that `sender` has sent with its present configuration. */
+async function untilHeardAgain(pair: Pair, sender: string): Promise<void> {
+  for (const verb of ['freeze', 'unfreeze']) {
+    await pair.must(sender, verb, '--node');
+    for (const node of nodes) {
+      await waitFor(`${node} has heard of the ${verb}`, async () => {
+        const seen = (await askView(pair.node(node))).nodes.find(({name}) => name === sender);
+        return seen?.frozen === (verb === 'freeze');
+      });
+    }
+  }
+}
+
 pairTest('three nodes begin to use quorum together', three, async (pair) => {
   await runOld(pair);
   expect(await pair.must('node1', 'check', '--upgrade')).toMatch(/no_quorum\s+=\s+ignore/);
@@ -54,6 +67,7 @@ pairTest('three nodes begin to use quorum together', three, async (pair) => {
   await upgrade(pair, 'node3');
   for (const node of nodes) await waitFor(`${node} uses quorum`, () => canFailOver(pair, node));
   expect(pair.starts()).toEqual(['node1', 'node3']);
+  await untilHeardAgain(pair, 'node3');
   await pair.powerOff('node3');
   await pair.untilState('node1', 'STARTED');
   expect(pair.doubleOwners()).toEqual([]);

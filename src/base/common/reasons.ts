@@ -234,7 +234,7 @@ export const reasons = {
   'shutdown': 'this daemon was asked to shut down',
   'waiting-for-probe': "the service's checks have not given a clear result yet",
   'only-watching': 'another cluster manager still runs the service, so ha only watches it',
-  'unmanaged': 'ha only watches the service, and its former cluster manager is paused or stopped',
+  'unmanaged': 'ha only watches the service, which has no primary or no active cluster manager',
   'left-running': 'a start or stop begun by the previous daemon might still be running',
   'cleared': 'an operator cleared the failure',
   'declared':

@@ -181,7 +181,7 @@ export function watchingItem({name, instances}: ServiceView): readonly Item[] | 
   const unmanaged = {
     level: 'ALARM',
     severity: 'critical',
-    title: `no cluster manager is in charge of ${name}`,
+    title: `${name} has no primary or no cluster manager, and ha only watches it`,
   } as const;
   return [
     {

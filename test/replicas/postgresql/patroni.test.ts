@@ -19,7 +19,8 @@ clusterTest('three imported nodes fail over on the lease in their etcd', three, 
   const site = await PatroniCluster.start(cluster, 4);
   const [one, two, primary] = site.machines as [Machine, Machine, Machine];
   await importAndWatch(site, cluster.shared);
-  await primary.type('ha config set db --kw class=exclusive; ha apply --yes');
+  await primary.type(`ha config set db --kw class=exclusive \\
+    --kw 'accept.HA_CONF_CLASS_UNSAFE=The test has no fencing.'; ha apply --yes`);
   const sinceMs = nowMs();
   await primary.type('ha import patroni --handover --yes');
   await site.served();

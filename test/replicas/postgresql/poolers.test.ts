@@ -146,8 +146,8 @@ story('the next daemon resumes only the pause of one that was killed', async (sc
 story('a PAUSE that arrives after the switchover is undone', async (scene, pooler) => {
   const {primary} = scene;
   await primary.type(setTimeoutTo('1s'));
-  // The word begins after the TCP header with its timestamps, and the header of the message.
-  const rule = `tcp dport 6432 @th,296,40 0x${Buffer.from('PAUSE').toString('hex')} drop`;
+  // The word begins after the five bytes of the message's header.
+  const rule = `tcp dport 6432 @ih,40,40 0x${Buffer.from('PAUSE').toString('hex')} drop`;
   const input = `table inet late { chain out { type filter hook output priority 0; ${rule}; }; }`;
   await primary.node.must(['nft', '-f', '-'], {input});
   expect(await primary.type('ha switch db 2>&1')).toEqual(naming(poolerAddress));

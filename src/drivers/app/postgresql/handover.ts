@@ -23,6 +23,7 @@ import {memberSlots, type ManagerCommand} from './rules/former-manager.ts';
 import {dataDirectoryReportField, type DataDirectoryReport} from './rules/original.ts';
 import {foreignDataRemedy, identityMismatch} from './rules/status.ts';
 import {asPgFailure, PgFailure, type Server} from './server.ts';
+import {knock} from './session.ts';
 import {isUnusedData} from './unused.ts';
 
 /** This file lists Patroni's member slots from the handover until they have been dropped. */
@@ -133,13 +134,28 @@ export async function isPatroniPaused(server: Server): Promise<boolean> {
   return isObject(dynamic) && Boolean(dynamic['pause']);
 }
 
+/** Returns true if a node is unreachable, and no server is left that could be the primary. */
+async function hasLostPrimary(server: Server): Promise<boolean> {
+  const {context, others, resource} = server;
+  const missing = others.filter((node) => context.roles?.living.includes(node) === false);
+  if (missing.length === 0 || !(await hasFile(server, 'standby.signal'))) return false;
+  const reports = [...(await askOtherNodes(server)).values()];
+  if (reports.some((one) => one?.stored?.kind === 'primary' && one.stored.isForeign)) return false;
+  // The server of a node whose daemon is not running may still work.
+  const knocks = missing.map((node) =>
+    knock({host: server.hostOf(node), port: resource.port}, context.signal),
+  );
+  return (await Promise.all(knocks)).every((answer) => answer === 'silent');
+}
+
 /**
- * Given the reason for which ha only watches, returns why Patroni does not manage the database
- * either, or null if it does.
+ * Given the reason for which ha only watches, returns why the database is not safe in the hands of
+ * its former manager either, or null if it is.
  */
 export async function whyUnmanaged(server: Server, watching: string): Promise<string | null> {
   const isStopped = watching === unfinishedText(server.node);
-  if (!isStopped && !(await isPatroniPaused(server))) return null;
+  if (!isStopped && !(await isPatroniPaused(server)))
+    return (await hasLostPrimary(server)) ? `No primary answers, and ${watching}` : null;
   const cause = isStopped ? watching : 'ha only watches, and Patroni is paused.';
   return (
     `${cause} Nothing fails over. If the primary works, run ha import patroni --handover. ` +
