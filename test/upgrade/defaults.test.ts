@@ -38,7 +38,7 @@ const canFailOver = async (pair: Pair, node: string): Promise<boolean> =>
 /** Waits until all nodes have a heartbeat that `sender` has sent with its present configuration. */
 async function untilHeardAgain(pair: Pair, sender: string): Promise<void> {
   for (const verb of ['freeze', 'unfreeze']) {
-    await pair.must(sender, verb, '--node');
+    await pair.must(sender, verb, '--node', sender);
     for (const node of nodes) {
       await waitFor(`${node} has heard of the ${verb}`, async () => {
         const seen = (await askView(pair.node(node))).nodes.find(({name}) => name === sender);
