@@ -201,7 +201,7 @@ describe.skipIf(!hasNspawn)('the shipped unit', () => {
       });
     await inside('systemctl start ha');
     await isStarted();
-    await logged('info', /^info: understudy /m);
+    await logged('info', /^understudy \d/m);
     const pid = await mainPid();
     expect(await inside(`ps -o comm= -p ${pid}`)).toBe('ha-daemon');
     expect(await inside(`ps -o args= -p ${pid}`)).toBe('/usr/lib/understudy/bin/ha daemon');
