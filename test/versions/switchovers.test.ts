@@ -91,8 +91,8 @@ clusterTest(`${rounds} switchovers with a fault lose no commit`, equipment, asyn
   const file = join(cluster.shared, 'pooled');
   writeFileSync(file, '');
   const client = new URL('../chaos/postgresql/client-process.ts', import.meta.url);
-  const words = ['write', '127.0.0.77', '20', file, '6432'];
-  await startOnStation(cluster.network.namespaceOf('client'), client, words);
+  const job = ['write', '127.0.0.77', '20', file, '6432'];
+  await startOnStation(cluster.network.namespaceOf('client'), client, job);
   const lines = (): readonly string[] => readFileSync(file, 'utf8').split('\n').slice(0, -1);
   const parsed = (line: string): Sighting => JSON.parse(line) as Sighting;
 
