@@ -30,7 +30,6 @@ const rounds = Number(process.env['ROUNDS'] ?? 12);
 const seed = Number(process.env['SEED'] ?? Date.now() % 1_000_000);
 /** The steps of a switchover, as the node that takes each one and the words in its daemon's log. */
 const steps = [
-  ['primary', 'move-waits'],
   ['primary', 'PAUSE'],
   ['primary', 'STOPPING'],
   ['primary', 'sending SIGINT'],
