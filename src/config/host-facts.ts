@@ -184,10 +184,18 @@ export interface DatabaseFact {
   /** True if Debian's start.conf keeps it from a start at boot. */
   readonly isManual: boolean;
   readonly tablespaces: readonly Readonly<{link: string; target: string; exists: boolean}>[];
-  /** What is wrong with its directories. Absent if they were not tried. */
-  readonly places?: readonly Readonly<{message: string; hint: string; isFatal?: true}>[];
+  /** The faults of the database's directories. Absent if they were not tried. */
+  readonly places?: readonly DatabaseFault[];
   /** What is wrong with the file of the password. */
   readonly password: {readonly text: string; readonly isMissing: boolean} | null;
+}
+
+/** A problem with the set-up of a database, and its remedy. */
+export interface DatabaseFault {
+  readonly message: string;
+  readonly hint: string;
+  /** Set if the service cannot work with this fault. */
+  readonly isFatal?: true;
 }
 
 /** One unit, as `systemctl show` reports it. */

@@ -259,7 +259,7 @@ function isEndpoint(value: unknown): value is {readonly address: string; readonl
   return typeof value === 'object' && value !== null && 'address' in value && 'port' in value;
 }
 
-/** In a command, the word before a secret is its name, or the program shows what it is. */
+/** Masks one word of a command. The option before it shows whether it is a secret. */
 function itemOf(list: readonly unknown[], at: number, name: string): unknown {
   const [before, item] = [list[at - 1], list[at]];
   if (typeof item === 'string' && typeof before === 'string' && before.startsWith('-')) {

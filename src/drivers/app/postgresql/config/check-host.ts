@@ -9,7 +9,11 @@
 
 import type {ResourceBase} from '../../../../config/declare/base.ts';
 import type {Report} from '../../../../config/findings/findings.ts';
-import type {DatabaseFact, HostFacts} from '../../../../config/host-facts.ts';
+import type {
+  DatabaseFact,
+  DatabaseFault as Fault,
+  HostFacts,
+} from '../../../../config/host-facts.ts';
 import {missingReplicationRules, rulesIn} from './admission.ts';
 import {carriedKinds, type Carried} from './carried.ts';
 import {changeRemedy, changeText} from './former-start.ts';
@@ -24,13 +28,6 @@ type Database = ResourceBase & {
   readonly addresses: ReadonlyMap<string, string>;
   readonly carried?: Carried;
 };
-
-interface Fault {
-  readonly message: string;
-  readonly hint: string;
-  /** Set if the service cannot work with this fault. */
-  readonly isFatal?: true;
-}
 
 /** Reports the problems with each database's password, settings, rules, data and systemd units. */
 export function checkDatabases(all: readonly Database[], facts: HostFacts, report: Report): void {

@@ -3,11 +3,7 @@
  * reports the findings, and the handover from Patroni stops nothing while one of them is fatal.
  */
 
-export interface PlaceFault {
-  readonly message: string;
-  readonly hint: string;
-  readonly isFatal?: true;
-}
+import type {DatabaseFault} from '../../../../config/host-facts.ts';
 
 /**
  * Prints each unfit path after a word for its fault. Only a process of the database user can tell,
@@ -21,17 +17,17 @@ const script = `parent=\${1%/*}
   done`;
 
 /** The fault of a data directory that cannot be renamed, which every rewind and clone does. */
-export const fixedFault = (data: string): PlaceFault => ({
+export const fixedFault = (data: string): DatabaseFault => ({
   message: `${data} is a link or a mount point, so a newly cloned standby could not replace it`,
   hint: 'Keep the data in a directory below it.',
   isFatal: true,
 });
 
-/** `run` runs a command as the database user, and returns its output. */
+/** Returns the faults of the directories. `run` runs a command as the database user. */
 export async function placeFaults(
   {data, user}: {readonly data: string; readonly user: string},
   run: (argv: readonly string[]) => Promise<string>,
-): Promise<readonly PlaceFault[]> {
+): Promise<readonly DatabaseFault[]> {
   const lines = (await run(['sh', '-c', script, 'sh', data])).matchAll(/^(\w+) (\/.*)$/gm);
   return [...lines].map(([, kind, path = '']) => {
     if (kind === 'fixed') return fixedFault(path);

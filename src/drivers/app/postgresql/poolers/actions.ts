@@ -92,7 +92,7 @@ async function run(admin: Console, {ledger}: Target, command: string, name: stri
 /** The service's databases on a pooler that can be paused. */
 export interface Inspection {
   readonly names: readonly string[];
-  /** Those whose clients are not served, because the database or the whole pooler is paused. */
+  /** The databases whose clients wait, because the database or the whole pooler is paused. */
   readonly paused: readonly string[];
 }
 
