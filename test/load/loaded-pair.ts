@@ -39,13 +39,29 @@ const simple = '[app#1]\ntype = simple\nstart = /etc/ha/work\n';
 const server = (port: number, check: string): string =>
   `[app#1]\ntype = simple\nstart = /etc/ha/serve ${port}\n${check} http://127.0.0.1:${port}/\n`;
 const curl = 'timeout_fails = yes\nretcodes = 0:up 7:down 22:down\ncheck = curl -sf -o /dev/null';
-const services = {
+const suspendable = {
   site: `[DEFAULT]\nnodes = node1 node2\n${server(8081, 'check_url =')}`,
   shop: `[DEFAULT]\nnodes = node2 node1\n${server(8082, curl)}`,
   web: `[DEFAULT]\nnodes = node1 node2\n${address(100)}${script}`,
-  db: `[DEFAULT]\nnodes = node2 node1\n${address(101)}${simple}${oneShot}`,
-  job: `[DEFAULT]\nnodes = node1 node2\n${slow}${unchecked}`,
+  db: `[DEFAULT]\nnodes = node2 node1\n${address(101)}${simple}`,
   vip: `[DEFAULT]\nnodes = node1 node2\nclass = address\n${address(102)}`,
+};
+
+export interface Workload {
+  /** The text of each service's file. */
+  readonly services: Readonly<Record<string, string>>;
+  /** The number of programs that record their process ID when they start. */
+  readonly workers: number;
+}
+
+/** Only services that can be suspended are promised to outlast a daemon that is slow to restart. */
+export const forTroubles: Workload = {services: suspendable, workers: 4};
+export const forHealthyRun: Workload = {
+  services: {
+    ...suspendable,
+    job: `[DEFAULT]\nnodes = node1 node2\n${slow}${unchecked}${oneShot}`,
+  },
+  workers: 6,
 };
 
 const forking = `#!/bin/sh
@@ -79,14 +95,17 @@ done`;
 
 export class LoadedPair {
   readonly cluster: Cluster;
+  readonly #workload: Workload;
   readonly #monitors: NodeProcess[] = [];
 
-  constructor(cluster: Cluster) {
+  constructor(cluster: Cluster, workload: Workload) {
     this.cluster = cluster;
+    this.#workload = workload;
   }
 
   async start(pressure: Pressure): Promise<void> {
     const ha = await copyProduct(pressure, join(this.cluster.shared, 'product'));
+    const {services} = this.#workload;
     const files = Object.entries(services).map(([name, text]) => [`${name}.conf`, text] as const);
     const own = {
       'secret.key': makeSecret(),
@@ -124,7 +143,7 @@ export class LoadedPair {
             .toSorted()
             .join() === 'STARTED,STOPPED';
         const areAlive = Object.values(status.nodes).every(({state}) => state === 'alive');
-        if (areAlive && Object.keys(services).every(runs)) return true;
+        if (areAlive && Object.keys(this.#workload.services).every(runs)) return true;
         throw new Error(status.summary);
       });
     }
@@ -164,9 +183,10 @@ export class LoadedPair {
         isAlive: /^State:\t[^Z]/m.test(linesOf(node.path(`/proc/${pid}/status`)).join('\n')),
       })),
     );
+    const surplus = workers.length - this.#workload.workers;
     return [
       ...this.cluster.nodes.filter(({isOn}) => !isOn).map(({name}) => `${name} was reset`),
-      ...(workers.length === 6 ? [] : [`${workers.length} programs were started instead of 6`]),
+      ...(surplus === 0 ? [] : [`${surplus} programs more than expected were started`]),
       ...workers.filter(({isAlive}) => !isAlive).map(({what}) => `${what} has ended`),
     ];
   }

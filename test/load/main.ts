@@ -1,19 +1,21 @@
 /**
- * `npm run tool -- load [MINUTES]`: the guard must never end a service that may run. A pair works
- * among busy processes and without free memory, and has troubles that must cost no service.
+ * `npm run tool -- load [MINUTES] [--healthy]`: the guard must never end a service that may run. A
+ * pair works among busy processes and without free memory, and has troubles that must cost no
+ * service. With `--healthy` it has no troubles, and must raise no alarm either.
  */
 
 import {writeFileSync} from 'node:fs';
 import {tmpdir} from 'node:os';
 import {join} from 'node:path';
 import {setTimeout as sleep} from 'node:timers/promises';
+import {parseArgs} from 'node:util';
 import {Chance} from '../../src/base/common/chance.ts';
 import {startCluster} from '../cluster/harness/cluster.ts';
 import type {ClusterNode} from '../cluster/harness/node.ts';
 import {clusterObstacle} from '../cluster/harness/obstacle.ts';
 import {waitFor} from '../cluster/harness/wait-for.ts';
 import {askStatus} from '../cluster/kit/status.ts';
-import {LoadedPair} from './loaded-pair.ts';
+import {forHealthyRun, forTroubles, LoadedPair} from './loaded-pair.ts';
 import {Pressure, pressureObstacle} from './pressure.ts';
 
 /** Longer than the default lease and dead time, ms. */
@@ -101,15 +103,41 @@ async function stallForLonger(pair: LoadedPair): Promise<void> {
   }
 }
 
-async function run(pair: LoadedPair, pressure: Pressure, minutes: number): Promise<string[]> {
+/** Each way to spend the time throws at the first harm, and otherwise says what it has done. */
+type Pastime = (pair: LoadedPair, minutes: number) => Promise<string>;
+
+const withTroubles: Pastime = async (pair, minutes) => {
+  const count = await play(pair, minutes);
+  if (pair.harm().length > 0) throw new Error('a service was harmed');
+  await stallForLonger(pair);
+  return `${count} troubles`;
+};
+
+const whileHealthy: Pastime = async (pair, minutes) => {
+  const endMs = performance.now() + minutes * 60_000;
+  let count = 0;
+  for (; performance.now() < endMs; count += 1) {
+    await sleep(1_000);
+    for (const node of pair.cluster.nodes) {
+      const [alarm] = (await askStatus(node)).alarms;
+      if (alarm !== undefined) throw new Error(`${node.name} shows ${alarm.code}: ${alarm.text}`);
+    }
+    if (pair.harm().length > 0) throw new Error('a service was harmed');
+  }
+  return `${count} looks at the status without an alarm`;
+};
+
+async function run(
+  pair: LoadedPair,
+  pressure: Pressure,
+  spendTime: () => Promise<string>,
+): Promise<string[]> {
   try {
     await pair.start(pressure);
     pressure.begin();
-    const count = await play(pair, minutes);
-    if (pair.harm().length > 0) throw new Error('a service was harmed');
-    await stallForLonger(pair);
+    const done = await spendTime();
     const {kills, faults} = pressure.counts();
-    console.log(`${count} troubles, ${kills} kills for lack of memory, ${faults} pages read again`);
+    console.log(`${done}, ${kills} kills for lack of memory, ${faults} pages read again`);
     return kills > 0 ? [] : ['the memory was never exhausted'];
   } catch (error) {
     return [String(error), ...pair.harm()];
@@ -119,7 +147,9 @@ async function run(pair: LoadedPair, pressure: Pressure, minutes: number): Promi
 }
 
 async function main(): Promise<number> {
-  const minutes = Number(process.argv[2] ?? 30);
+  const options = {healthy: {type: 'boolean', default: false}} as const;
+  const {values, positionals} = parseArgs({options, allowPositionals: true});
+  const minutes = Number(positionals[0] ?? 30);
   const wrong = minutes > 0 ? (clusterObstacle() ?? pressureObstacle()) : 'expected MINUTES';
   if (wrong !== null) {
     process.stderr.write(`load: ${wrong}\n`);
@@ -128,7 +158,9 @@ async function main(): Promise<number> {
   const cluster = await startCluster();
   const pressure = new Pressure(`ha-load-${Date.now()}`);
   try {
-    const found = await run(new LoadedPair(cluster), pressure, minutes);
+    const pair = new LoadedPair(cluster, values.healthy ? forHealthyRun : forTroubles);
+    const pastime = values.healthy ? whileHealthy : withTroubles;
+    const found = await run(pair, pressure, () => pastime(pair, minutes));
     if (found.length === 0) {
       console.log('passed: no service was ended, and none suspended within the lease');
       return 0;
