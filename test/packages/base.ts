@@ -34,12 +34,26 @@ export function debian13Base(installs: readonly string[]): Promise<string> {
   ]);
 }
 
-/** Returns a directory with the files of Debian 13's Patroni, which runs on Debian 12's Python. */
-export function debian13Patroni(): Promise<string> {
+/** Returns a directory with the files of these packages, without their dependencies. */
+function unpacked(release: string, names: string, kind: string): Promise<string> {
   const script = `export APT_CONFIG=$MMDEBSTRAP_APT_CONFIG; cd "$1"
-    apt-get download patroni python3-ydiff
+    apt-get download ${names}
     for file in *.deb; do dpkg -x "$file" .; done`;
-  return made('trixie', ['--variant=extract', `--extract-hook=set -e; ${script}`], 'patroni');
+  return made(release, ['--variant=extract', `--extract-hook=set -e; ${script}`], kind);
+}
+
+/** The Patroni of Debian 13 and that of Debian testing both run on Debian 12's Python. */
+export const debian13Patroni = (): Promise<string> =>
+  unpacked('trixie', 'patroni python3-ydiff', 'patroni');
+export const newestPatroni = (): Promise<string> =>
+  unpacked('testing', 'patroni python3-ydiff', 'newest_patroni');
+
+/** Returns the command for the PgBouncer of Debian testing, which needs that release's libraries. */
+export async function newestPgbouncer(): Promise<readonly string[]> {
+  const root = await made('testing', ['--variant=extract', '--include=pgbouncer'], 'pgbouncer');
+  const libraries = `${root}/usr/lib/x86_64-linux-gnu`;
+  const loader = [`${libraries}/ld-linux-x86-64.so.2`, '--library-path', libraries];
+  return [...loader, `${root}/usr/sbin/pgbouncer`];
 }
 
 async function made(release: string, options: readonly string[], kind = release): Promise<string> {

@@ -48,7 +48,7 @@ async function managerOf(machines: readonly Machine[]): Promise<string | null> {
 for (const {step, fault} of rounds) {
   const [title, index, inject] = fault;
   clusterTest(`at "${step}", ${title}`, {disk: 'none'}, async (cluster) => {
-    const site = await PatroniCluster.start(cluster, 4);
+    const site = await PatroniCluster.start(cluster, '4.1');
     const {machines} = site;
     await site.untilHealthy(machines[0]!, 'synchronous');
     await importAndWatch(site, cluster.shared);

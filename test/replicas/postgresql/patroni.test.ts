@@ -1,4 +1,4 @@
-/** Migrations from Patroni 4. test/versions/patroni-3.test.ts covers the older release. */
+/** Migrations from Patroni 4.0. test/versions/patroni.test.ts covers other releases. */
 
 import {expect} from 'vitest';
 import {cutPower, sql} from '../../chaos/postgresql/database.ts';
@@ -10,13 +10,13 @@ import {comeAndGoBack, expectNothingLost, importAndWatch} from './patroni-migrat
 import {PatroniCluster} from './patroni.ts';
 
 clusterTest('Patroni 4 comes to ha, and goes back', {disk: 'none'}, async (cluster) => {
-  await comeAndGoBack(await PatroniCluster.start(cluster, 4), cluster.shared);
+  await comeAndGoBack(await PatroniCluster.start(cluster, '4.0'), cluster.shared);
 });
 
 const three = {disk: 'none', nodes: ['node1', 'node2', 'node3']} as const;
 
 clusterTest('three imported nodes fail over on the lease in their etcd', three, async (cluster) => {
-  const site = await PatroniCluster.start(cluster, 4);
+  const site = await PatroniCluster.start(cluster, '4.0');
   const [one, two, primary] = site.machines as [Machine, Machine, Machine];
   await importAndWatch(site, cluster.shared);
   await primary.type(`ha config set db --kw class=exclusive \\

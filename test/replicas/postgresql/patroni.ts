@@ -13,7 +13,7 @@ import {freezer} from '../../cluster/harness/freezer.ts';
 import {startOnStation} from '../../cluster/harness/station-process.ts';
 import {waitFor} from '../../cluster/harness/wait-for.ts';
 import {EtcdMembers} from '../../cluster/kit/etcd.ts';
-import {debian13Patroni} from '../../packages/base.ts';
+import {debian13Patroni, newestPatroni} from '../../packages/base.ts';
 import {Machine} from '../../recipes/kit/machine.ts';
 import {readyMs} from '../../recipes/kit/ready.ts';
 
@@ -24,8 +24,9 @@ export const restLogin = 'PATRONI_RESTAPI_USERNAME=admin PATRONI_RESTAPI_PASSWOR
 const programs = '/usr/lib/postgresql/15/bin';
 const proxyAddress = '10.50.0.77';
 
-/** Debian 12 has Patroni 3, which is installed, and Debian 13 has Patroni 4. */
-type Release = 3 | 4;
+/** The directory with each release of Patroni. That of Debian 12 is installed. */
+const rootsOf = {'3.0': () => Promise.resolve(''), '4.0': debian13Patroni, '4.1': newestPatroni};
+type Release = keyof typeof rootsOf;
 
 /** The members are not named like their hosts, and listen only on their own addresses. */
 const configOf = ({node}: Machine, archive: string): string => `scope: db
@@ -102,7 +103,7 @@ export class PatroniCluster {
 
   /** The last machine becomes the primary. */
   static async start(cluster: Cluster, release: Release): Promise<PatroniCluster> {
-    const root = release === 3 ? '' : await debian13Patroni();
+    const root = await rootsOf[release]();
     await EtcdMembers.start(cluster);
     const setup = [
       'mount -o remount,nobarrier /run/vda',

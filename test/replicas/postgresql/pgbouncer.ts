@@ -11,13 +11,15 @@ import type {Cluster} from '../../cluster/harness/cluster.ts';
 import {must} from '../../cluster/harness/command.ts';
 import {freezer} from '../../cluster/harness/freezer.ts';
 import {waitFor} from '../../cluster/harness/wait-for.ts';
+import {newestPgbouncer} from '../../packages/base.ts';
 
 export const page = 'docs/recipes/pgbouncer.md';
 export const adminPassword = 'battery-staple';
 const appUrl = 'postgresql://app:secret@127.0.0.1:6432/app';
 const adminUrl = `postgresql://ha:${adminPassword}@127.0.0.1:6432/pgbouncer`;
 
-const program = process.env['HA_TEST_PGBOUNCER'] ?? 'pgbouncer';
+const program =
+  process.env['HA_TEST_PGBOUNCER'] === 'newest' ? await newestPgbouncer() : ['pgbouncer'];
 
 interface Program {
   readonly child: ChildProcess;
@@ -63,7 +65,12 @@ export class Pgbouncer {
   }
 
   #launch(): void {
-    this.#pooler = this.#spawn([program, '-u', 'postgres', join(this.#directory, 'pgbouncer.ini')]);
+    this.#pooler = this.#spawn([
+      ...program,
+      '-u',
+      'postgres',
+      join(this.#directory, 'pgbouncer.ini'),
+    ]);
   }
 
   async close(): Promise<void> {
