@@ -26,6 +26,20 @@ test('a service that accepts a warning does not hide that of another service', (
   ]);
 });
 
+test('a finding of the cluster that a service file accepts says where the line belongs', () => {
+  const misplaced = `${webService}[accept]\nHA_CONF_SINGLE_LINK = There is only one network.\n`;
+  const {findings} = parse({'cluster.conf': oneLink, 'web.conf': misplaced});
+  expect(findings.find(({code}) => code === 'HA_CONF_SINGLE_LINK')).toMatchObject({
+    severity: 'warning',
+    hint: expect.stringContaining('from web.conf to cluster.conf'),
+  });
+});
+
+test('a service with one node has nothing to accept, because it never fails over', () => {
+  const alone = '[DEFAULT]\nnodes = node1\n[app#1]\nstart = /opt/web\ncheck = /bin/true\n';
+  expect(found({'cluster.conf': twoLinks, 'a.conf': alone})).toEqual([]);
+});
+
 test.each([
   ['a mistyped code', 'HA_CONF_SINGLE_LNK = Yes.', 'HA_CONF_IGNORED_LINE', 'HA_CONF_SINGLE_LINK'],
   ['a key of another section', 'dead = 3s', 'HA_CONF_IGNORED_LINE', 'own section'],

@@ -1,6 +1,7 @@
 /** Lists what a cluster that runs release 0.6 will do differently, for `ha check --upgrade`. */
 
 import {someOf} from '../../base/common/plural.ts';
+import {modeForText} from '../../base/common/secret-names.ts';
 import type {ConfigFiles} from '../../config/config-files.ts';
 import {findKey} from '../../config/edit/ini.ts';
 import {policyOf} from '../../config/service/repair-policy.ts';
@@ -75,6 +76,7 @@ const whenAll = 'Once all nodes are upgraded,';
 function ofCluster(config: ClusterConfig, texts: Texts): readonly string[] {
   const isUnset = (key: string): boolean => lacks(texts.get(clusterFile), 'cluster', key);
   const lowered = config.services.filter(({usualClass}) => usualClass !== undefined);
+  const withSecret = [...texts].filter(([, text]) => modeForText(text, 0o644) !== 0o644);
   return [
     ...lowered.map(
       ({name, serviceClass, usualClass}) =>
@@ -90,6 +92,9 @@ function ofCluster(config: ClusterConfig, texts: Texts): readonly string[] {
         'its services. To tolerate longer pauses, set lease = long in [cluster].',
     isUnset('log_format') &&
       'The log is written as text. To keep JSON, set log_format = json in [cluster].',
+    withSecret.length > 0 &&
+      `${someOf(withSecret.map(([file]) => file))}: A file with a password gets mode 0600 if ` +
+        'everybody can read it. Give other users who need it a copy of their own.',
     config.web !== undefined &&
       'Unless [web] sets "look" and "tls", other machines need a token and https:// for ' +
         'everything but health checks and metrics.',
@@ -101,7 +106,7 @@ export function upgradeNotes(config: ClusterConfig, texts: Texts): readonly stri
     const names = config.services.flatMap((service) =>
       service.resources
         .filter((one) => !one.disabled && concerns(one, service, texts))
-        .map(({rid}) => `${service.name} ${rid}`),
+        .map((one) => `${service.name} ${one.type === 'fs.handover' ? one.copy.rid : one.rid}`),
     );
     return names.length === 0 ? [] : [`${someOf(names)}: ${text}`];
   });

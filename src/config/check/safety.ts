@@ -150,9 +150,9 @@ const leaseHint = (services: string): string =>
   'alone" in docs/safety.md.';
 
 /**
- * True if the service has just one regular node, plus nodes at a disaster site. Such a service
- * never fails over automatically, only on an operator's command, so it needs no proof.
+ * True if the service has just one regular node, and at most further nodes at a disaster site. Such
+ * a service never fails over automatically, so it needs no proof.
  */
 function isMovedByOrder(service: ServiceConfig): boolean {
-  return service.drpnodes.length > 0 && mainNodes(service).length === 1;
+  return mainNodes(service).length === 1;
 }

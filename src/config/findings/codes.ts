@@ -100,11 +100,10 @@ const fileCodes = {
     'A command uses shell syntax, but ha runs commands without a shell.',
     'Put the command into a script, or write: /bin/sh -c "COMMAND".',
   ),
-  HA_CONF_ONLY_TASKS: warning(
+  HA_CONF_ONLY_TASKS: note(
     'A service has tasks, but no resource to start. ha runs the tasks on one node only, ' +
       'while OpenSVC allows them on every node.',
-    'To silence this warning, add [fs#1] with type = flag. To run the tasks on every node, ' +
-      'define one service per node.',
+    'To run the tasks on every node, define one service per node.',
   ),
   HA_CONF_IDLE_SECTION: warning(
     'An [app#N] without "start" starts nothing, and a [sync#N] without "target" copies nothing. ' +

@@ -63,8 +63,17 @@ export class Acceptances {
   /** Turns the finding into a note if the operator has accepted it. */
   apply(finding: Finding): Finding {
     const reason = this.reasonFor(finding.code, finding.file);
-    if (reason === undefined) return finding;
+    if (reason === undefined) return this.#withMisplacedLine(finding);
     return {...finding, severity: 'note', hint: `Accepted: ${printable(reason)}`};
+  }
+
+  /** Adds a hint if a service file tries to accept a finding that only cluster.conf can accept. */
+  #withMisplacedLine(finding: Finding): Finding {
+    const {code, file} = finding;
+    if (serviceOfFile(file) !== null) return finding;
+    const other = [...this.#texts.keys()].find((one) => this.reasonFor(code, one) !== undefined);
+    if (other === undefined) return finding;
+    return {...finding, hint: `To accept this, move its line from ${other} to ${clusterFile}.`};
   }
 
   #read(file: string): ReadonlyMap<string, string> {
