@@ -223,7 +223,9 @@ function registryOf(
       const asked = databasesOf(service).map((one) => driverOf(one).pausePoolers(one, service));
       const ends = await Promise.all(asked);
       const obstacle = ends.flatMap((end) => end.obstacle ?? []).join('; ') || null;
-      return {obstacle, warnings: ends.flatMap(({warnings}) => warnings)};
+      const [unstartable] = ends.flatMap((end) => end.unstartable ?? []);
+      const warnings = ends.flatMap((end) => end.warnings);
+      return {obstacle, warnings, ...(unstartable !== undefined && {unstartable})};
     },
     releasePoolers: (service) =>
       databasesOf(service).forEach((one) => driverOf(one).releasePoolers(one, service)),

@@ -73,8 +73,8 @@ interface ProgramTraits<Config> {
   readonly encloses?: true;
   /** The data directory of a database that can be adopted from another cluster manager. */
   dataOf?(resource: Config): string;
-  /** How long the pause of its connection poolers may take. Undefined if it has none. */
-  pauseMs?(resource: Config): number | undefined;
+  /** Set if a planned stop is prepared. Returns how long the pause of its poolers may take. */
+  pauseMs?(resource: Config): number;
   /** The ports at which clients of a share are held back during a start or stop. */
   sharePorts?(resource: Config): readonly number[];
   /** The port at which clients are held back until this resource has promoted its database. */
@@ -282,7 +282,7 @@ const traits: {readonly [Type in ResourceConfig['type']]?: Traits<ResourceOf<Typ
     intervalsOf: () => ({monitorMs: 2_000, readyMs: 3_000}),
     dataOf: ({data}) => data,
     promotedPort: ({part, port}) => (part === 'primary' ? port : undefined),
-    pauseMs: ({poolers}) => poolers?.timeoutMs,
+    pauseMs: ({poolers}) => poolers?.timeoutMs ?? 0,
     staysOnSite: ({staysOnSite}) => staysOnSite === true,
     isStrict: ({synchronousStrict}) => synchronousStrict === true,
   },

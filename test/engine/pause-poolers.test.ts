@@ -2,6 +2,7 @@
 
 import {expect, test} from 'vitest';
 import {exitCodes} from '../../src/base/common/exit-codes.ts';
+import type {PauseResult} from '../../src/base/common/pause.ts';
 import type {Command} from '../../src/engine/index.ts';
 import {rehearse} from '../../src/engine/rehearse.ts';
 import {naming} from '../naming.ts';
@@ -31,14 +32,14 @@ const replies = ({effects}: Desk) =>
   effects.flatMap((one) => (one.type === 'reply' ? [one.answer] : []));
 
 /** Sends the command, and answers its pause. */
-function paused(command: Command, obstacle: string | null, warnings: string[] = []): Desk {
+function paused(command: Command, obstacle: string | null, more: Partial<PauseResult> = {}): Desk {
   const desks = pair();
   const [one] = desks;
   one.command(command);
   run(desks, 2_000);
   expect([one.state(), steps(one)]).toEqual(['STARTED', ['pause-poolers']]);
   const asked = one.effects.find((effect) => effect.type === 'pause-poolers')!;
-  one.give({...asked, type: 'poolers-paused', result: {obstacle, warnings}});
+  one.give({...asked, type: 'poolers-paused', result: {obstacle, warnings: [], ...more}});
   return one;
 }
 
@@ -50,7 +51,7 @@ const shutdown = {verb: 'shutdown', keep: false, keepMs: 0, ifReady: true} as co
 test.each<Command>([move, {...move, force: true}, restart, drain, shutdown])(
   '%j stops the service only after the pause, even if a pooler was unreachable',
   (command) => {
-    const one = paused(command, null, ['app1 is unreachable']);
+    const one = paused(command, null, {warnings: ['app1 is unreachable']});
     expect(one.state()).toBe('STOPPING');
     expect(steps(one).toSorted()).toEqual(['pause-poolers', 'release-poolers', 'run-plan']);
     expect(one.effects).toContainEqual(
@@ -73,6 +74,23 @@ test.each<Command>([
   shutdown,
 ])('%j proceeds although the pause is blocked', (command) => {
   expect(paused(command, 'shop on app1 is busy').state()).toBe('STOPPING');
+});
+
+const unstartable = {unstartable: '/srv/pg is not writable.'};
+
+test('a restart needs --force if the database could not be started again', () => {
+  const one = paused(restart, null, unstartable);
+  expect([one.state(), steps(one)]).toEqual(['STARTED', ['pause-poolers', 'release-poolers']]);
+  expect(replies(one)).toMatchObject([{exit: exitCodes.unsafe, text: naming('/srv/pg')}]);
+  expect(paused({...restart, force: true}, null, unstartable).state()).toBe('STOPPING');
+});
+
+test.each<Command>([move, drain])('%j warns that the node will have no standby', (command) => {
+  const one = paused(command, null, unstartable);
+  expect(one.state()).toBe('STOPPING');
+  expect(one.effects).toContainEqual(
+    expect.objectContaining({type: 'progress', text: naming('/srv/pg')}),
+  );
 });
 
 test('a shutdown of the system does not wait for a pause', () => {

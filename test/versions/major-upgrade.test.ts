@@ -12,8 +12,10 @@ import {hurried, pageSection, recipeSection} from '../chaos/postgresql/set-up.ts
 import {clusterTest} from '../cluster/harness/cluster-test.ts';
 import type {Cluster} from '../cluster/harness/cluster.ts';
 import {must} from '../cluster/harness/command.ts';
+import {waitFor} from '../cluster/harness/wait-for.ts';
 import type {Machine} from '../recipes/kit/machine.ts';
 import {typeBlocks} from '../recipes/kit/type-blocks.ts';
+import {instanceOn} from '../replicas/postgresql/story.ts';
 
 const next = process.env['HA_TEST_POSTGRESQL_NEXT'] ?? '';
 const majorOn = (machine: Machine): Promise<string> =>
@@ -50,7 +52,14 @@ describe.skipIf(next === '')('a new major version', () => {
       for (const machine of machines) await machine.type(install);
       await sql(one, 'create table old as select 1');
 
-      await typeBlocks(machines, section('Upgrade'));
+      const blocks = section('Upgrade');
+      const [adopt, start] = blocks.at(-1)!.text.split(/^(?=ha start)/m) as [string, string];
+      await typeBlocks(machines, [...blocks.slice(0, -1), {...blocks.at(-1)!, text: adopt}]);
+      await waitFor('node2 is known to have no data', async () => {
+        return (await instanceOn(two, one)).copy?.word === 'incomplete';
+      });
+      expect((await instanceOn(one, one)).copy?.newer).toEqual([]);
+      await one.type(start);
       await untilWell(database);
       expect(await Promise.all(machines.map(majorOn))).toEqual([major, major]);
       expect(await two.type(`cat ${dataFolder}/PG_VERSION`)).toBe('15\n');

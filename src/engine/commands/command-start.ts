@@ -20,7 +20,7 @@ import {exitCodes} from '../../base/common/exit-codes.ts';
 import type {ResourceId} from '../../base/common/ids.ts';
 import {answer, cause, reply} from '../../state/emit.ts';
 import {TurnEvidence} from '../../ownership/evidence.ts';
-import {beginPause, pauseObstacles} from './pause-poolers.ts';
+import {beginPause, restartObstacles} from './pause-poolers.ts';
 import {awaitsWitness, beginWaitForWitness} from './witness-wait.ts';
 import {busy, redirect} from './refusals.ts';
 import {sendEvent} from '../service/machine.ts';
@@ -127,7 +127,7 @@ export function onRestart(
     return;
   }
   if (isPaused !== true && beginPause(engine, {...asked, command})) return;
-  const [blocked] = command.force ? [] : pauseObstacles(engine, service);
+  const [blocked] = command.force ? [] : restartObstacles(engine, service);
   if (blocked !== undefined) {
     const text = `${name} was not restarted: ${blocked}. To restart it anyway, add --force`;
     return reply(engine, asked.id, answer(exitCodes.unsafe, text));

@@ -1,6 +1,7 @@
 /**
- * Has the connection poolers of a service paused as the last step before a planned stop. Only
- * commands that wait in `engine.preparing` come here, so a stop for safety is never delayed.
+ * Prepares a database as the last step before a planned stop. Its driver tries whether the server
+ * could be started again, and pauses the connection poolers. Only commands that wait in
+ * `engine.preparing` come here, so a stop for safety is never delayed.
  *
  * 1. `beginPause` emits the effect `pause-poolers`, and the command waits for its result.
  * 2. The command is carried out. If a long transaction has blocked the pause, the command is
@@ -19,16 +20,18 @@ import {companionsOf} from '../placement/relations.ts';
 import {chooseTarget} from '../service/hand-over.ts';
 import {stopRefusal} from '../service/stop-conditions.ts';
 
-/** The time that the driver gets for a checkpoint and its logins, besides `pooler_timeout`. */
+/** The time for the driver's trial, checkpoint and logins, besides `pooler_timeout`. */
 const marginMs = 15_000;
 
 type Move = Pick<Preparation, 'id' | 'actor' | 'command'>;
 
-/** Returns how long a pause of the service may take, or 0 if the service has no poolers. */
-function pauseMsOf({config}: ServiceRuntime): number {
+/** Returns how long the pause of each database of the service may take. */
+function pausesMsOf({config}: ServiceRuntime): readonly number[] {
   const enabled = config.resources.filter(({disabled}) => !disabled);
-  return Math.max(0, ...enabled.map((one) => traitsOf(one).pauseMs?.(one) ?? 0));
+  return enabled.flatMap((one) => traitsOf(one).pauseMs?.(one) ?? []);
 }
+
+const hasDatabase = (service: ServiceRuntime): boolean => pausesMsOf(service).length > 0;
 
 /**
  * Begins the pause for a command, and returns false if there is nothing to pause. Otherwise the
@@ -37,8 +40,8 @@ function pauseMsOf({config}: ServiceRuntime): number {
 export function beginPause(engine: Engine, move: Move): boolean {
   const {nowMs, preparing} = engine;
   if (preparing === null || engine.leaving !== 'no') return false;
-  if (engine.services.every((service) => pauseMsOf(service) === 0)) return false;
-  const services = servicesToStop(engine, move).filter((service) => pauseMsOf(service) > 0);
+  if (!engine.services.some(hasDatabase)) return false;
+  const services = servicesToStop(engine, move).filter(hasDatabase);
   if (services.length === 0) return false;
   const pausing = [...new Set(services.map(({config}) => config.name))];
   const wait = {sinceMs: nowMs, changedMs: nowMs, waiting: '', shown: ''};
@@ -46,7 +49,7 @@ export function beginPause(engine: Engine, move: Move): boolean {
   for (const service of services) {
     const {name} = service.config;
     if (engine.pauses.some((one) => one.service === name)) continue;
-    const untilMs = nowMs + pauseMsOf(service) + marginMs;
+    const untilMs = nowMs + Math.max(...pausesMsOf(service)) + marginMs;
     engine.pauses = [...engine.pauses, {service: name, untilMs, result: null}];
     engine.out.push({type: 'pause-poolers', service: name, untilMs});
   }
@@ -84,9 +87,15 @@ export function onPoolersPaused(
   engine.pauses = engine.pauses.map((one) => (one === pause ? {...one, result} : one));
   for (const text of [...result.warnings, ...(result.obstacle === null ? [] : [result.obstacle])])
     notice(engine, 'warning', service, cause('pause-failed', text));
-  for (const {id, pausing} of engine.preparing ?? []) {
+  const {warnings, unstartable} = result;
+  const ofMove =
+    unstartable === undefined
+      ? []
+      : [`${engine.node} will have no standby for ${name}: ${unstartable}`];
+  for (const {id, pausing, command} of engine.preparing ?? []) {
     if (id === null || pausing?.includes(name) !== true) continue;
-    for (const text of result.warnings) engine.out.push({type: 'progress', id, text});
+    for (const text of command.verb === 'restart' ? warnings : [...warnings, ...ofMove])
+      engine.out.push({type: 'progress', id, text});
   }
 }
 
@@ -106,6 +115,15 @@ export function pauseObstacles({pauses}: Engine, {config}: ServiceRuntime): read
   return pauses.flatMap(({service, result}) =>
     service === config.name ? (result?.obstacle ?? []) : [],
   );
+}
+
+/** Returns why a restart of the service would fail clients, or would leave it stopped. */
+export function restartObstacles(engine: Engine, service: ServiceRuntime): readonly string[] {
+  const {result} = engine.pauses.find((one) => one.service === service.config.name) ?? {};
+  const unstartable = result?.unstartable;
+  return unstartable === undefined
+    ? pauseObstacles(engine, service)
+    : [`it could not be started again, because ${unstartable.replace(/\.$/, '')}`];
 }
 
 /** Withdraws each pause for which no command is waiting any more. Called once per turn. */

@@ -76,7 +76,8 @@ export class SimShell {
       case 'run-command':
         return this.#runCommand(effect);
       case 'try-transfers':
-        return this.#tryTransfers(effect.service);
+      case 'pause-poolers':
+        return this.#prepareMove(effect);
       case 'run-plan': {
         const {plan} = effect;
         const service = this.#process.service(plan.service);
@@ -85,8 +86,7 @@ export class SimShell {
         return;
       }
       case 'abort-plan':
-        this.runner.abort(effect.plan);
-        return;
+        return this.runner.abort(effect.plan);
       case 'give-record':
         return this.runner.giveRecord(effect.plan, effect.record);
       case 'arm-watchdog':
@@ -121,7 +121,6 @@ export class SimShell {
       case 'progress':
       // The clients' network and their poolers are not simulated.
       case 'expect-start':
-      case 'pause-poolers':
       case 'release-poolers':
     }
   }
@@ -135,9 +134,13 @@ export class SimShell {
     if (service !== undefined) this.runner.checkReady({...effect, service});
   }
 
-  /** Scheduled transfers are not simulated. */
-  #tryTransfers(service: ServiceName): void {
-    this.#process.later(0, () => this.#process.give({type: 'transfers', service, faults: []}));
+  /** Scheduled transfers and poolers are not simulated, so the preparation of a move succeeds. */
+  #prepareMove(effect: OutwardEffect & {type: 'try-transfers' | 'pause-poolers'}): void {
+    const input: Input =
+      effect.type === 'try-transfers'
+        ? {type: 'transfers', service: effect.service, faults: []}
+        : {...effect, type: 'poolers-paused', result: {obstacle: null, warnings: []}};
+    this.#process.later(0, () => this.#process.give(input));
   }
 
   /** Sends a request to etcd. If the response arrives while the daemon is paused, it is queued. */

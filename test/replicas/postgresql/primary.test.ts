@@ -4,6 +4,7 @@ import {expect} from 'vitest';
 import {cutPower, sql} from '../../chaos/postgresql/database.ts';
 import {untilSql, untilWell, type Roles} from '../../chaos/postgresql/database.ts';
 import {recipeSection, replaced} from '../../chaos/postgresql/set-up.ts';
+import {naming} from '../../naming.ts';
 import type {Machine} from '../../recipes/kit/machine.ts';
 import {callsOf, daemonLogOf, shutDown, storiesOn, untilStatus} from './story.ts';
 
@@ -55,6 +56,15 @@ story('for a new program the standby restarts first', async (scene) => {
   const replace = `cd ${programs}; cp postgres postgres.new; mv postgres.new postgres`;
   for (const machine of scene.machines) await machine.type(replace);
   await restartAsAdvised(scene);
+});
+
+story('a primary that could not be started again is not restarted', async ({primary}) => {
+  const before = await startOf(primary);
+  await primary.type('chown root /var/lib/postgresql/15');
+  const said = await primary.type('ha restart db 2>&1 </dev/null || :');
+  await primary.type('chown postgres /var/lib/postgresql/15');
+  expect(said).toEqual(naming('chown', '/var/lib/postgresql/15', '--force'));
+  expect(await startOf(primary)).toBe(before);
 });
 
 story('a standby takes over although a limit was raised only on the primary', async (scene) => {

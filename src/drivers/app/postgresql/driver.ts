@@ -15,6 +15,7 @@ import {actOf, answer, defineDriver, done, formatDuration, notReady, refusal} fr
 import {refused, unknown, unmeasured} from '../../kit.ts';
 import type {Act, DefinedDriver, DriverHost, ProbeOutcome, Readiness} from '../../kit.ts';
 import type {ServiceConfig, Untimed} from '../../kit.ts';
+import {requireRestartable} from './admit.ts';
 import {mustNotStopForeignServer, reportDataDirectory} from './adopt.ts';
 import {installFilesInBackground, validateManagedFiles} from './managed-files.ts';
 import type {Carried, Tried} from './config/carried.ts';
@@ -72,7 +73,7 @@ interface PostgresqlDriver extends DefinedDriver<PostgresqlResource> {
   tryFiles(texts: Carried | undefined, ...asked: ResourceAndService): Promise<Tried>;
   /** Installs the managed files of the active configuration, in the background. */
   useFiles(...asked: ResourceAndService): void;
-  /** Pauses the poolers before a planned stop (see poolers/keeper.ts). */
+  /** Tries a new start and pauses the poolers, before a planned stop (see poolers/keeper.ts). */
   pausePoolers(...asked: ResourceAndService): Promise<PauseResult>;
   releasePoolers(...asked: ResourceAndService): void;
   close(): void;
@@ -126,7 +127,10 @@ export function createPostgresqlDriver(host: DriverHost): PostgresqlDriver {
   return {
     ...driver,
     close,
-    pausePoolers: (...asked) => poolers.pause(serverFor(callLimitMs.stored, ...asked)),
+    async pausePoolers(...asked) {
+      const trial = await tryRestart(serverFor(callLimitMs.stored, ...asked));
+      return {...(await poolers.pause(serverFor(callLimitMs.stored, ...asked))), ...trial};
+    },
     releasePoolers: (...asked) => poolers.of(serverFor(callLimitMs.stored, ...asked))?.release(),
     async stored(...asked) {
       const server = serverFor(callLimitMs.stored, ...asked);
@@ -159,6 +163,13 @@ async function withOrigin<Value>(
   return work(server);
 }
 
+/** A trial that runs out of time has found nothing, and leaves the decision to the operator. */
+async function tryRestart(server: Server): Promise<Pick<PauseResult, 'unstartable'>> {
+  const failure = await withOrigin(server, requireRestartable).catch(asPgFailure);
+  const hasFailed = failure instanceof PgFailure && failure.code !== 'timed-out';
+  return hasFailed ? {unstartable: failure.message} : {};
+}
+
 /**
  * Returns why ha only watches data that it has not adopted yet, or null. A probe reports this as
  * "unknown", so that the engine waits instead of using up its attempts to start the server.
@@ -170,9 +181,10 @@ async function whyOnlyWatching(server: Server): Promise<ProbeOutcome | null> {
   const unmanaged = manager && (await whyUnmanaged(server, manager));
   const hasSettings =
     server.resource.part !== 'primary' && (manager !== null || !(await isUnusedServer(server)));
-  const why = [unmanaged ?? manager, hasSettings && (await whySettingsWouldChange(server))].filter(
-    Boolean,
-  );
+  const why = [
+    unmanaged ?? manager?.text,
+    hasSettings && (await whySettingsWouldChange(server)),
+  ].filter(Boolean);
   if (why.length === 0) return null;
   const watched = manager !== null && ({watched: unmanaged ? 'unmanaged' : 'managed'} as const);
   return {...answer('unknown', why.join(' '), 'busy'), ...watched};

@@ -119,14 +119,25 @@ export async function askOtherNodes(
   return new Map(await Promise.all(asked));
 }
 
-const watchingText = (manager: string, node: string): string =>
-  `ha only watches, because ${manager} still manages PostgreSQL on ${node}. ` +
-  (manager === 'patroni'
-    ? 'To hand the database over, run ha import patroni --handover.'
-    : `To hand the database over, stop ${manager} on all nodes.`);
+/** Why ha only watches a database. */
+interface Watching {
+  readonly text: string;
+  /** Set if the manager that has started the server no longer runs. */
+  readonly isAbandoned?: true;
+}
 
-const unfinishedText = (node: string): string =>
-  `ha only watches, because PostgreSQL on ${node} was started by Patroni, which has stopped.`;
+const managedBy = (manager: string, node: string): Watching => ({
+  text:
+    `ha only watches, because ${manager} still manages PostgreSQL on ${node}. ` +
+    (manager === 'patroni'
+      ? 'To hand the database over, run ha import patroni --handover.'
+      : `To hand the database over, stop ${manager} on all nodes.`),
+});
+
+const abandonedOn = (node: string): Watching => ({
+  text: `ha only watches, because PostgreSQL on ${node} was started by Patroni, which has stopped.`,
+  isAbandoned: true,
+});
 
 /** Patroni saves its dynamic configuration in the data directory when it has acted on a change. */
 export async function isPatroniPaused(server: Server): Promise<boolean> {
@@ -152,11 +163,13 @@ async function hasLostPrimary(server: Server): Promise<boolean> {
  * Given the reason for which ha only watches, returns why the database is not safe in the hands of
  * its former manager either, or null if it is.
  */
-export async function whyUnmanaged(server: Server, watching: string): Promise<string | null> {
-  const isStopped = watching === unfinishedText(server.node);
-  if (!isStopped && !(await isPatroniPaused(server)))
-    return (await hasLostPrimary(server)) ? `No primary answers, and ${watching}` : null;
-  const cause = isStopped ? watching : 'ha only watches, and Patroni is paused.';
+export async function whyUnmanaged(
+  server: Server,
+  {text, isAbandoned}: Watching,
+): Promise<string | null> {
+  if (!isAbandoned && !(await isPatroniPaused(server)))
+    return (await hasLostPrimary(server)) ? `No primary answers, and ${text}` : null;
+  const cause = isAbandoned ? text : 'ha only watches, and Patroni is paused.';
   return (
     `${cause} Nothing fails over. If the primary works, run ha import patroni --handover. ` +
     'Otherwise, or to keep Patroni, enable and start it on all nodes, and run patronictl resume.'
@@ -170,25 +183,25 @@ export async function whyUnmanaged(server: Server, watching: string): Promise<st
 export async function whyManagedElsewhere(
   server: Server,
   needsAnswers = false,
-): Promise<string | null> {
+): Promise<Watching | null> {
   const local = await localManager(server);
-  if (local !== null) return watchingText(local, server.node);
+  if (local !== null) return managedBy(local, server.node);
   // If ha runs the primary on another node, the handover has already taken place.
   const isDecided = server.remotePrimary !== null || server.context.forced === true;
   if (isDecided || !server.memory.origin?.former || server.host.dataOn === undefined) return null;
   // A server that still runs keeps ha from starting anyway, so the other nodes need not be asked.
   if ((await findPostmaster(server)) !== null)
-    return (await hasFile(server, patroniFile)) ? unfinishedText(server.node) : null;
+    return (await hasFile(server, patroniFile)) ? abandonedOn(server.node) : null;
   const reports = [...(await askOtherNodes(server))];
   for (const [node, report] of reports)
-    if (report?.manager !== undefined) return watchingText(report.manager, node);
+    if (report?.manager !== undefined) return managedBy(report.manager, node);
   const [silent] = reports.find(([, report]) => report === null) ?? [];
   if (!needsAnswers || silent === undefined || !(await hasFile(server, patroniFile))) return null;
   const {name} = server.context.service.current ?? server.context.service;
-  return (
+  const text =
     `ha only watches, because ${silent} does not report whether patroni still runs there. ` +
-    `Start its daemon, or if that node is powered off, run ha start ${name} --force.`
-  );
+    `Start its daemon, or if that node is powered off, run ha start ${name} --force.`;
+  return {text};
 }
 
 const startStamp = async ({resource: {data}}: Server): Promise<number | undefined> =>
@@ -254,7 +267,7 @@ async function whyForeignToPrimary(server: Server, identifier: string): Promise<
 /** Throws unless ha may take control of the data directory. */
 export async function requireHandover(server: Server): Promise<void> {
   const manager = await whyManagedElsewhere(server, true);
-  if (manager !== null) throw new PgFailure('busy', manager);
+  if (manager !== null) throw new PgFailure('busy', manager.text);
   const changes = await whySettingsWouldChange(server);
   if (changes !== null) throw new PgFailure('mismatch', changes);
 }

@@ -35,11 +35,11 @@
 
 import {copyReadiness} from '../../../base/common/copy-readiness.ts';
 import {isComplete} from '../../../base/common/copy-record.ts';
-import {notReady, printable, ready, unknown, type Readiness} from '../../kit.ts';
+import {notReady, printable, ready, refusal, unknown, type Readiness} from '../../kit.ts';
 import {admit, remotePrimaryStatus} from './admit.ts';
 import {candidateOf} from './candidate.ts';
 import {localReplicaStatus, staysShutDown, replicaStatusFromFiles} from './disk.ts';
-import {isRestoredBackup, whyDiskUnwritable, readSettings} from './files.ts';
+import {hasFile, isRestoredBackup, whyDiskUnwritable, readSettings} from './files.ts';
 import {localPgStatus} from './health.ts';
 import {checkedSettings} from './loading.ts';
 import {whyClientsWouldFail} from './client-environment.ts';
@@ -73,10 +73,10 @@ export async function readiness(server: Server): Promise<Readiness> {
   // on purpose, because starting it as a standby would empty its unlogged tables (`staysShutDown`).
   // It is judged from its files below. Any other stopped server is barred.
   if (here === null && !staysShutDown(server)) {
-    // `admit` is called only because it throws if the server could not start on this data
-    // directory. The driver then reports that error, with `bars`, in place of the vaguer result
-    // below. To find out, `admit` may query the primary and the other nodes' daemons.
-    await admit(server);
+    // `admit` fails if the server could not start on this data directory, which is more useful to
+    // report than the result below. It may query the primary and the other nodes' daemons.
+    const failure = await admit(server).catch(asPgFailure);
+    if (failure instanceof PgFailure) return unstartable(server, failure);
     return {
       ...unknown('PostgreSQL does not run there yet'),
       bars: true,
@@ -111,6 +111,13 @@ export async function readiness(server: Server): Promise<Readiness> {
   // of the clients.
   const warning = own.mark === null && !mayGetMoreWal ? server.memory.warning : null;
   return {...((await localObstacle(server, own)) ?? warning ?? found), ...measured};
+}
+
+/** Reports a missing database as an incomplete replica, whatever the replication record says. */
+async function unstartable(server: Server, failure: PgFailure): Promise<Readiness> {
+  if (failure.code !== 'absent' || (await hasFile(server, 'PG_VERSION'))) throw failure;
+  const copy = {writer: null, isWhole: false, lacks: null};
+  return {...refusal(failure.message), bars: true, copy};
 }
 
 /**

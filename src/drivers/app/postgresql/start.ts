@@ -57,7 +57,7 @@ export async function startInstance(server: Server): Promise<string> {
   const [found] = await Promise.all([findPostmaster(server), readOrigin(server, true)]);
   if (found?.isOurs === true) return 'PostgreSQL is already running';
   const manager = await whyManagedElsewhere(server);
-  if (manager !== null) throw new PgFailure('busy', manager);
+  if (manager !== null) throw new PgFailure('busy', manager.text);
   if (found !== null && !(await isUnusedServer(server))) throw new PgFailure('busy', foreignText);
   memory.shutDownPrimary = null;
   await writePgpass(server);

@@ -1,6 +1,7 @@
 /**
  * Tries whether the directories of a database allow a start, a rewind and a clone. `ha check`
- * reports the findings, and the handover from Patroni stops nothing while one of them is fatal.
+ * reports the findings. While one of them is fatal, a restart and the handover from Patroni stop
+ * nothing, and a switchover warns.
  */
 
 import type {DatabaseFault} from '../../../../config/host-facts.ts';
