@@ -33,6 +33,9 @@ const parts = {
   network: {debian: packages.networkPackages},
   recipes: {runs: [{args: ['test/recipes/'], env: {BARE: '1', LONG: '1'}}]},
   platforms: {},
+  replication: {},
+  resources: {},
+  models: {runs: [{args: ['test/search/model-'], env: {LONG: '1'}}]},
   cloud: {debian: packages.providerPackages, conda: {gcloud: 'google-cloud-sdk'}},
   versions: {
     conda: {
@@ -42,7 +45,10 @@ const parts = {
     },
     runs: [
       ...majors.map(driverRun),
-      {tier: 'versions', env: {HA_TEST_POSTGRESQL_NEXT: programsOf(majors.at(-1))}},
+      {
+        tier: 'versions',
+        env: {HA_TEST_POSTGRESQL_NEXT: programsOf(majors.at(-1)), HA_TEST_PGBOUNCER: 'newest'},
+      },
     ],
   },
   packages: {debian: packages.packagePackages},

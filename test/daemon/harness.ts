@@ -21,7 +21,9 @@ import {endGuards} from '../end-guards.ts';
 import {eventually} from '../eventually.ts';
 import {freePorts} from '../free-port.ts';
 
-const program = fileURLToPath(new URL('../../src/daemon/main.ts', import.meta.url));
+/** A start from the sources costs several times as much, so only planted defects ask for it. */
+const entry = process.env['HA_TEST_DAEMON'] ?? 'dist/daemon/main.js';
+const program = fileURLToPath(new URL(`../../${entry}`, import.meta.url));
 /** Long enough for a machine that does three other things. */
 const waitMs = 30_000;
 /** For a start from the sources; below the time-out of a hook. */
@@ -154,7 +156,7 @@ esac
 }
 
 export interface DaemonPlace {
-  /** Default: the source of the daemon. */
+  /** Default: the built daemon. */
   readonly program?: string;
   readonly node: string;
   readonly conf: string;

@@ -63,7 +63,12 @@ function look(tree: string, defect: Defect): Promise<Outcome> {
   const [script = '', ...args] = commandOf(tree, defect);
   const child = spawn(process.execPath, [join(projectRoot, script), ...args], {
     timeout: huntMsMax,
-    env: {...process.env, CI: 'true', NODE_COMPILE_CACHE: join(tree, '.node-cache')},
+    env: {
+      ...process.env,
+      CI: 'true',
+      HA_TEST_DAEMON: 'src/daemon/main.ts',
+      NODE_COMPILE_CACHE: join(tree, '.node-cache'),
+    },
   });
   let out = '';
   let err = '';

@@ -1,7 +1,7 @@
 /** model/lease.pml: the short lease never has two owners, and each planted change of it does. */
 
 import {beforeEach, describe, expect, test} from 'vitest';
-import {plantedNames, search, spinObstacle} from './spin.ts';
+import {ifLong, plantedNames, search, spinObstacle} from './spin.ts';
 
 const timeout = 240_000;
 
@@ -17,7 +17,7 @@ describe('the model of the short lease', () => {
     expect(found.states).toBeGreaterThan(100_000);
   });
 
-  test.each(plantedNames('lease'))('notices %s', {timeout}, (name) => {
+  test.each(ifLong(plantedNames('lease')))('notices %s', {timeout}, (name) => {
     expect(search('lease', [name], '-O1').violated).toContain('holder');
   });
 });

@@ -1,7 +1,7 @@
 /** model/medium.pml: the rules for a medium hold under each fault, and each rule is needed. */
 
 import {beforeEach, describe, expect, test} from 'vitest';
-import {search, spinObstacle} from './spin.ts';
+import {ifLong, search, spinObstacle} from './spin.ts';
 
 const timeout = 240_000;
 
@@ -70,7 +70,7 @@ describe('the model of a medium that misbehaves', () => {
     expect(found.states).toBeGreaterThan(100_000);
   });
 
-  test.each(rules)('with %s lets %s cause %s', {timeout}, expectViolation);
+  test.each(ifLong(rules))('with %s lets %s cause %s', {timeout}, expectViolation);
 
-  test.each(limits)('has the limit %s, where %s causes %s', {timeout}, expectViolation);
+  test.each(ifLong(limits))('has the limit %s, where %s causes %s', {timeout}, expectViolation);
 });

@@ -5,7 +5,7 @@
  */
 
 import {beforeEach, describe, expect, test} from 'vitest';
-import {plantedNames, search, spinObstacle} from './spin.ts';
+import {ifLong, plantedNames, search, spinObstacle} from './spin.ts';
 
 const noLease = ['ENDINGS', 'NO_LEASE'];
 const endings = ['ENDINGS', 'BOOTS=1'];
@@ -74,11 +74,11 @@ describe('the model of ownership', () => {
     expect(found).toMatchObject({violated: null, complete: true, untaken: []});
   });
 
-  test.each(planted)('notices %s in %j', {timeout}, (name, defines, broken) => {
+  test.each(ifLong(planted))('notices %s in %j', {timeout}, (name, defines, broken) => {
     expect(search('ownership', [...defines, name], '-O0').violated).toContain(broken);
   });
 
-  test.each(limits)('finds the known limit: %s', {timeout}, (_, defines, broken) => {
+  test.each(ifLong(limits))('finds the known limit: %s', {timeout}, (_, defines, broken) => {
     expect(search('ownership', defines, '-O0').violated).toContain(broken);
   });
 

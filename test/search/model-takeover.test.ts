@@ -5,7 +5,7 @@
  */
 
 import {beforeEach, describe, expect, test} from 'vitest';
-import {plantedNames, search, spinObstacle} from './spin.ts';
+import {ifLong, plantedNames, search, spinObstacle} from './spin.ts';
 
 const sound: readonly (readonly [string, readonly string[]])[] = [
   ['class exclusive, anything breaks three times', ['FAULTS=3']],
@@ -45,7 +45,7 @@ describe('the model of a takeover', () => {
     expect(found.states).toBeGreaterThan(100_000);
   });
 
-  test.each(planted)('notices %s', {timeout}, (name, defines, violated) => {
+  test.each(ifLong(planted))('notices %s', {timeout}, (name, defines, violated) => {
     expect(search('takeover', [...defines, name], '-O0').violated).toMatch(violated);
   });
 

@@ -14,6 +14,20 @@ export const extended = {
   platforms: ['documents/{freebsd-*,hast-carp,zfs-iscsi}'],
   network: ['documents/{bgp,live-migration}'],
   recipes: ['recipes/!(bare|haproxy|nginx|nfs|postgresql-replication)', 'replicas/switchovers'],
+  replication: [
+    'replicas/pgsqlms',
+    'replicas/postgresql/{backup,far-standby,maintenance,networks,physical-slots}',
+    'cluster/{disaster-site,drill}',
+  ],
+  resources: [
+    'drivers/container-{image,lxc}',
+    'drivers/sync/{btrfs-copy,rsync-snap}',
+    'documents/array-proxy',
+    'import/pacemaker-{failures,placement}',
+    'cluster/pacemaker-migration',
+  ],
+  // This part runs files of the gate again, with more cases.
+  models: [],
   versions: ['versions/*'],
   packages: ['packages/!(install)'],
   vm: ['vm/*'],
@@ -43,7 +57,7 @@ export const long: readonly string[] = [
   'replicas/postgresql/{patroni,poolers,standby,strict}',
   'replicas/**/*',
   '{documents,recipes,upgrade}/*',
-  'cluster/pacemaker-migration',
+  'cluster/{alone,etcd,fence,guard-*,hast,partition,reservation,second-day,takeover,witness}',
 ];
 
 /** The gate runs these files through `npm run play`, in test/documents/play.test.ts. */

@@ -22,7 +22,7 @@ import {Site} from '../daemon/harness.ts';
 import {eventually} from '../eventually.ts';
 import {TestWeb, webHookMs, webSection} from './harness.ts';
 
-const program = fileURLToPath(new URL('../../src/cli/main.ts', import.meta.url));
+const program = fileURLToPath(new URL('../../dist/cli/main.js', import.meta.url));
 const secret = new Uint8Array(32).fill(7);
 const nodes = ['node1', 'node2'];
 const folder = mkdtempSync(join(tmpdir(), 'ha-tls-'));

@@ -12,7 +12,7 @@ import {makeFolder, type Folder} from '../scripts.ts';
 import {hasZfs, ZfsHost} from './zfs-host.ts';
 import {naming} from '../../naming.ts';
 
-const program = fileURLToPath(new URL('../../../src/cli/main.ts', import.meta.url));
+const program = fileURLToPath(new URL('../../../dist/cli/main.js', import.meta.url));
 
 describe('the host id of this host', () => {
   let folder: Folder;

@@ -19,7 +19,7 @@ import {hasZfs, ZfsHost} from './zfs-host.ts';
 import {hasSshd} from '../../sshd.ts';
 import {naming} from '../../naming.ts';
 
-const program = fileURLToPath(new URL('../../../src/cli/main.ts', import.meta.url));
+const program = fileURLToPath(new URL('../../../dist/cli/main.js', import.meta.url));
 const conf = '[sync#1]\ntype = zfs\nsrc = tank/a\ntarget = nodes\n';
 /** An older ZFS gives no rights away. */
 const withoutRights = 'zfs() { case $1 in allow|unallow) ;; *) command zfs "$@" ;; esac; }';

@@ -11,7 +11,7 @@ import type {ArrayConfig} from '../../../src/drivers/array/config/array.ts';
 import {untilSaid, within, type Bench, type Spot} from './bench.ts';
 import {freePort} from '../../free-port.ts';
 
-const main = fileURLToPath(new URL('../../../src/cli/main.ts', import.meta.url));
+const main = fileURLToPath(new URL('../../../dist/cli/main.js', import.meta.url));
 const isRoot = userInfo().uid === 0;
 /** Of Debian and of FreeBSD, and nobody's data are his. */
 const user = 'nobody';
