@@ -28,7 +28,7 @@ test('a watchdog that could not be fed or disarmed is fed and disarmed after all
     site.writeCluster(watchdogOf(fifo));
     const path = join(site.conf, 'cluster.conf');
     writeFileSync(path, readFileSync(path, 'utf8').replace('class = none', 'class = data'));
-    const node1 = site.daemon('node1', {env: plantable(site)});
+    const node1 = site.daemon('node1', plantable(site));
     await Promise.all([node1.up(), site.daemon('node2').up()]);
     const web = serviceName('web');
     await node1.reaches(web, 'FROZEN_STOP');

@@ -132,8 +132,8 @@ beforeEach(async () => {
   site.writeConf('flag.conf', flagConf);
   site.writeConf('idle.conf', idleConf());
   site.writeCluster(surroundings());
-  const env = plantable(site);
-  [node1, node2] = [await site.daemon('node1', {env}).up(), await site.daemon('node2').up()];
+  const place = plantable(site);
+  [node1, node2] = [await site.daemon('node1', place).up(), await site.daemon('node2').up()];
   await node1.sees('node2', 'alive');
   for (const service of [web, db]) {
     await node1.reaches(service, 'FROZEN_STOP');
@@ -299,9 +299,9 @@ describe('a daemon at whose ports everything throws', {timeout: 240_000}, () => 
 
   test('starts without a part that throws, and not at all without its links', async () => {
     await node1.kill();
-    const {env} = node1.place;
+    const {place} = node1;
     const start = (early: string): TestDaemon =>
-      site.daemon('node1', {env: {...env, HA_TEST_EARLY: early}});
+      site.daemon('node1', {...place, env: {...place.env, HA_TEST_EARLY: early}});
     const blind = start('Media.apply').spawn();
     expect(await blind.ended()).toBe(1);
     expect(blind.stdout).toContain('defect: Error: planted in Media.apply');

@@ -5,7 +5,8 @@ import {readFileSync} from 'node:fs';
 import {connect} from 'node:net';
 import {join} from 'node:path';
 import {text} from 'node:stream/consumers';
-import type {Site, TestDaemon} from '../harness.ts';
+import {fileURLToPath} from 'node:url';
+import type {DaemonPlace, Site, TestDaemon} from '../harness.ts';
 
 export interface Told {
   /** CLASS.METHOD of what has thrown since the last answer. */
@@ -29,10 +30,13 @@ export interface PlantOrder {
 
 const program = new URL('plant-process.ts', import.meta.url);
 
-/** For a daemon that takes orders. */
-export function plantable(site: Site): Readonly<Record<string, string>> {
+/** For a daemon that takes orders. It runs from the sources, because those have the classes. */
+export function plantable(site: Site): Pick<DaemonPlace, 'env' | 'program'> {
   const path = join(site.path, 'plants');
-  return {NODE_OPTIONS: `--import=${program.href}`, HA_TEST_PLANTS: path};
+  return {
+    program: fileURLToPath(new URL('../../../src/daemon/main.ts', import.meta.url)),
+    env: {NODE_OPTIONS: `--import=${program.href}`, HA_TEST_PLANTS: path},
+  };
 }
 
 export async function order(site: Site, to: TestDaemon, what: PlantOrder): Promise<Told> {
