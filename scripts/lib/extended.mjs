@@ -35,6 +35,7 @@ const parts = {
   platforms: {},
   replication: {},
   resources: {},
+  play: {runs: [{args: ['test/documents/play.test.ts'], env: {LONG: '1'}}]},
   models: {runs: [{args: ['test/search/model-'], env: {LONG: '1'}}]},
   cloud: {debian: packages.providerPackages, conda: {gcloud: 'google-cloud-sdk'}},
   versions: {

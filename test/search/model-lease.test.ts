@@ -1,7 +1,8 @@
 /** model/lease.pml: the short lease never has two owners, and each planted change of it does. */
 
 import {beforeEach, describe, expect, test} from 'vitest';
-import {ifLong, plantedNames, search, spinObstacle} from './spin.ts';
+import {ifLong} from '../suite/long.ts';
+import {plantedNames, search, spinObstacle} from './spin.ts';
 
 const timeout = 240_000;
 

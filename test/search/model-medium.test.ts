@@ -1,7 +1,8 @@
 /** model/medium.pml: the rules for a medium hold under each fault, and each rule is needed. */
 
 import {beforeEach, describe, expect, test} from 'vitest';
-import {ifLong, search, spinObstacle} from './spin.ts';
+import {ifLong} from '../suite/long.ts';
+import {search, spinObstacle} from './spin.ts';
 
 const timeout = 240_000;
 

@@ -5,7 +5,8 @@
  */
 
 import {beforeEach, describe, expect, test} from 'vitest';
-import {ifLong, plantedNames, search, spinObstacle} from './spin.ts';
+import {ifLong} from '../suite/long.ts';
+import {plantedNames, search, spinObstacle} from './spin.ts';
 
 const sound: readonly (readonly [string, readonly string[]])[] = [
   ['class exclusive, anything breaks three times', ['FAULTS=3']],

@@ -37,13 +37,6 @@ export function spinObstacle(): string | null {
   return null;
 }
 
-/**
- * Returns the rows only with `LONG=1`. They test the model itself by planting changes in it, which
- * takes one compilation each. The gate searches only the models without such changes.
- */
-export const ifLong = <Row>(rows: readonly Row[]): readonly Row[] =>
-  process.env['LONG'] === '1' ? rows : [];
-
 /** The names that a comment of the model calls planted. */
 export function plantedNames(model: Model): readonly string[] {
   const text = readFileSync(pathOf(model), 'utf8');

@@ -3,10 +3,8 @@
  * enters the clean root, which has no network and may not see the Git history.
  */
 
-import {debian13Patroni, debianBase} from '../packages/base.ts';
-import {builtVersion, neighbourCommit, tooOldCommit} from '../upgrade/version.ts';
+import {debianBase} from '../packages/base.ts';
+import {builtVersion, neighbourCommit} from '../upgrade/version.ts';
 
 await builtVersion(neighbourCommit);
-await builtVersion(tooOldCommit);
 await debianBase();
-await debian13Patroni();

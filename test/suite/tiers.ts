@@ -15,8 +15,9 @@ export const extended = {
   network: ['documents/{bgp,live-migration}'],
   recipes: ['recipes/!(bare|haproxy|nginx|nfs|postgresql-replication)', 'replicas/switchovers'],
   replication: [
-    'replicas/pgsqlms',
+    'replicas/{mariadb,pgsqlms}',
     'replicas/postgresql/{backup,far-standby,maintenance,networks,physical-slots}',
+    'replicas/postgresql/{in-and-out,patroni,settings,strict}',
     'cluster/{disaster-site,drill}',
   ],
   resources: [
@@ -26,9 +27,10 @@ export const extended = {
     'import/pacemaker-{failures,placement}',
     'cluster/pacemaker-migration',
   ],
-  // This part runs files of the gate again, with more cases.
+  // These two parts run files of the gate again, with more cases.
   models: [],
-  versions: ['versions/*'],
+  play: [],
+  versions: ['versions/*', 'upgrade/too-old'],
   packages: ['packages/!(install)'],
   vm: ['vm/*'],
 } as const;
@@ -60,7 +62,7 @@ export const long: readonly string[] = [
   'cluster/{alone,etcd,fence,guard-*,hast,partition,reservation,second-day,takeover,witness}',
 ];
 
-/** The gate runs these files through `npm run play`, in test/documents/play.test.ts. */
+/** These files run through `npm run play`, in test/documents/play.test.ts. */
 const played = setUps.flatMap(({files}) => files);
 
 export type Tier = 'fast' | 'gate' | 'played' | keyof typeof extended;
