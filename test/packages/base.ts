@@ -66,7 +66,9 @@ async function made(release: string, options: readonly string[], kind = release)
     await rm(join(folder, name), {recursive: true, force: true});
   }
   const making = `${base}.tmp`;
-  const words = ['--variant=minbase', '--format=directory', ...options, release, making];
+  // The index of testing expires after a week, but an older mirror will do. Its signature counts.
+  const age = release === 'testing' ? ['--aptopt=Acquire::Check-Valid-Until "false"'] : [];
+  const words = ['--variant=minbase', '--format=directory', ...age, ...options, release, making];
   // What it mounts there must end with it, also if it is killed.
   const own = ['unshare', '--mount', '--propagation', 'private'];
   const [program, ...args] = online([...own, 'mmdebstrap', ...words]);

@@ -109,7 +109,7 @@ function noteFailedStart(engine: Engine, service: ServiceRuntime, from: ServiceS
     retry.failures = afterRestart(retry.failures, engine.nowMs, service.config);
     return;
   }
-  if (!retry.hasLostDisks) retry.failureMark = newFailureMark(engine, service);
+  if (!retry.hasLostDisks) retry.failureMark = newFailureMark(engine, service, from);
   countFailure(engine, service, from);
 }
 
@@ -137,10 +137,18 @@ function noteObstacle(
 }
 
 /** Returns the failure mark for the failure that has just happened. */
-function newFailureMark({nowMs}: Engine, service: ServiceRuntime): RetryRuntime['failureMark'] {
+function newFailureMark(
+  {nowMs}: Engine,
+  service: ServiceRuntime,
+  from: ServiceState,
+): RetryRuntime['failureMark'] {
   // If the regular checks can detect the fault, a later successful check may clear the mark. That
   // holds for a crashed primary, because it is restarted as a standby and is then still checked.
-  const isDetectedByChecks = hasRoles(service.config) && service.cause.reason === 'resource-failed';
+  // It also holds for a promotion that only the exit of the daemon has interrupted.
+  const isDetectedByChecks =
+    hasRoles(service.config) &&
+    (service.cause.reason === 'resource-failed' ||
+      (service.cause.reason === 'outcome-unknown' && from === 'STOPPING'));
   // A crash is a hard failure. It is not one if a program kept running and only failed its health
   // check (ailing.ts), because that may not be this node's fault.
   const isHardFailure = service.ailing.size === 0;
