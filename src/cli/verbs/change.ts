@@ -209,10 +209,11 @@ export async function restart(invocation: Invocation): Promise<number> {
   if (select !== null) return actOnPart(invocation, {verb: 'restart', service, node, select});
   // If no node is named, the daemon restarts the standbys first.
   const isAll = service.instances.some(({role}) => role !== undefined) && asked === null;
+  const force = invocation.flags['force'] === true ? {force: true} : {};
   return runSteps(invocation, [
     {
       node: isAll ? null : node,
-      command: {verb: 'restart', service: service.name},
+      command: {verb: 'restart', service: service.name, ...force},
       title: `restart ${service.name} on ${isAll ? 'its standbys, then on ' : ''}${node}`,
       duty: 'needed',
       ...claimantsOf(view, service),

@@ -91,7 +91,7 @@ export function onPoolersPaused(
   const ofMove =
     unstartable === undefined
       ? []
-      : [`${engine.node} will have no standby for ${name}: ${unstartable}`];
+      : [`${name} will have no standby on ${engine.node}: ${unstartable}`];
   for (const {id, pausing, command} of engine.preparing ?? []) {
     if (id === null || pausing?.includes(name) !== true) continue;
     for (const text of command.verb === 'restart' ? warnings : [...warnings, ...ofMove])

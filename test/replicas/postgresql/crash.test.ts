@@ -4,7 +4,7 @@ import {expect} from 'vitest';
 import {dataFolder, untilWell} from '../../chaos/postgresql/database.ts';
 import {recipeSection} from '../../chaos/postgresql/set-up.ts';
 import {partBlocks} from '../../recipes/kit/blocks.ts';
-import {callsOf, storiesOn, untilWarns} from './story.ts';
+import {callsOf, daemonLogOf, storiesOn, untilWarns} from './story.ts';
 
 const anew = partBlocks('docs/migration.md#patroni').find(
   ({section}) => section === 'Reinitialize a standby',
@@ -33,6 +33,22 @@ story('a primary that does not start again is replaced', async ({primary, standb
   await clients.served(standby.node);
   await untilWarns(standby);
   await primary.type(`rm ${typo}`);
+});
+
+story('a node whose daemon is killed during a promotion becomes ready again', async (scene) => {
+  const {machines, primary, standby} = scene;
+  const script = `[ -e /run/die ] || exit 0
+    kill -KILL $(head -n 1 /run/ha/daemon.pid); mv /run/die /run/died`;
+  for (const machine of machines) await machine.type(`echo '${script}' >/run/die.sh`);
+  await primary.type(`ha config set db --kw 'ip#1.post_start=/bin/sh /run/die.sh'; ha apply`);
+  await untilWell(scene);
+  await standby.type('touch /run/die');
+  await Promise.all([
+    primary.type('ha switch db || :'),
+    standby.type('until [ -e /run/died ]; do sleep 0.1; done; systemctl start ha'),
+  ]);
+  expect((await untilWell(scene)).primary).toBe(primary);
+  expect(daemonLogOf(standby)).toContain('STOPPING -> START_FAILED');
 });
 
 story('with restarts = 0 a primary that is killed is replaced', async (scene) => {

@@ -91,7 +91,20 @@ story('a long transaction makes the operator choose', async (scene, pooler) => {
   await primary.type('ha switch db --yes');
   await client.ended;
   expect((await untilWell(scene)).primary).toBe(standby);
+  const next = await pooler.longQuery();
+  await standby.type('ha restart db --force');
+  await next.ended;
   expect(await endBench()).toBe(0);
+});
+
+story('a pause of the whole pooler is reported, and left alone', async (scene, pooler) => {
+  await pooler.admin('pause');
+  expect(await scene.primary.type('ha switch db 2>&1')).not.toContain('refuses');
+  const isOld = (await pooler.admin('show version')).includes(' 1.18.');
+  const waiting = isOld ? pooler.query('select 1') : null;
+  await untilStatus(scene.standby, ({alarms}) => JSON.stringify(alarms).includes('Run RESUME on'));
+  await pooler.admin('resume');
+  expect(await (waiting ?? pooler.query('select 1'))).toBe('1\n');
 });
 
 story('an unreachable pooler is a warning, and is resumed later', async (scene, pooler) => {

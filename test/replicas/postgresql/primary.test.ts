@@ -1,7 +1,7 @@
 /** What happens to the primary, or to both nodes. */
 
 import {expect} from 'vitest';
-import {cutPower, sql} from '../../chaos/postgresql/database.ts';
+import {cutPower, dataFolder, sql} from '../../chaos/postgresql/database.ts';
 import {untilSql, untilWell, type Roles} from '../../chaos/postgresql/database.ts';
 import {recipeSection, replaced} from '../../chaos/postgresql/set-up.ts';
 import {naming} from '../../naming.ts';
@@ -60,11 +60,15 @@ story('for a new program the standby restarts first', async (scene) => {
 
 story('a primary that could not be started again is not restarted', async ({primary}) => {
   const before = await startOf(primary);
-  await primary.type('chown root /var/lib/postgresql/15');
+  await primary.type(`chmod 755 ${dataFolder}`);
   const said = await primary.type('ha restart db 2>&1 </dev/null || :');
-  await primary.type('chown postgres /var/lib/postgresql/15');
-  expect(said).toEqual(naming('chown', '/var/lib/postgresql/15', '--force'));
+  await primary.type(`chmod 700 ${dataFolder}`);
+  expect(said).toEqual(naming(`chmod 700 ${dataFolder}`, '--force'));
   expect(await startOf(primary)).toBe(before);
+
+  // Only a clone or a rewind has to write beside the data directory.
+  await primary.type(`chown root ${dataFolder}/..; ha restart db; chown postgres ${dataFolder}/..`);
+  expect(await startOf(primary)).toBeGreaterThan(before);
 });
 
 story('a standby takes over although a limit was raised only on the primary', async (scene) => {

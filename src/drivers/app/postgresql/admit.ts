@@ -109,7 +109,8 @@ function versionMismatch({resource}: Server, stored: number | null, major: numbe
 
 /** Throws if a server that is running now could not be started again by ha. */
 export async function requireRestartable(server: Server): Promise<void> {
-  const faults = await placeFaults(server.resource, (argv) => server.run(argv));
+  const hasLog = server.memory.origin?.isManaged === true;
+  const faults = await placeFaults(server.resource, (argv) => server.run(argv), hasLog);
   const fault = faults.find(({isFatal}) => isFatal);
   if (fault !== undefined) throw new PgFailure('unsupported', `${fault.message}. ${fault.hint}`);
   const [major, stored] = await Promise.all([majorOf(server), storedMajor(server)]);

@@ -13,6 +13,7 @@ import type {DatabaseFault} from '../../../../config/host-facts.ts';
 const script = `parent=\${1%/*}
   [ ! -d "$parent" ] || [ -w "$parent" ] || echo "unwritable $parent"
   [ ! -L "$1" ] && ! df -P "$1" 2>/dev/null | awk '{print $NF}' | grep -Fqx "$1" || echo "fixed $1"
+  [ ! -e "$1/PG_VERSION" ] || ls -ldL "$1" | grep -q '^d....-.---' || echo "open $1"
   for one in "$1"/pg_tblspc/*/lost+found "$1"/pg_wal/lost+found; do
     [ ! -d "$one" ] || [ -r "$one" ] || echo "unreadable $(cd "\${one%/*}" && pwd -P)/lost+found"
   done`;
@@ -24,18 +25,26 @@ export const fixedFault = (data: string): DatabaseFault => ({
   isFatal: true,
 });
 
-/** Returns the faults of the directories. `run` runs a command as the database user. */
+/**
+ * Returns the faults of the directories. `run` runs a command as the database user. With `hasLog`,
+ * the server has been started by ha before, and can start again without writing beside its data.
+ */
 export async function placeFaults(
   {data, user}: {readonly data: string; readonly user: string},
   run: (argv: readonly string[]) => Promise<string>,
+  hasLog = false,
 ): Promise<readonly DatabaseFault[]> {
   const lines = (await run(['sh', '-c', script, 'sh', data])).matchAll(/^(\w+) (\/.*)$/gm);
   return [...lines].map(([, kind, path = '']) => {
     if (kind === 'fixed') return fixedFault(path);
-    const hint = `Run "chown ${user} ${path}".`;
+    if (kind === 'open') {
+      const message = `other users have access to ${path}, so PostgreSQL refuses to start on it`;
+      return {message, hint: `Run "chmod 700 ${path}".`, isFatal: true};
+    }
+    const hint = `Run "chown ${user} ${path}; chmod u+rwx ${path}".`;
     if (kind === 'unreadable')
       return {message: `${user} cannot read ${path}, so each rewind ends in a full clone`, hint};
     const message = `${user} cannot write to ${path}, where ha keeps logs and clones of the data`;
-    return {message, hint, isFatal: true};
+    return hasLog ? {message, hint} : {message, hint, isFatal: true};
   });
 }

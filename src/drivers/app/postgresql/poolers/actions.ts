@@ -94,6 +94,7 @@ export interface Inspection {
   readonly names: readonly string[];
   /** The databases whose clients wait, because the database or the whole pooler is paused. */
   readonly paused: readonly string[];
+  readonly isWhollyPaused: boolean;
 }
 
 export function inspect(target: Target): Promise<Inspection | PoolerFault> {
@@ -109,9 +110,19 @@ export function inspect(target: Target): Promise<Inspection | PoolerFault> {
       throw new PoolerFault(target.pooler, what, hint);
     }
     const stalled = stalledDatabases(await admin.show('POOLS'));
-    const paused = rows.filter((row) => isPaused(row) || stalled.includes(row['name']!));
-    return {names: namesOf(rows), paused: namesOf(paused)};
+    const isWhollyPaused =
+      rows.some((row) => !isPaused(row) && stalled.includes(row['name']!)) ||
+      (await saysWhollyPaused(admin));
+    const paused = isWhollyPaused ? rows : rows.filter(isPaused);
+    return {names: namesOf(rows), paused: namesOf(paused), isWhollyPaused};
   });
+}
+
+/** `SHOW STATE` exists since PgBouncer 1.19. An older one would log an error for each check. */
+async function saysWhollyPaused(admin: Console): Promise<boolean> {
+  const version = (await admin.show('VERSION'))[0]?.['version'] ?? '';
+  if (/^PgBouncer 1\.1?[0-8]\./.test(version)) return false;
+  return (await admin.show('STATE')).some(({key, value}) => key === 'paused' && value === 'yes');
 }
 
 /**

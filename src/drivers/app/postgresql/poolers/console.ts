@@ -88,7 +88,7 @@ async function logInAndRun<Value>(
       const {message} = error as Error;
       if (message.startsWith('no such database')) return false;
       // Another node may have resumed the database a moment ago, or an operator paused the pooler.
-      if (message.endsWith('is not paused') || message === 'already paused') return true;
+      if (/is not paused$|^already (?:suspended\/)?paused$/.test(message)) return true;
       throw error;
     }
   };

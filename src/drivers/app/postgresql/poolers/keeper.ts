@@ -328,9 +328,10 @@ class PoolerKeeper {
   }
 }
 
-function foreignPause({pooler}: Target, {paused}: Inspection): PoolerFault | null {
+function foreignPause({pooler}: Target, {paused, isWhollyPaused}: Inspection): PoolerFault | null {
   if (paused.length === 0) return null;
   const what = `holds the clients of ${printable(paused.join(', '), 150)}, and ha has not paused it`;
-  const hint = 'Run RESUME, with the name if only that database is paused, on its admin console.';
+  const commands = isWhollyPaused ? 'RESUME' : paused.map((name) => `RESUME ${name}`).join(' and ');
+  const hint = `Run ${printable(commands, 150)} on its admin console.`;
   return new PoolerFault(pooler, what, hint);
 }
