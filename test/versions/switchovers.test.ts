@@ -79,7 +79,8 @@ async function untilClean({primary, standby}: Roles): Promise<void> {
 }
 
 clusterTest(`${rounds} switchovers with a fault lose no commit`, equipment, async (cluster) => {
-  const database = await setUp(cluster, hurried(recipeSection('Set up'), '3s'), {pauseMs: 200});
+  // A node is rightly fenced if a busy machine needs longer than the dead time to restart a daemon.
+  const database = await setUp(cluster, hurried(recipeSection('Set up'), '8s'), {pauseMs: 200});
   const pooler = await Pgbouncer.start(cluster);
   onTestFinished(() => pooler.close());
   await typeBlocks(database.machines, pageSection(page, 'List the poolers'));
