@@ -64,3 +64,23 @@ for (const {step, fault} of rounds) {
     await expectNothingLost(site, primary);
   });
 }
+
+clusterTest("the standby's next daemon finishes the handover", {disk: 'none'}, async (cluster) => {
+  const site = await PatroniCluster.start(cluster, '4.1');
+  const [standby, primary] = site.machines as [Machine, Machine];
+  await site.untilHealthy(standby, 'synchronous');
+  await importAndWatch(site, cluster.shared);
+  // The primary's Patroni cannot exit, and so holds the handover up, until that daemon is dead.
+  const said = `${cluster.shared}/said`;
+  await primary.type(`: >${said}; ${handover} >${said} 2>&1 & command=$!
+    until grep -q 'checkpoint on node1' ${said}; do kill -0 $command; sleep 0.01; done
+    pkill -STOP -f bin/patron[i]
+    until grep -q 'restarting PostgreSQL' ${said}; do kill -0 $command; sleep 0.01; done`);
+  await standby.type(killDaemon);
+  await primary.type('pkill -CONT -f bin/patron[i]');
+  await waitFor('the primary has stopped', () =>
+    primary.type(`[ ! -e ${patroniData}/postmaster.pid ]`),
+  );
+  await standby.type('systemctl start ha');
+  await expectNothingLost(site, await untilReady(site.machines, 'db'));
+});

@@ -32,7 +32,7 @@ import type {PauseResult} from '../../../base/common/pause.ts';
 import {probePrimary} from './primary.ts';
 import {demote, promote, stopInstance} from './promote.ts';
 import {asPgFailure, Server, PgFailure} from './server.ts';
-import {runHandoverStep} from './retire-patroni.ts';
+import {continueHandover, runHandoverStep} from './retire-patroni.ts';
 import {readiness} from './standby-readiness.ts';
 import {followInBackground} from './standby.ts';
 import {startInstance, foreignText, restingText} from './start.ts';
@@ -178,6 +178,7 @@ async function whyOnlyWatching(server: Server): Promise<ProbeOutcome | null> {
   const {origin, runningActions} = server.memory;
   if (origin === null || origin.isManaged || runningActions > 0) return null;
   const manager = await whyManagedElsewhere(server);
+  if (manager?.isAbandoned) await continueHandover(server);
   const unmanaged = manager && (await whyUnmanaged(server, manager));
   const hasSettings =
     server.resource.part !== 'primary' && (manager !== null || !(await isUnusedServer(server)));

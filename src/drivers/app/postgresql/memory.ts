@@ -45,6 +45,8 @@ export class Memory {
   runningActions = 0;
   /** True from the promotion request until the promotion succeeds or the server is stopped. */
   isPromoting = false;
+  /** True while a standby of Patroni waits for its primary to stop (see retire-patroni.ts). */
+  isContinuingHandover = false;
   /** The processes that were sent SIGKILL, and may be stuck in disk I/O (see postmaster.ts). */
   killed: readonly number[] = [];
   /** The reason why the server's last start failed. */

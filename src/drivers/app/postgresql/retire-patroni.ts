@@ -4,17 +4,19 @@
  *
  * Every step can be repeated. The command stops the standbys' Patroni first and the primary's last.
  * Each standby stops its own server once the primary's has stopped, so the restart completes even
- * if the command is interrupted at that point.
+ * if the command is interrupted at that point. That duty is recorded in the runtime directory, so
+ * the next daemon takes it over.
  */
 
 import {existsSync} from 'node:fs';
 import {stat} from 'node:fs/promises';
 import type {HandoverState, HandoverStep} from '../../../base/common/handover.ts';
 import {apart} from '../../../base/host/faults.ts';
+import {textOf} from '../../../base/host/local-files.ts';
 import {system} from '../../../base/os/system.ts';
 import {requireRestartable} from './admit.ts';
 import {patroniFile, slotsFile} from './config/former-start.ts';
-import {hasFile, onDisk} from './files.ts';
+import {hasFile, onDisk, put} from './files.ts';
 import {askOtherNodes, isForThisData, managerProcesses, readOrigin} from './handover.ts';
 import {isPatroniPaused, whySettingsWouldChange} from './handover.ts';
 import {findPostmaster, halt, isAlive, recoveryOf} from './postmaster.ts';
@@ -150,8 +152,26 @@ async function stop(server: Server, state: Found, pids: readonly number[]): Prom
   if (!(await server.until(waitMs.patroni, async () => (await living()).length === 0)))
     throw new PgFailure('timed-out', `Patroni (process ${left.join(', ')}) does not exit.`);
   if (state.server !== 'standby') return stopServer(server);
+  const here = await findPostmaster(server);
+  if (here !== null) put(dutyFile(server), String(here.pid), null);
+  await continueHandover(server);
+}
+
+/** Names the process of the standby that a handover has left to stop after the primary. */
+const dutyFile = ({folder}: Server): string => `${folder}/handover`;
+
+/** Waits in the background for the moment to stop the standby, if a handover has asked for that. */
+export async function continueHandover(server: Server): Promise<void> {
+  const {memory} = server;
+  const [duty, here] = await Promise.all([textOf(dutyFile(server)), findPostmaster(server)]);
+  if (here === null || duty !== String(here.pid) || memory.isContinuingHandover) return;
+  memory.isContinuingHandover = true;
   const later = server.forBackground(waitMs.standby);
-  apart('stopping the standby', () => stopAfterPrimary(later).catch(asPgFailure));
+  apart('stopping the standby', () =>
+    stopAfterPrimary(later)
+      .catch(asPgFailure)
+      .finally(() => (memory.isContinuingHandover = false)),
+  );
 }
 
 /** A standby keeps running for as long as the primary does, because commits may wait for it. */
