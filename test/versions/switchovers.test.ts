@@ -8,14 +8,7 @@ import {join} from 'node:path';
 import {setTimeout as sleep} from 'node:timers/promises';
 import {expect, onTestFinished} from 'vitest';
 import {Chance} from '../../src/base/common/chance.ts';
-import {
-  equipment,
-  faultsOf,
-  setUp,
-  sql,
-  untilSql,
-  untilWell,
-} from '../chaos/postgresql/database.ts';
+import {equipment, faultsOf, setUp, sql, untilWell} from '../chaos/postgresql/database.ts';
 import type {Roles} from '../chaos/postgresql/database.ts';
 import {hurried, pageSection, recipeSection} from '../chaos/postgresql/set-up.ts';
 import {lostOf, nowMs, type Sighting} from '../chaos/postgresql/sightings.ts';
@@ -25,6 +18,8 @@ import {waitFor} from '../cluster/harness/wait-for.ts';
 import type {Machine} from '../recipes/kit/machine.ts';
 import {typeBlocks} from '../recipes/kit/type-blocks.ts';
 import {page, Pgbouncer} from '../replicas/postgresql/pgbouncer.ts';
+
+type Pair = readonly [Machine, Machine];
 
 const rounds = Number(process.env['ROUNDS'] ?? 12);
 const seed = Number(process.env['SEED'] ?? Date.now() % 1_000_000);
@@ -69,13 +64,15 @@ const faults: Readonly<Record<string, (roles: Roles, pooler: Pgbouncer) => Promi
   'the pooler is restarted': (_roles, pooler) => pooler.restart(),
 };
 
-/** Waits until each server has exactly the slot of the other node, and VACUUM removes new rows. */
-async function untilClean({primary, standby}: Roles): Promise<void> {
+/** Throws unless each server has exactly the slot of the other node, and VACUUM removes new rows. */
+async function expectClean(machines: readonly Machine[]): Promise<true> {
+  const isFirstStandby = (await sql(machines[0]!, 'select pg_is_in_recovery()')) === 't';
+  const [primary, standby] = (isFirstStandby ? machines.toReversed() : machines) as Pair;
   const slots = 'select slot_name, active from pg_replication_slots';
-  await untilSql(primary, slots, `ha_${standby.name}|t`);
-  await untilSql(standby, slots, `ha_${primary.name}|f`);
-  await sql(primary, 'insert into churn select generate_series(1, 100); delete from churn;');
-  await untilSql(primary, `vacuum churn; select pg_relation_size('churn') = 0`);
+  expect(await sql(primary, slots)).toBe(`ha_${standby.name}|t`);
+  expect(await sql(standby, slots)).toBe(`ha_${primary.name}|f`);
+  expect(await sql(primary, `vacuum churn; select pg_relation_size('churn') = 0`)).toBe('t');
+  return true;
 }
 
 clusterTest(`${rounds} switchovers with a fault lose no commit`, equipment, async (cluster) => {
@@ -95,6 +92,19 @@ clusterTest(`${rounds} switchovers with a fault lose no commit`, equipment, asyn
   await startOnStation(cluster.network.namespaceOf('client'), client, job);
   const lines = (): readonly string[] => readFileSync(file, 'utf8').split('\n').slice(0, -1);
   const parsed = (line: string): Sighting => JSON.parse(line) as Sighting;
+  const untilRecovered = async (): Promise<void> => {
+    const sinceMs = nowMs();
+    await waitFor('a commit through the pooler', () =>
+      lines()
+        .slice(-1)
+        .some((line) => parsed(line).askedMs > sinceMs),
+    );
+    const churn = 'insert into churn select generate_series(1, 100); delete from churn;';
+    await waitFor('dead rows', () =>
+      Promise.any(database.machines.map((machine) => sql(machine, churn))),
+    );
+    await waitFor('the right slots, and no dead rows', () => expectClean(database.machines));
+  };
 
   const chance = new Chance(seed);
   let roles = await untilWell(database);
@@ -106,15 +116,12 @@ clusterTest(`${rounds} switchovers with a fault lose no commit`, equipment, asyn
     const fault = untilStep().then(() => inject(before, pooler));
     await Promise.all([before.primary.type('ha switch db --yes || true'), fault]);
     const sinceMs = nowMs();
+    await untilRecovered();
+    const cleanMs = Math.round(nowMs() - sinceMs);
+    // The status can take longer, because a node pauses for longer after each failed start.
     roles = await untilWell(database);
-    const wellMs = nowMs();
-    await waitFor('a commit through the pooler', () =>
-      lines()
-        .slice(-1)
-        .some((line) => parsed(line).askedMs > wellMs),
-    );
-    await untilClean(roles);
-    console.log(`clean after ${Math.round(nowMs() - sinceMs)} ms, on ${roles.primary.name}`);
+    console.log(`clean after ${cleanMs} ms, and OK after ${Math.round(nowMs() - sinceMs)} ms`);
+    await untilRecovered();
   }
   const commits = lines().map(parsed);
   const stored = (await pooler.query('table numbers')).split('\n').map(Number);
