@@ -115,6 +115,13 @@ clusterTest(
     await client.served();
     const active = await untilReady(machines, 'db');
     await hang(active, {service: 'db', program: 'mariadbd', client, isTimed: true});
+    // A server that hangs between logging a write and sending it has diverged, and needs a clone.
+    const [outcome] = await waitFor(
+      'the former primary has rejoined, or is reported as diverged',
+      async () => /error 1236|^cluster \w+: OK/.exec(await active.type('ha status || true')),
+      readyMs,
+    );
+    if (outcome === 'error 1236') await typeBlocks(machines, section('Clone a new standby'));
     await untilReady(machines, 'db');
     expect(await client.lost()).toEqual([]);
   },

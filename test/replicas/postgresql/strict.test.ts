@@ -68,7 +68,8 @@ story('commits wait for a lost standby, and pg_receivewal does not replace it', 
 
 story('after a failover, commits wait until the former primary is rewound', async (scene) => {
   const {cluster, primary, standby, clients} = scene;
-  await cluster.network.impair({from: primary.name, to: standby.name, link: 0});
+  // Over a second link, the primary could report that the standby has missed this write.
+  await cluster.network.cut(primary.name);
   await sql(primary, 'set synchronous_commit = local; create table unconfirmed ()');
   const cutMs = nowMs();
   await cutPower(cluster, primary);
