@@ -3,7 +3,7 @@
 import {existsSync} from 'node:fs';
 import {appendFile, readdir, readFile, rm, writeFile} from 'node:fs/promises';
 import {describe, expect, test} from 'vitest';
-import {asOwner, canRun, eventually, World, type Node} from '../drivers/postgresql/nodes.ts';
+import {major, asOwner, canRun, eventually, World, type Node} from '../drivers/postgresql/nodes.ts';
 
 async function running(count = 2): Promise<readonly [World, Node, Node, Node]> {
   const world = await World.of(count);
@@ -11,8 +11,8 @@ async function running(count = 2): Promise<readonly [World, Node, Node, Node]> {
   return [world, ...(world.nodes as [Node, Node, Node])];
 }
 
-async function restartWhenBroken(node: Node): Promise<void> {
-  await eventually(async () => expect(await node.probe('instance')).toMatchObject({broken: true}));
+async function restartWhenBroken(node: Node, seen: object = {broken: true}): Promise<void> {
+  await eventually(async () => expect(await node.probe('instance')).toMatchObject(seen));
   await node.must('stop', 'instance');
   await node.must('start', 'instance');
 }
@@ -201,7 +201,8 @@ real('the primary', slow, () => {
       await one.must('stop', 'primary');
       await one.must('start', 'instance');
       await world.promote(one);
-      if (value === '150') await restartWhenBroken(two);
+      // Before version 14, a standby with too low a limit exits instead of pausing its replay.
+      if (value === '150') await restartWhenBroken(two, major < 14 ? {state: 'down'} : undefined);
       await world.settle([two]);
       expect(await one.sql('show max_connections')).toBe(value);
     }

@@ -69,7 +69,7 @@ function isSetEverywhere(
   return hasEach || scopes.includes('nodes');
 }
 
-const headKeys = /^(?:id|app|env|service_type|autostart_node|topology|mode|rollback|\w+_schedule)$/;
+const headKeys = /^(?:id|app|env|service_type|autostart_node|mode|rollback|\w+_schedule)$/;
 /** Keys by which OpenSVC creates or shares a resource. */
 const makingKeys = /^(?:size|shared|mkfs_opt|always_on|\w+_on|pg_\w+)$|provision/;
 const oldSections = /^(?:vg|lv|md|drbd|loop|pool|zpool|raw|hb|volume)#|^(?:env|labels)$/;

@@ -99,6 +99,12 @@ async function shutDown(machine: Machine): Promise<void> {
   await machine.powerOff();
 }
 
+async function expectNoWarning({node}: Machine): Promise<void> {
+  const {stdout} = await node.exec(['ha', 'check', '--json']);
+  const {findings} = JSON.parse(stdout) as {findings: readonly {severity: string}[]};
+  expect(findings.filter(({severity}) => severity !== 'note')).toEqual([]);
+}
+
 class Play {
   readonly #cluster: Cluster;
   readonly #recipe: Recipe;
@@ -122,6 +128,7 @@ class Play {
     const isRehearsal = ({section}: PageBlock): boolean => section.startsWith('Rehearse');
     await this.#type(blocks.filter((block) => !isRehearsal(block)));
     await this.#untilReady();
+    for (const machine of this.#machines) await expectNoWarning(machine);
     await client.start();
     await client.served();
     const beganMs = performance.now();

@@ -48,7 +48,7 @@ archive_command = 'a=${base}/node1/lib/archive; [ ! -e $a.away -a ! -e $a/%f ] &
     await writeFile(away, '');
     const files: string[] = [];
     for (const n of [1, 2, 3]) {
-      const ended = 'select pg_walfile_name(pg_switch_wal() - 1)';
+      const ended = 'select pg_walfile_name(pg_switch_wal())';
       files.push(await one.sql(`insert into t values (${n})`, ended, 'checkpoint'));
     }
     await until(async () => expect(await warningOf(one)).toContain('archiving'));
@@ -60,15 +60,13 @@ archive_command = 'a=${base}/node1/lib/archive; [ ! -e $a.away -a ! -e $a/%f ] &
     world.out = [one];
     await world.promote(two);
     await rm(away);
-    const last = await two.sql(
-      'insert into t values (4)',
-      'select pg_walfile_name(pg_switch_wal())',
-    );
+    const switched = 'select pg_walfile_name(lsn), lsn from pg_switch_wal() lsn';
+    const [last, end] = (await two.sql('insert into t values (4)', switched)).split('|');
     const wanted = [...files, last, '00000002.history'];
     await until(async () => expect(await readdir(archive)).toEqual(expect.arrayContaining(wanted)));
     for (const name of files)
       await asOwner('cmp', `${one.data}/pg_wal/${name}`, `${archive}/${name}`);
-    const isFree = `select pg_walfile_name(restart_lsn + 1) > '${last}' from pg_replication_slots
+    const isFree = `select restart_lsn >= '${end}' from pg_replication_slots
       where slot_name = 'ha__archive'`;
     await untilSql(two, isFree, 't');
     expect(await warningOf(two)).toBeUndefined();
