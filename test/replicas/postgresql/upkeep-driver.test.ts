@@ -70,7 +70,8 @@ archive_command = 'a=${base}/node1/lib/archive; [ ! -e $a.away -a ! -e $a/%f ] &
       where slot_name = 'ha__archive'`;
     await untilSql(two, isFree, 't');
     expect(await warningOf(two)).toBeUndefined();
-  });
+    // A reload does not wake the archiver of version 13, which looks for files once a minute.
+  }, 300_000);
 
   test('a copy that lacks what the archive lacks tells of the gap, until a backup', async () => {
     const {world, one, two, until, untilSql} = await pair(
