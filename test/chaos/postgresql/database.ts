@@ -77,6 +77,7 @@ export async function sql({node}: Machine, input: string): Promise<string> {
 /**
  * The cables go first: the kernel outlives the node, and would close its connections. It would also
  * go on answering for the service address once the network is healed, so that address is removed.
+ * So are the packets that wait for an ARP reply, because a dead node must send no late heartbeat.
  */
 export async function cutPower({network}: Cluster, machine: Machine): Promise<void> {
   await machine.node.freeze();
@@ -84,6 +85,7 @@ export async function cutPower({network}: Cluster, machine: Machine): Promise<vo
   await machine.powerOff();
   const inNode = ['ip', '-n', network.namespaceOf(machine.name)];
   await must([...inNode, 'addr', 'flush', 'to', serviceAddress]);
+  await must([...inNode, 'neigh', 'flush', 'all']);
 }
 
 /** A paused machine answers no ARP request, unlike the kernel of a frozen node. */
