@@ -1,5 +1,6 @@
 /** `ha check` on real files of PostgreSQL. No server runs. */
 
+import {execFileSync} from 'node:child_process';
 import {existsSync} from 'node:fs';
 import {chmod, mkdir, mkdtemp, rm, symlink, writeFile} from 'node:fs/promises';
 import {dirname} from 'node:path';
@@ -35,6 +36,10 @@ ${'conf/own.settings' in changes ? `settings_file = ${base}/conf/own.settings` :
     if (text.startsWith('->')) await symlink(`${base}/${text.slice(2)}`, path);
     else if (name === 'conf/own.settings') await writeFile(path, text, 'latin1');
     else await writeFile(path, text, {mode: name === 'password' ? 0o600 : 0o644});
+  }
+  if (asksAgents) {
+    execFileSync('chown', ['postgres', `${base}/data`]);
+    await chmod(`${base}/data`, 0o700);
   }
   const loaded = await loadConfig({directory: `${base}/conf`, nodeName: 'node1', asksAgents});
   return {...loaded, own: loaded.findings.filter(({code}) => code.startsWith(warning))};
