@@ -77,7 +77,7 @@ export async function sql({node}: Machine, input: string): Promise<string> {
 /**
  * The cables go first: the kernel outlives the node, and would close its connections. It would also
  * go on answering for the service address once the network is healed, so that address is removed.
- * So are the packets that wait for an ARP reply, because a dead node must send no late heartbeat.
+ * Packets that wait for an ARP reply are dropped, because a dead node must send no late heartbeat.
  */
 export async function cutPower({network}: Cluster, machine: Machine): Promise<void> {
   await machine.node.freeze();

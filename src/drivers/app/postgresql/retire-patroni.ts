@@ -4,8 +4,8 @@
  *
  * Every step can be repeated. The command stops the standbys' Patroni first and the primary's last.
  * Each standby stops its own server once the primary's has stopped, so the restart completes even
- * if the command is interrupted at that point. That duty is recorded in the runtime directory, so
- * the next daemon takes it over.
+ * if the command is interrupted at that point. The pending stop is recorded in the runtime
+ * directory, so a restarted daemon still performs it.
  */
 
 import {existsSync} from 'node:fs';
@@ -157,7 +157,7 @@ async function stop(server: Server, state: Found, pids: readonly number[]): Prom
   await continueHandover(server);
 }
 
-/** Names the process of the standby that a handover has left to stop after the primary. */
+/** The file with the process ID of the standby that must be stopped after its primary. */
 const dutyFile = ({folder}: Server): string => `${folder}/handover`;
 
 /** Waits in the background for the moment to stop the standby, if a handover has asked for that. */
