@@ -3,6 +3,7 @@
  * skipped if the fact that it needs was not collected from the host.
  */
 
+import type {Trigger} from '../declare/base.ts';
 import type {NodeName} from '../../base/common/ids.ts';
 import {familyOf} from '../../base/common/ip-address.ts';
 import {ipv6GroupOf} from '../read/address-values.ts';
@@ -61,13 +62,16 @@ function resourcesOn(draft: ClusterDraft, node: NodeName): readonly (readonly Re
     .map((service) => service.resources.filter(({encap}) => !encap));
 }
 
-/** Reports missing interfaces. This is only a warning, because a program may create them later. */
+/**
+ * Reports missing interfaces. This is only a warning, because a program may create them later. A
+ * resource with a command that runs before its start is assumed to create its interface there.
+ */
 function checkAddresses(
   resources: readonly ResourceConfig[],
   {facts: {interfaces}, report}: Judged,
 ): void {
   for (const resource of resources) {
-    if (resource.disabled) continue;
+    if (resource.disabled || resource.triggers.some(precedesStart)) continue;
     const device = kindOf(resource).hostInterface?.(resource) ?? null;
     if (device === null) continue;
     const {rid, place} = resource;
@@ -75,6 +79,10 @@ function checkAddresses(
     const message = `${rid} uses the interface ${quote(device)}, which this host does not have`;
     report('HA_CONF_IPDEV_MISSING', place, message, interfaceHint(device, interfaces));
   }
+}
+
+function precedesStart({action, moment}: Trigger): boolean {
+  return action === 'start' && (moment === 'pre' || moment === 'blocking_pre');
 }
 
 function interfaceHint(name: string, interfaces: readonly string[]): string {
