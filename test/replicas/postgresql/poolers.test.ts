@@ -61,6 +61,9 @@ async function beginBlockedSwitch({primary}: Roles, pooler: Pgbouncer) {
   return client;
 }
 
+const hasDuty = async (machine: Machine): Promise<boolean> =>
+  (await machine.type('cat /run/ha-postgresql/*/poolers 2>&1 || :')).includes('"hasDuty":true');
+
 const endLongQuery = (primary: Machine): Promise<string> =>
   sql(primary, "select pg_cancel_backend(pid) from pg_stat_activity where wait_event = 'PgSleep'");
 
@@ -154,6 +157,21 @@ story('the next daemon resumes only the pause of one that was killed', async (sc
   expect((await untilWell(scene)).primary).toBe(primary);
   expect(await endBench()).toBe(0);
   await endLongQuery(primary);
+});
+
+story("a foreign pause outlasts a silence of the primary's node", async (scene, pooler) => {
+  const {primary, standby} = scene;
+  const signal = (name: string) => primary.type(`kill -${name} $(head -n 1 /run/ha/daemon.pid)`);
+  await pooler.admin('pause app');
+  await standby.type('ha freeze db');
+  await signal('STOP');
+  await untilStatus(standby, ({nodes}) => nodes[primary.name]!.state === 'silent');
+  await waitFor('the standby feels responsible', () => hasDuty(standby));
+  await signal('CONT');
+  await waitFor('the standby leaves it to the primary', async () => !(await hasDuty(standby)));
+  expect(pooler.commands()).toEqual(['PAUSE app']);
+  await pooler.admin('resume app');
+  await standby.type('ha unfreeze db');
 });
 
 story('a PAUSE that arrives after the switchover is undone', async (scene, pooler) => {

@@ -6,7 +6,8 @@
  * node has seen it running. A duty arises on four occasions:
  * - This node pauses the pooler.
  * - This node is promoted, because the former primary may have paused it.
- * - The primary's node becomes unreachable, because it may have been in the middle of a pause.
+ * - The primary's node becomes unreachable, because it may have been in the middle of a pause. This
+ *   duty lapses if that node returns as the primary, because it knows its own pauses.
  * - A check finds a database paused for which a command of this node was never answered.
  *
  * Duties are saved with the ledgers, so the next daemon takes them over. Without a duty, ha only
@@ -44,7 +45,9 @@ const backendsMs = 1_000;
 interface Duty {
   readonly sinceMs: number;
   /** Set if this node has been promoted since the pooler was last seen running. */
-  readonly isPromoted: boolean;
+  readonly isPromoted?: boolean | undefined;
+  /** The primary's node, if the duty arose only because that node became unreachable. */
+  readonly lostPrimary?: string;
   readonly end: AbortController;
 }
 
@@ -124,7 +127,7 @@ class PoolerKeeper {
       this.#earlyLogins.set(target.pooler.name, logInEarly(target));
     if ((await promotion).kind !== 'done') return;
     this.release();
-    for (const {pooler} of this.#targets()) this.#assume(pooler.name, true);
+    for (const {pooler} of this.#targets()) this.#assume(pooler.name, {isPromoted: true});
     this.#save();
   }
 
@@ -185,17 +188,18 @@ class PoolerKeeper {
     if (holder !== null || isLost)
       this.#remotePrimary = holder === this.#server.node ? null : holder;
     if (!isLost || holder !== null) return;
-    for (const {pooler} of this.#targets()) this.#assume(pooler.name);
+    for (const {pooler} of this.#targets()) {
+      if (!this.#duties.has(pooler.name)) this.#assume(pooler.name, {lostPrimary: last});
+    }
     this.#save();
   }
 
   /** Begins a duty, which replaces any earlier one towards that pooler. */
-  #assume(name: string, isPromoted = false): Duty {
+  #assume(name: string, cause: Pick<Duty, 'isPromoted' | 'lostPrimary'> = {}): void {
     this.#duties.get(name)?.end.abort();
-    const duty = {sinceMs: performance.now(), isPromoted, end: new AbortController()};
+    const duty = {...cause, sinceMs: performance.now(), end: new AbortController()};
     this.#duties.set(name, duty);
     apart(`resuming the pooler ${name}`, () => this.#discharge(name, duty));
-    return duty;
   }
 
   /** Follows the service until the pooler has been seen running, or is no longer configured. */
@@ -205,6 +209,7 @@ class PoolerKeeper {
     for (let restMs: number | null = 0; restMs !== null;) {
       await sleep(restMs, null, {ref: false});
       if (signal.aborted) return;
+      if (duty.lostPrimary !== undefined && duty.lostPrimary === this.#roles?.primary) break;
       const nowMs = performance.now();
       const whereabouts = this.#whereabouts;
       if (whereabouts !== last.whereabouts) last = {whereabouts, sinceMs: nowMs};
@@ -249,7 +254,7 @@ class PoolerKeeper {
 
   #promotionOf(duty: Duty): Promotion | null {
     const {isPromoted, sinceMs} = duty;
-    if (!isPromoted || this.#whereabouts !== 'here') return null;
+    if (isPromoted !== true || this.#whereabouts !== 'here') return null;
     const backends = async (): Promise<ReadonlySet<string>> => {
       const server = this.#server.forBackground(backendsMs);
       const here = await findPostmaster(server);
@@ -279,7 +284,7 @@ class PoolerKeeper {
     const [{unanswered}, wasSettled] = [ledger, this.#isSettled(pooler.name)];
     const seen = await inspect(target);
     if (unanswered.some((name) => !ledger.unanswered.includes(name))) {
-      this.#assume(pooler.name, this.#duties.get(pooler.name)?.isPromoted);
+      this.#assume(pooler.name, {isPromoted: this.#duties.get(pooler.name)?.isPromoted});
       this.#save();
     }
     const isSettled = wasSettled && this.#isSettled(pooler.name);
