@@ -57,8 +57,10 @@ esac
 
 async function until(pair: Pair, name: string, state: string): Promise<void> {
   const look = async (): Promise<boolean> => {
-    const seen = (await pair.status(name)).stateOf(service, name);
-    if (seen !== state) throw new Error(`it is ${seen}`);
+    const status = await pair.status(name);
+    if (status.stateOf(service, name) !== state) {
+      throw new Error(JSON.stringify([status.alarms, status.services[service]]));
+    }
     return true;
   };
   await waitFor(`${service} is ${state} on ${name}`, look, 60_000);

@@ -112,10 +112,22 @@ printf '\\00${number}\\002\\003\\004' >/etc/hostid`;
         return true;
       });
     }
+    // If the primary wrote before its peer had connected, every extent would have to be copied.
+    await this.#untilComplete(first);
     const kind = devices.length > 1 ? ['raidz'] : [];
     await first.must(['zpool', 'create', '-m', poolPath, poolName, ...kind, ...devices]);
     await first.must(['zpool', 'export', poolName]);
+    await this.#untilComplete(first);
     for (const node of [first, ...others]) await node.must([hastctl, 'role', 'init', 'all']);
+  }
+
+  async #untilComplete(primary: ClusterNode): Promise<void> {
+    await waitFor('the secondary has all data', async () => {
+      const text = await primary.must([hastctl, 'list']);
+      const isComplete = (text.match(/status: complete/g) ?? []).length === this.#names.length;
+      if (!isComplete || / dirty: [1-9]/.test(text)) throw new Error(text);
+      return true;
+    });
   }
 
   #words(program: string, {name}: ClusterNode): readonly string[] {
