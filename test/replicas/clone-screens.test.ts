@@ -2,7 +2,7 @@
 
 import {expect} from 'vitest';
 import {waitFor} from '../cluster/harness/wait-for.ts';
-import {pairTest} from '../cluster/kit/pair.ts';
+import {pairTest, serviceName} from '../cluster/kit/pair.ts';
 
 const script = `#!/bin/sh
 case "$1" in
@@ -39,12 +39,19 @@ pairTest('a clone that loses a node goes on as its drill forecasts', options, as
       return serving;
     });
   await pair.start();
-  await waitFor('all is well', async () => (await pair.status('node3')).level === 'OK');
+  // The level is already OK while nodes are joining, but a drill is refused until they have joined.
+  await waitFor('all is well', async () => {
+    const status = await pair.status('node3');
+    const isJoined = Object.values(status.nodes).every(({state}) => state === 'alive');
+    const isRunning = nodes.some((one) => status.stateOf(serviceName, one) === 'STARTED');
+    return status.level === 'OK' && isJoined && isRunning;
+  });
   const lost = (await untilServing(nodes))[0]!;
 
   const argv = ['ha', 'drill', '--power-off', lost, '--yes', '--save', '/run/drill.json'];
   const drill = await pair.node('node3').start(argv, 'drill');
-  await waitFor('somebody is asked for', () => drill.output().includes('by hand'));
+  await waitFor('the drill asks or ends', () => drill.hasEnded() || /by hand/.test(drill.output()));
+  expect(drill.output()).toContain('by hand');
   await pair.powerOff(lost);
   expect(await drill.ended, drill.output()).toBe(0);
   expect(drill.output()).toMatch(/as forecast {2}cache: .* 2 of 2 /);
