@@ -19,12 +19,14 @@ function unsaid() {
   return process.getuid?.() === 0 ? 'no reason given' : 'no reason given; this run is not root';
 }
 
-const reasonCharsMax = 300;
+const reasonCharsMax = 600;
 
-/** The first line of the first error, shortened. */
+/** The first line of the first error, and the value that an assertion found, shortened. */
 function errorOf(result) {
-  const [line] = (result.errors?.[0]?.message ?? 'no result').split('\n');
-  return line.slice(0, reasonCharsMax);
+  const {message = 'no result', actual} = result.errors?.[0] ?? {};
+  const [line] = message.split('\n');
+  const found = actual === undefined ? '' : `; found: ${String(actual).replaceAll(/\s+/g, ' ')}`;
+  return `${line}${found}`.slice(0, reasonCharsMax);
 }
 
 /** Lines of `SECONDS PROJECT FILE`, the longest first. Those of other files stay. */
