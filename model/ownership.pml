@@ -7,7 +7,7 @@
  *   HAND_OVER  the planned move, and stops that fail
  *   RELOAD     a change of configuration, node by node
  *   SUSPEND    a service that is frozen when its lease ends, and resumed; needs EPOCHS
- *   NO_LEASE   the cluster has neither a disk nor an arbiter
+ *   NO_LEASE   the cluster has neither a disk nor a witness
  *
  * There is no clock. A frame that is lost and a lease that is not renewed are steps that do not
  * happen, so any number of such faults is in the search. What the rules of time achieve is taken as

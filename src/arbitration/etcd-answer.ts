@@ -5,7 +5,7 @@
  */
 
 import {parseJson} from '../base/common/fields.ts';
-import type {ArbiterFault} from './arbiter.ts';
+import type {WitnessFault} from './witness.ts';
 import {field, numberIn, textIn} from './etcd-wire.ts';
 
 export interface HttpAnswer {
@@ -17,7 +17,7 @@ export type Judged =
   | {readonly ok: true; readonly body: unknown}
   | {
       readonly ok: false;
-      readonly fault: ArbiterFault;
+      readonly fault: WitnessFault;
       readonly detail: string;
       /**
        * What the session should do next. `log-in`: log in again, because the token is missing or
@@ -117,7 +117,7 @@ function judgeText(status: number, text: string): Refusal {
   return refused(fault, `${what} (HTTP ${status})`);
 }
 
-function refused(fault: ArbiterFault, detail: string, cause: Refusal['cause'] = 'other'): Refusal {
+function refused(fault: WitnessFault, detail: string, cause: Refusal['cause'] = 'other'): Refusal {
   return {ok: false, fault, detail, cause};
 }
 

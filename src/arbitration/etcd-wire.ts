@@ -7,8 +7,8 @@
 import {confirmedPositionField, copyRecordField} from '../base/common/copy-record-field.ts';
 import {choice, entries, object, optional, parseJson, readOrNull} from '../base/common/fields.ts';
 import type {NodeName, ServiceName} from '../base/common/ids.ts';
-import type {ArbiterQuestion, ArbiterRow, MarkEntry, MemberEntry} from './arbiter.ts';
-import type {NodeEntry, TermEntry} from './arbiter.ts';
+import type {WitnessQuestion, WitnessRow, MarkEntry, MemberEntry} from './witness.ts';
+import type {NodeEntry, TermEntry} from './witness.ts';
 
 /**
  * Signs and verifies etcd entries with the cluster key. `close` returns the text with a signature.
@@ -54,7 +54,7 @@ export interface WireReading {
   readonly term: string;
   /** True if the conditions of the transaction were met. */
   readonly succeeded: boolean;
-  readonly rows: readonly ArbiterRow[];
+  readonly rows: readonly WitnessRow[];
 }
 
 /**
@@ -93,7 +93,7 @@ export function rangeBody(context: WireContext): Json {
  * Every transaction has a condition that its own success makes false, as does any later write of
  * the same entry. So a request that is delivered twice, or after a newer one, changes nothing.
  */
-export function txnBody(context: WriteContext, question: ArbiterQuestion): Json | null {
+export function txnBody(context: WriteContext, question: WitnessQuestion): Json | null {
   const both = (compare: readonly Json[], changes: readonly Json[]): Json =>
     withRead(context, compare, changes);
   const own = keyOf(context, 'node', context.self);
@@ -136,7 +136,7 @@ export function txnBody(context: WriteContext, question: ArbiterQuestion): Json 
   }
 }
 
-function markBody(context: WriteContext, question: ArbiterQuestion & {kind: 'mark'}): Json {
+function markBody(context: WriteContext, question: WitnessQuestion & {kind: 'mark'}): Json {
   const {peer, leaseId, entry, short} = question;
   const key = (kind: Kind): string => keyOf(context, kind, peer);
   const always = [
@@ -172,7 +172,7 @@ function withRead(context: WireContext, compare: readonly Json[], changes: reado
  */
 export function sealAnewBody(
   context: WriteContext,
-  {present, member}: Pick<ArbiterRow, 'present' | 'member'>,
+  {present, member}: Pick<WitnessRow, 'present' | 'member'>,
 ): Json | null {
   if (present === null || member === null) return null;
   const {leaseId, revision: _present, ...entry} = present;
@@ -274,7 +274,7 @@ function isCounted(range: unknown, length: number): boolean {
   return field(range, 'count') === undefined || numberIn(range, 'count') === length;
 }
 
-type Row = {-readonly [Key in keyof ArbiterRow]: ArbiterRow[Key]};
+type Row = {-readonly [Key in keyof WitnessRow]: WitnessRow[Key]};
 
 /**
  * Returns the part of a response that contains the entries: the last result of a transaction, or

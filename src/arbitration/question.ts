@@ -60,7 +60,7 @@ const disk = fields<DiskEvidence>({
   watchdogMs: number,
 });
 
-type Arbiter = NonNullable<PeerEvidence['arbiter']>;
+type Witness = NonNullable<PeerEvidence['arbiter']>;
 
 const peer = fields<PeerEvidence>({
   node: anyText,
@@ -80,11 +80,11 @@ const peer = fields<PeerEvidence>({
   wentOff: optional(flag),
   short: optional(fields<NonNullable<PeerEvidence['short']>>({onDisks: flag, byMajority: flag})),
   arbiter: orNull(
-    fields<Arbiter>({
+    fields<Witness>({
       medium: anyText,
       fault: orNull(anyText),
       member: orNull(
-        fields<NonNullable<Arbiter['member']>>({keeping: flag, extraMs: optional(number)}),
+        fields<NonNullable<Witness['member']>>({keeping: flag, extraMs: optional(number)}),
       ),
       present: flag,
       lease: optional(choice(['held', 'renewed'])),

@@ -40,7 +40,7 @@ export function clusterDigest(config: Omit<ClusterConfig, 'digest'>): string {
     ...config.links.map(linkLine).sort(),
     ...config.disks.map(diskLine).sort(),
     ...config.fences.map(fenceLine),
-    ...arbiterLines(config.arbiter),
+    ...witnessLines(config.witness),
     ...config.services.map(({name, digest}) => `service ${name} ${digest}`).sort(),
   ];
   return digestText(lines.join('\n'));
@@ -58,10 +58,10 @@ function endpoints(list: readonly Endpoint[]): string {
   return texts.sort().join(',');
 }
 
-function arbiterLines(arbiter: ClusterConfig['arbiter']): readonly string[] {
-  if (arbiter === null) return [];
-  const {kind, prefix, ttlMs} = arbiter;
-  return [`arbiter ${kind} ${prefix} ${ttlMs} ${[...arbiter.endpoints].sort().join(' ')}`];
+function witnessLines(witness: ClusterConfig['witness']): readonly string[] {
+  if (witness === null) return [];
+  const {kind, prefix, ttlMs} = witness;
+  return [`arbiter ${kind} ${prefix} ${ttlMs} ${[...witness.endpoints].sort().join(' ')}`];
 }
 
 function diskLine(disk: ClusterConfig['disks'][number]): string {

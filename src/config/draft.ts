@@ -115,7 +115,7 @@ export function draftCluster(files: ConfigFiles, told: Report): ClusterDraft {
     arrays: arraySection.read(sections.arrays, {report, nodes, node: files.facts.nodeName}),
     watchdogs,
     pings: readPings({section: sections.ping, nodes, timing, deadMs: linkDeadMs}, report),
-    arbiter: readArbitrator(sections.arbitrators, {
+    witness: readArbitrator(sections.arbitrators, {
       nodes,
       report,
       ttlMs: timingDefaults(cluster).ttlMs,

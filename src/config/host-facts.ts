@@ -102,7 +102,7 @@ export interface HostFacts {
     };
   };
   /**
-   * Maps the path of each arbiter credential file to its mode bits, or to null if the file can not
+   * Maps the path of each witness credential file to its mode bits, or to null if the file can not
    * be read. Absent if this was not checked.
    */
   readonly credentials?: ReadonlyMap<string, {readonly mode: number} | null>;

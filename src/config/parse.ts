@@ -36,8 +36,8 @@ import {collectFindings} from './findings/collect.ts';
 
 /**
  * Release 0.6 accepted files with these errors. A daemon therefore still loads the copy that it has
- * already accepted, so that its services survive the upgrade. The status shows the error, and such a
- * service starts only on an operator's command.
+ * already accepted, so that its services survive the upgrade. The status shows the error, and such
+ * a service starts only on an operator's command.
  */
 const toleratedIfAccepted: readonly string[] = [
   'HA_CONF_IGNORED_LINE',
@@ -146,7 +146,7 @@ export interface NamedPaths {
   /** Agents and commands that fence the other nodes, and their password files. */
   readonly fencePrograms: readonly string[];
   readonly passwordFiles: readonly string[];
-  /** Credentials for the arbiter. */
+  /** Credentials for the witness. */
   readonly credentials: readonly string[];
 }
 
@@ -187,7 +187,7 @@ export function namedPaths(files: ConfigFiles): NamedPaths {
     method.kind === 'agent' && method.passwordFile !== null ? [method.passwordFile] : [],
   );
   const credentials = [
-    ...credentialPaths(config.arbiter, own).map(({path}) => path),
+    ...credentialPaths(config.witness, own).map(({path}) => path),
     ...config.arrays.flatMap(arraySection.files),
   ];
   const arrayPrograms = config.arrays.flatMap(arraySection.programs);

@@ -204,8 +204,8 @@ export interface FenceConfig {
   readonly place: Place;
 }
 
-/** The credentials with which a node logs in to the arbiter. Unused fields are null. */
-export interface ArbiterFiles {
+/** The credentials with which a node logs in to the witness. Unused fields are null. */
+export interface WitnessFiles {
   readonly ca: string | null;
   readonly cert: string | null;
   readonly key: string | null;
@@ -214,7 +214,7 @@ export interface ArbiterFiles {
 }
 
 /** An external etcd that gives each node a lease. All nodes use the same one. */
-export interface ArbiterConfig {
+export interface WitnessConfig {
   /** The name of the section: `arbitrator#1`. */
   readonly id: string;
   readonly kind: 'etcd';
@@ -231,7 +231,7 @@ export interface ArbiterConfig {
    * other.
    */
   readonly timeoutMs: number;
-  readonly files: ReadonlyMap<NodeName, ArbiterFiles>;
+  readonly files: ReadonlyMap<NodeName, WitnessFiles>;
   readonly place: Place;
 }
 
@@ -415,8 +415,8 @@ export interface ClusterConfig extends ClusterSettings {
   readonly arrays: readonly ArrayConfig[];
   /** The ping targets of each node that has some. */
   readonly pings: ReadonlyMap<NodeName, PingConfig>;
-  /** The arbiter. Null if none is configured. */
-  readonly arbiter: ArbiterConfig | null;
+  /** The witness. Null if none is configured. */
+  readonly witness: WitnessConfig | null;
   /** The quorum settings. Null if services do not depend on a majority. */
   readonly quorum: QuorumConfig | null;
   /** The time between regular announcements of an address; 0 for none. Absent if not written. */

@@ -14,8 +14,7 @@
  * For example, the daemon on node1 is restarted while `web` runs there. The new engine knows that
  * node1 was the owner, but `web` stays UNKNOWN until a check has found its resources up.
  *
- * The code's *arbiter* is the manual's witness. The *guard* is the process that stops services when
- * this node's lease expires.
+ * The *guard* is the process that stops services when this node's lease expires.
  */
 
 import {contestsIn} from '../config/service/claims.ts';
@@ -23,7 +22,7 @@ import {renamesBetween} from '../config/service/renames.ts';
 import type {ServiceConfig} from '../config/types.ts';
 import {hashName} from '../base/common/hash.ts';
 import type {ServiceName} from '../base/common/ids.ts';
-import {createArbiter} from './proof/arbiter.ts';
+import {createWitness} from './proof/witness.ts';
 import {cause, persistChanged, record} from '../state/emit.ts';
 import {enterLeftovers} from './service/leftovers.ts';
 import {savedRemoved} from './service/removed.ts';
@@ -130,7 +129,7 @@ function emptyEngine(options: EngineOptions): Engine {
     guard: createGuard(),
     interfaces: new Map(),
     ping: {askedMs: new Map(), fault: null},
-    arbiter: createArbiter(nowMs),
+    witness: createWitness(nowMs),
     ownDevice: {attempt: 0, askedMs: null, calls: []},
     deferred: [],
     stall: new Stall(),

@@ -3,8 +3,8 @@
  * run undisturbed. A removed service is forgotten only when it has stopped. Links and disks are
  * reopened only if they have changed.
  *
- * The *witness* (`arbiter`) is the etcd server that stores leases. A *claim* is what a node reports
- * about a service in its heartbeats, and `engine.facts` is this node's saved state.
+ * The *witness* is the etcd server that stores leases. A *claim* is what a node reports about a
+ * service in its heartbeats, and `engine.facts` is this node's saved state.
  */
 
 import {contestsIn} from '../config/service/claims.ts';
@@ -12,7 +12,7 @@ import {renamesBetween} from '../config/service/renames.ts';
 import type {ClusterConfig, ServiceConfig} from '../config/types.ts';
 import {exitCodes} from '../base/common/exit-codes.ts';
 import type {ServiceName} from '../base/common/ids.ts';
-import {createArbiter} from './proof/arbiter.ts';
+import {createWitness} from './proof/witness.ts';
 import {adoptMedia} from './media/saved-trust.ts';
 import {acceptWitness} from './media/witness-access.ts';
 import {endLastLease} from './proof/last-node.ts';
@@ -68,10 +68,10 @@ export function onReload(engine: Engine, config: ClusterConfig): void {
       nowMs: engine.nowMs,
     });
   }
-  if (arbiterKey(before) !== arbiterKey(config) || engine.arbiter.fault?.kind === 'foreign') {
+  if (witnessKey(before) !== witnessKey(config) || engine.witness.fault?.kind === 'foreign') {
     // The request counter is kept, so that a response to an old request never matches a new one.
-    const {questions} = engine.arbiter;
-    engine.arbiter = {...createArbiter(engine.nowMs), questions};
+    const {questions} = engine.witness;
+    engine.witness = {...createWitness(engine.nowMs), questions};
   }
   reloadPeers(engine, config);
   // Match the tracked disks and witness to the configuration, accept a witness that was rebuilt or
@@ -113,9 +113,9 @@ function savedHeartbeatNumbers({facts, peers}: Engine): ReturnType<typeof knownI
   return knownIncarnations({...facts, peers: known});
 }
 
-/** Returns a text that changes whenever the state of the witness (`arbiter`) must be reset. */
-function arbiterKey({arbiter, nodes}: ClusterConfig): string {
-  return JSON.stringify([nodes, arbiter?.endpoints, arbiter?.prefix, arbiter?.ttlMs]);
+/** Returns a text that changes whenever the state of the witness must be reset. */
+function witnessKey({witness, nodes}: ClusterConfig): string {
+  return JSON.stringify([nodes, witness?.endpoints, witness?.prefix, witness?.ttlMs]);
 }
 
 /**

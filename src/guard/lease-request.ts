@@ -4,11 +4,11 @@
  * With `lease = short`, a healthy node's lease ends within the heartbeat timeout, and a node that
  * is in trouble must request the long lease before then. If the daemon has exited or has not done
  * so in time, the guard, the process that enforces the lease, makes the request once. A helper
- * process writes it to the shared disks and to the witness (etcd, `arbiter` in the code), because
- * either of them may hang.
+ * process writes it to the shared disks and to the witness (an etcd server), because either of them
+ * may hang.
  */
 
-import type {ArbiterAnswer, ArbiterQuestion} from '../arbitration/arbiter.ts';
+import type {WitnessAnswer, WitnessQuestion} from '../arbitration/witness.ts';
 import type {NodeName} from '../base/common/ids.ts';
 import {drive, type Timers, type Work} from '../base/common/work.ts';
 import type {ClusterConfig, DiskConfig} from '../config/types.ts';
@@ -18,7 +18,7 @@ import type {LeaseRequestTimes, LeaseExtension} from './types.ts';
 /** What the helper process needs in order to write the request. */
 export interface LeaseRequestInstructions {
   readonly node: NodeName;
-  readonly config: Pick<ClusterConfig, 'name' | 'nodes' | 'timing' | 'disks' | 'arbiter'>;
+  readonly config: Pick<ClusterConfig, 'name' | 'nodes' | 'timing' | 'disks' | 'witness'>;
   /**
    * The id of the daemon's lease in etcd. If another node has begun a takeover, that lease no
    * longer exists, and the request fails.
@@ -28,12 +28,12 @@ export interface LeaseRequestInstructions {
 
 /** The parts of the engine's state that `requestOf` reads. */
 interface Known extends Pick<LeaseRequestInstructions, 'node' | 'config'> {
-  readonly arbiter: {readonly lease: {readonly id: string | null}};
+  readonly witness: {readonly lease: {readonly id: string | null}};
 }
 
 /** Builds the helper's instructions from the engine's state. */
-export function requestOf({node, config, arbiter}: Known): LeaseRequestInstructions {
-  return {node, config, leaseId: arbiter.lease.id};
+export function requestOf({node, config, witness}: Known): LeaseRequestInstructions {
+  return {node, config, leaseId: witness.lease.id};
 }
 
 /** The helper's access to the disks, to etcd and to the guard. */
@@ -44,7 +44,7 @@ export interface RequestPorts {
    */
   writeRequest(disk: DiskConfig, done: () => void): void;
   /** Sends a request to etcd. Null if this node cannot use etcd. */
-  readonly ask: ((question: ArbiterQuestion) => Work<ArbiterAnswer>) | null;
+  readonly ask: ((question: WitnessQuestion) => Work<WitnessAnswer>) | null;
   say(message: FromLeaseWatcher): void;
 }
 

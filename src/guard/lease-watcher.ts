@@ -6,12 +6,12 @@
  * The watcher repeatedly tells the guard until when no other node can take over on an expired
  * lease, and the guard postpones its deadlines to that time. If another node shows a sign of life,
  * or if the watcher cannot read, it reports nothing, so the deadlines stay. If the cluster has both
- * shared disks and a witness (etcd, `arbiter` in the code), a takeover needs both, so a result from
- * either is enough here.
+ * shared disks and a witness (an etcd server), a takeover needs both, so a result from either is
+ * enough here.
  */
 
-import type {ArbiterAnswer, ArbiterQuestion, ArbiterRow} from '../arbitration/arbiter.ts';
-import type {MemberEntry, NodeEntry} from '../arbitration/arbiter.ts';
+import type {WitnessAnswer, WitnessQuestion, WitnessRow} from '../arbitration/witness.ts';
+import type {MemberEntry, NodeEntry} from '../arbitration/witness.ts';
 import {lastStepsMs} from '../base/common/ending.ts';
 import type {DiskId, NodeName} from '../base/common/ids.ts';
 import {drive, sleep, type Timers, type Work} from '../base/common/work.ts';
@@ -24,7 +24,7 @@ import type {FromLeaseWatcher} from './messages.ts';
 /** What the daemon tells the lease watcher. A slot is one node's heartbeat area on a disk. */
 export interface WatchOrder {
   readonly node: NodeName;
-  readonly config: Pick<ClusterConfig, 'name' | 'nodes' | 'timing' | 'disks' | 'arbiter'>;
+  readonly config: Pick<ClusterConfig, 'name' | 'nodes' | 'timing' | 'disks' | 'witness'>;
   /** The heartbeat that the daemon last read from each slot, by `slotKey`. */
   readonly slots: ReadonlyMap<string, Uint8Array>;
   /**
@@ -80,7 +80,7 @@ export interface WatcherPorts {
   /** Reads the disk once in each renewal interval. */
   readDisk(disk: DiskConfig, listener: DiskListener): void;
   /** Sends a request to etcd. Null if this node cannot use etcd. */
-  readonly ask: ((question: ArbiterQuestion) => Work<ArbiterAnswer>) | null;
+  readonly ask: ((question: WitnessQuestion) => Work<WitnessAnswer>) | null;
   say(message: FromLeaseWatcher): void;
 }
 
@@ -93,7 +93,7 @@ export function watchLeases(order: WatchOrder, ports: WatcherPorts): void {
     if (keptMs > ports.timers.nowMs()) ports.say({keptMs});
   };
   watchDisks(order, ports, keep);
-  drive(ports.timers, watchArbiter(order, ports, keep), () => undefined);
+  drive(ports.timers, watchWitness(order, ports, keep), () => undefined);
 }
 
 /**
@@ -133,13 +133,13 @@ function watchDisks(
  * Renews the daemon's lease in etcd for as long as no other node holds a lease. Reading alone would
  * not be enough here, because a node that gets a lease may take over at once if ours has expired.
  */
-function* watchArbiter(
+function* watchWitness(
   {node, config, entry}: WatchOrder,
   {timers, ask}: WatcherPorts,
   keep: Keep,
 ): Work<void> {
-  if (config.arbiter === null || ask === null) return;
-  const {ttlMs} = config.arbiter;
+  if (config.witness === null || ask === null) return;
+  const {ttlMs} = config.witness;
   let leaseId: string | null = null;
   for (; ; yield* sleep(timers, markEveryMs(ttlMs))) {
     const {outcome: read} = yield* ask({kind: 'read'});
@@ -162,7 +162,7 @@ function* watchArbiter(
 }
 
 /** Returns the id of the lease that the daemon with this nonce holds, or null. */
-function leaseOf(own: ArbiterRow | undefined, nonce: number): string | null {
+function leaseOf(own: WitnessRow | undefined, nonce: number): string | null {
   return own?.present?.nonce === nonce ? own.present.leaseId : null;
 }
 
@@ -171,7 +171,7 @@ function leaseOf(own: ArbiterRow | undefined, nonce: number): string | null {
  * acquired again. Returns null otherwise. A node writes a takeover claim (`mark`) to etcd before it
  * takes over, so the absence of a claim against this node shows that nothing was taken over.
  */
-function memberToReacquire(own: ArbiterRow | undefined): MemberEntry | null {
+function memberToReacquire(own: WitnessRow | undefined): MemberEntry | null {
   if (own?.present !== null || own.mark !== null || own.member === null) return null;
   const {revision: _, ...member} = own.member;
   return member;

@@ -5,9 +5,9 @@
  * A link is `proven` if the peer acknowledges our heartbeats on it. `wentOff` means that a fence
  * device has reported the peer's power as off since its last heartbeat.
  *
- * The witness (`arbiter` in the code) is an etcd that stores the nodes' leases. `present` means
- * that the peer has a lease there. `markedMs` is set if a takeover claim against the peer has been
- * written there, which tells the peer not to resume its services.
+ * The witness is an etcd that stores the nodes' leases. `present` means that the peer has a lease
+ * there. `markedMs` is set if a takeover claim against the peer has been written there, which tells
+ * the peer not to resume its services.
  */
 
 import type {Evidence, PeerEvidence} from './types.ts';
@@ -29,9 +29,9 @@ export function summarizeEvidence(peer: PeerEvidence): Evidence[] {
     says: peer.wentOff !== true && hasChanged(disk) ? 'alive' : 'unchanged',
     ageMs: disk.changeAgeMs,
   }));
-  const {arbiter} = peer;
-  if (arbiter === null) return [...links, ...disks];
-  const says = arbiter.markedMs === null ? (arbiter.present ? 'alive' : 'no lease') : 'marked out';
-  const witness = {medium: arbiter.medium, says: arbiter.fault ?? says, ageMs: arbiter.markedMs};
-  return [...links, ...disks, witness];
+  const {arbiter: witness} = peer;
+  if (witness === null) return [...links, ...disks];
+  const {medium, markedMs, present, fault} = witness;
+  const says = markedMs === null ? (present ? 'alive' : 'no lease') : 'marked out';
+  return [...links, ...disks, {medium, says: fault ?? says, ageMs: markedMs}];
 }

@@ -4,10 +4,10 @@
  * proves nothing. A lease can come from three sources:
  * - Shared disk: a node that is cut off may run services only while it can write heartbeats to its
  *   own area of the disk, its slot. So a slot that stays unchanged for long enough is a proof.
- * - Witness (an etcd server, `arbiter` in the code): a missing lease is not enough, because the
- *   peer could get a new one at any moment. So this node first writes a takeover claim,
- *   which denies the peer a new lease until it has stopped its services. The write succeeds only if
- *   the peer has used the witness before and has no lease now.
+ * - Witness (an etcd server): a missing lease is not enough, because the peer could get a new one
+ *   at any moment. So this node first writes a takeover claim, which denies the peer a new lease
+ *   until it has stopped its services. The write succeeds only if the peer has used the witness
+ *   before and has no lease now.
  * - Quorum: a node may run services only while a majority acknowledges its heartbeats. So it is a
  *   proof if a majority, including this node, has received no heartbeat from the peer for long
  *   enough.
@@ -34,7 +34,7 @@ import type {DiskEvidence, RuleDecision, PeerEvidence} from './types.ts';
  * their proofs is used. Returns null if no lease is configured.
  */
 export function judgeLeases(peer: PeerEvidence): RuleDecision | null {
-  const parts = [judgeDisks(peer), judgeArbiter(peer), judgeQuorum(peer)];
+  const parts = [judgeDisks(peer), judgeWitness(peer), judgeQuorum(peer)];
   const leases = parts.filter((part) => part !== null);
   const refused = leases.find((part) => part.decision === 'refuse');
   if (refused !== undefined) return refused;
@@ -66,7 +66,7 @@ export function judgeLeases(peer: PeerEvidence): RuleDecision | null {
  * majority must have received no heartbeat from the peer for `deadMs`.
  */
 export function mayFenceWithoutDelay(
-  {disks, arbiter, quorum, short}: PeerEvidence,
+  {disks, arbiter: witness, quorum, short}: PeerEvidence,
   {leaseMs, deadMs}: {readonly leaseMs: number; readonly deadMs: number},
 ): boolean {
   if (quorum !== null) return quorum.quietMs.filter((ms) => ms >= deadMs).length >= quorum.needed;
@@ -78,7 +78,7 @@ export function mayFenceWithoutDelay(
   const hasLostDisks = disks.length === 0 || 2 * expired.length > disks.length;
   // `markedMs` is the age of our takeover claim, which the witness accepts only if the lease is
   // gone.
-  return hasLostDisks && (arbiter === null || arbiter.markedMs !== null);
+  return hasLostDisks && (witness === null || witness.markedMs !== null);
 }
 
 /**
@@ -174,10 +174,10 @@ function names(disks: readonly DiskEvidence[]): string {
  * Decides from the entries on the witness whether to take over, wait or refuse. Returns null if no
  * witness is configured.
  */
-function judgeArbiter(peer: PeerEvidence): RuleDecision | null {
-  const {arbiter} = peer;
-  if (arbiter === null) return null;
-  const {fault, member} = arbiter;
+function judgeWitness(peer: PeerEvidence): RuleDecision | null {
+  const {arbiter: witness} = peer;
+  if (witness === null) return null;
+  const {fault, member} = witness;
   if (fault !== null) {
     const detail = `${peer.node}'s lease cannot be checked on the witness (${fault})`;
     return {decision: 'refuse', reason: 'arbiter-unreachable', detail, clauses: ['D13']};
@@ -195,20 +195,20 @@ function judgeArbiter(peer: PeerEvidence): RuleDecision | null {
   const wait = {decision: 'wait', reason: 'arbiter-wait', clauses: ['D12']} as const;
   // The takeover waits for three things in turn: the time that our last acknowledgement gave the
   // peer, our takeover claim (`markedMs`), and the rest of an extended lease (`extraMs`).
-  const restMs = remainingRunTimeMs(peer, arbiter.stopMs);
+  const restMs = remainingRunTimeMs(peer, witness.stopMs);
   if (restMs > 0) {
     const rest = formatAge(restMs);
     const detail = `${peer.node} might need another ${rest} to stop its services`;
     return {...wait, detail, waitMs: restMs};
   }
-  if (arbiter.markedMs === null) {
-    const detail = arbiter.present
+  if (witness.markedMs === null) {
+    const detail = witness.present
       ? `${peer.node} holds its lease on the witness`
       : `${peer.node}'s lease has expired, but the witness has not confirmed that yet`;
     return {...wait, detail};
   }
-  const waitMs = (member.extraMs ?? 0) - arbiter.markedMs;
-  if (waitMs <= 0) return judgeAfterClaim(peer, arbiter.markedMs);
+  const waitMs = (member.extraMs ?? 0) - witness.markedMs;
+  if (waitMs <= 0) return judgeAfterClaim(peer, witness.markedMs);
   const lease = `${peer.node}'s extended lease on the witness`;
   return {...wait, detail: `${lease} may still be valid for ${formatAge(waitMs)}`, waitMs};
 }

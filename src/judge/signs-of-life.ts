@@ -1,9 +1,9 @@
 /**
  * Looks for a sign that a peer is alive: a heartbeat on the network or on a shared disk, a third
  * node that receives its heartbeats, a second machine with its name, or a lease on the witness (an
- * etcd server, `arbiter` in the code). A single sign vetoes every proof that the peer has stopped,
- * so this check comes before any proof is considered. The rule numbers refer to
- * docs/reference/rules.md. The *dead time* is the heartbeat timeout of a link or disk.
+ * etcd server). A single sign vetoes every proof that the peer has stopped, so this check comes
+ * before any proof is considered. The rule numbers refer to docs/reference/rules.md. The *dead
+ * time* is the heartbeat timeout of a link or disk.
  */
 
 import {formatAge} from '../base/common/duration.ts';
@@ -102,13 +102,13 @@ function refuseIfNameDuplicated({node, twinMs}: PeerEvidence): RuleDecision | nu
  */
 function waitIfWitnessLease({
   node,
-  arbiter,
+  arbiter: witness,
   left,
   confirmedDead,
   fence,
 }: PeerEvidence): RuleDecision | null {
   const isSaidOff = left || confirmedDead !== null || fence === 'confirmed';
-  if (arbiter?.lease === undefined || (arbiter.lease === 'held' && !isSaidOff)) return null;
+  if (witness?.lease === undefined || (witness.lease === 'held' && !isSaidOff)) return null;
   return refusal('wait', 'arbiter-wait', `${node} holds its lease on the witness`, 'D12');
 }
 

@@ -3,9 +3,10 @@
  * take a service over from a peer. Each source of evidence, such as a shared disk or the witness,
  * has its own type. A source that is not configured is null or an empty list.
  *
- * The witness is an etcd server that stores the nodes' leases, and the code calls it `arbiter`. The
- * dead time is the heartbeat timeout. With `lease = short`, a healthy node has a short lease that
- * ends within the dead time, and it requests the long lease only when it is in trouble.
+ * The witness is an etcd server that stores the nodes' leases, and the journal stores it as
+ * `arbiter`. The dead time is the heartbeat timeout. With `lease = short`, a healthy node has a
+ * short lease that ends within the dead time, and it requests the long lease only when it is in
+ * trouble.
  */
 
 import type {Cause} from '../base/common/words.ts';
@@ -101,7 +102,7 @@ export interface DiskEvidence {
 }
 
 /** The peer's entries on the witness, as this node has read them. */
-export interface ArbiterEvidence {
+export interface WitnessEvidence {
   readonly medium: string;
   /**
    * Why the witness cannot be used as proof now, for example because it does not answer, or because
@@ -223,7 +224,7 @@ export interface PeerEvidence {
    */
   readonly short?: {readonly onDisks: boolean; readonly byMajority: boolean};
   /** The evidence from the witness. Null if none is configured. */
-  readonly arbiter: ArbiterEvidence | null;
+  readonly arbiter: WitnessEvidence | null;
   /**
    * What the other nodes report about the peer, to show that it has lost quorum. Null unless
    * `no_quorum` is `stop` or `self-fence`. With any other setting, a node without quorum does not

@@ -6,8 +6,7 @@
  * 1. The peer can be fenced now. `peer.fence` is then `none`, rather than, for example, `failed` or
  *    `damped` (fenced too recently).
  * 2. It has answered a heartbeat of this daemon (`heardThisLife`), and takeovers are automatic.
- * 3. The peer has not announced maintenance (`keepingMs`), and holds no lease on the witness
- *    (`arbiter`).
+ * 3. The peer has not announced maintenance (`keepingMs`), and holds no lease on the witness.
  * 4. The service may be taken over only with proof that the peer has stopped it, that is, at least
  *    an expired lease (proof level P2). That is so for the service classes `exclusive` and `data`.
  * 5. Nothing suggests that this node is the one that is cut off.

@@ -5,8 +5,7 @@
  * Normally the daemon renews the node's lease, and a separate process, the guard, suspends or stops
  * the services when that lease expires. While all other nodes are off, nobody can take over. The
  * guard's lease watcher then postpones the deadlines in place of the daemon, for as long as it sees
- * no other node return on the lease media, that is, on the shared disks or on the witness
- * (`arbiter` in the code).
+ * no other node return on the lease media, that is, on the shared disks or on the witness.
  *
  * `ownLease.unaware` lists the peers and media that may still believe that this node has the short
  * lease (`lease = short`), because they have not confirmed its request for the long one.
@@ -15,15 +14,15 @@
 import {hasShortLease} from '../config/times/short-lease.ts';
 import type {PeerRuntime} from '../state/peer.ts';
 import type {Engine, MediumRuntime} from '../state/state.ts';
-import {peerWitnessLease} from './arbiter.ts';
+import {peerWitnessLease} from './witness.ts';
 import {isExcludedAsDead} from './quorum.ts';
 import {slotDoubt} from './slot-trust.ts';
 
 /** Returns true if a majority of the shared disks works, or if the witness works. */
-export function hasMedium({media, config, arbiter}: Engine): boolean {
+export function hasMedium({media, config, witness}: Engine): boolean {
   const working = media.filter(({kind, fault}) => kind === 'disk' && fault === null);
   return (
-    working.length * 2 > config.disks.length || (config.arbiter !== null && arbiter.fault === null)
+    working.length * 2 > config.disks.length || (config.witness !== null && witness.fault === null)
   );
 }
 
@@ -63,7 +62,7 @@ export function mediumMayShowShortLease({
   config,
   ownLease,
 }: Pick<Engine, 'config' | 'ownLease'>): boolean {
-  const media = [...config.disks, ...(config.arbiter === null ? [] : [config.arbiter])];
+  const media = [...config.disks, ...(config.witness === null ? [] : [config.witness])];
   return media.some(({id}) => ownLease.unaware.has(id));
 }
 

@@ -7,7 +7,7 @@
  * owner's slot. An owner that wants to resume first renews its lease in its slot, and then reads
  * the other slots. Because both write before they read, at least one of them sees the other.
  *
- * arbiter.ts has the equivalent for the witness. Note that `claimOf` is unrelated to takeover
+ * witness.ts has the equivalent for the witness. Note that `claimOf` is unrelated to takeover
  * claims: it returns what a peer last reported about a service.
  *
  * A node's slot also shows whether it has the short lease (`lease = short`) or has requested the

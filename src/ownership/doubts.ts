@@ -18,7 +18,7 @@
  * 3. An unreachable peer is `unheard` and was not bound to store its records, or it may have
  *    started the service without us.
  * 4. An unreachable peer is doubted, and this node has not read the last record that it stored on
- *    the heartbeat disks, the witness (`arbiter`) or a majority of the nodes (last-record.ts).
+ *    the heartbeat disks, the witness or a majority of the nodes (last-record.ts).
  *
  * These cases do not apply to the last primary of an asynchronous service that had no replica. It
  * only needs evidence that its own saved state was not restored from a backup.
@@ -169,7 +169,7 @@ function refuseIfStateMayBeRestored(
   const {engine, service} = check;
   const {config, startedMs: sinceMs} = engine;
   if (service.copies.primaryBoot === engine.bootId) return null;
-  const hasStore = config.disks.length > 0 || config.arbiter !== null || isLeasedByMajority(config);
+  const hasStore = config.disks.length > 0 || config.witness !== null || isLeasedByMajority(config);
   for (const peer of gone) {
     const {name} = peer;
     if (!replicatesToUs(check, name) || doubtAbout(check, name)?.cause !== 'unheard') continue;
@@ -280,12 +280,12 @@ function mayHaveStartedAlone(
 
 /** Returns what the node has stored on the witness about the service's replicas. */
 function witnessEntryOf({engine, service}: PromotionCheck, name: NodeName) {
-  return engine.arbiter.rows.get(name)?.member?.copies?.[service.config.name];
+  return engine.witness.rows.get(name)?.member?.copies?.[service.config.name];
 }
 
 /** Returns true if the node is known to store its records where this node can read them. */
 function storesRecords(check: PromotionCheck, name: NodeName): boolean {
   const {config} = check.engine;
-  const hasEntry = config.arbiter === null || witnessEntryOf(check, name) !== undefined;
+  const hasEntry = config.witness === null || witnessEntryOf(check, name) !== undefined;
   return isLeasedByMajority(config) || (check.service.copies.heard.has(name) && hasEntry);
 }

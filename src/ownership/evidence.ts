@@ -4,15 +4,14 @@
  * engine, so that all decisions in that turn use the same data. Services of the same class, which
  * need the same proof, share the result.
  *
- * In the code, `arbiter` is the witness, an etcd server that stores the leases. A *takeover claim*
- * is a record that this node writes there before it takes over on an expired lease. It keeps the
- * peer from getting a new lease before the peer has stopped its services.
+ * A *takeover claim* is a record that this node writes there before it takes over on an expired
+ * lease. It keeps the peer from getting a new lease before the peer has stopped its services.
  */
 
-import type {MemberEntry} from '../arbitration/arbiter.ts';
+import type {MemberEntry} from '../arbitration/witness.ts';
 import {judge} from '../judge/judge.ts';
 import type {
-  ArbiterEvidence,
+  WitnessEvidence,
   DiskEvidence,
   JudgeInput,
   LinkEvidence,
@@ -25,7 +24,7 @@ import type {ServiceClass} from '../config/types.ts';
 import type {ServiceName, DiskId} from '../base/common/ids.ts';
 import type {Judged} from '../state/peer-verdicts.ts';
 import type {PeerRuntime} from '../state/peer.ts';
-import {holdsWitnessLease, takeoverClaimAgainst, peerWitnessLease} from './arbiter.ts';
+import {holdsWitnessLease, takeoverClaimAgainst, peerWitnessLease} from './witness.ts';
 import {hasQuorum, quorumEvidence, hearsayOf} from './quorum.ts';
 import {NodeLease} from './node-lease.ts';
 import type {Engine, MediumRuntime} from '../state/state.ts';
@@ -156,7 +155,7 @@ export function peerEvidence(engine: Engine, peer: PeerRuntime): PeerEvidence {
     ...(isReportedOffAndSilent(engine, peer) && {wentOff: true}),
     // With `lease = short`, this adds whether the short lease of the peer has ended.
     ...shortEvidence(engine, peer),
-    arbiter: arbiterEvidence(engine, peer),
+    arbiter: witnessEvidence(engine, peer),
     quorum: quorumEvidence(engine, peer, links),
     heardThisLife: peer.wasEverConnected,
   };
@@ -175,20 +174,20 @@ function fenceEvidence(engine: Engine, peer: PeerRuntime): PeerEvidence['fence']
 }
 
 /** Collects what the witness shows about the peer. Returns null if there is no witness. */
-function arbiterEvidence(engine: Engine, peer: PeerRuntime): ArbiterEvidence | null {
-  const {config, arbiter, nowMs} = engine;
-  if (config.arbiter === null) return null;
+function witnessEvidence(engine: Engine, peer: PeerRuntime): WitnessEvidence | null {
+  const {config, witness, nowMs} = engine;
+  if (config.witness === null) return null;
   // `member` is the peer's permanent entry on the witness, and `present` exists while it has a
   // lease.
-  const {member = null, present = null} = arbiter.rows.get(peer.name) ?? {};
+  const {member = null, present = null} = witness.rows.get(peer.name) ?? {};
   const claim = takeoverClaimAgainst(engine, peer.name);
   const lease = peerWitnessLease(engine, peer);
   return {
-    medium: config.arbiter.id,
+    medium: config.witness.id,
     // A fault of the witness is ignored if this node has already written its takeover claim against
     // the peer. That claim is valid until this node's own lease on the witness expires.
     fault:
-      (claim === null ? arbiterFault(engine) : null) ?? distrustOf(engine, config.arbiter.id, peer),
+      (claim === null ? witnessFault(engine) : null) ?? distrustOf(engine, config.witness.id, peer),
     member: member && memberEvidence(member),
     present: present !== null,
     ...(lease === null ? {} : {lease}),
@@ -201,7 +200,7 @@ function arbiterEvidence(engine: Engine, peer: PeerRuntime): ArbiterEvidence | n
  * Extracts from the peer's permanent entry on the witness whether it has left its services running
  * (`keeping`), and by how much its lease is extended (`extraMs`).
  */
-function memberEvidence({keeping, extraMs = 0}: MemberEntry): ArbiterEvidence['member'] {
+function memberEvidence({keeping, extraMs = 0}: MemberEntry): WitnessEvidence['member'] {
   return {keeping, ...(extraMs > 0 && {extraMs})};
 }
 
@@ -213,7 +212,7 @@ function stopAndResetTimes(
   {config}: Engine,
   peer: PeerRuntime,
   member: Pick<MemberEntry, 'ttlMs' | 'watchdogMs'>,
-): Pick<ArbiterEvidence, 'stopMs' | 'resetMs'> {
+): Pick<WitnessEvidence, 'stopMs' | 'resetMs'> {
   const {clockErrorRatio} = config.timing;
   const watchdogMs = Math.max(peer.watchdogMs, member.watchdogMs);
   const owner = {leaseMs: member.ttlMs, watchdogMs, clockErrorRatio};
@@ -222,14 +221,14 @@ function stopAndResetTimes(
   // have never received a heartbeat from the peer, the witness is enough.
   const isAttested = member.watchdogMs > 0 && (peer.incarnation === 0 || peer.watchdogMs > 0);
   return {
-    stopMs: ownerEndsMs(owner, config.arbiter!.ttlMs),
+    stopMs: ownerEndsMs(owner, config.witness!.ttlMs),
     resetMs: isAttested ? watchedWaitMs(0, watchdogMs, clockErrorRatio) : 0,
   };
 }
 
 /** Returns why this node cannot use the witness for a takeover now, or null if it can. */
-function arbiterFault(engine: Engine): string | null {
-  const {fault, answeredMs} = engine.arbiter;
+function witnessFault(engine: Engine): string | null {
+  const {fault, answeredMs} = engine.witness;
   if (fault !== null) return `${fault.kind}: ${fault.detail}`;
   if (answeredMs === null) return 'the witness has not answered this daemon yet';
   return holdsWitnessLease(engine) ? null : 'this node itself has no lease on the witness';

@@ -5,8 +5,8 @@
  * Each replicated service has a replication record. It names the last primary (`writer`) and the
  * replicas (`copies`) that have its confirmed writes, and so decides which replica may be promoted.
  * A primary can drop a standby by storing a new record on a medium: the heartbeat disks and the
- * witness (`arbiter`, an etcd server), or a majority of the nodes. A `Doubt` says since when that
- * may have happened unnoticed.
+ * witness (an etcd server), or a majority of the nodes. A `Doubt` says since when that may have
+ * happened unnoticed.
  *
  * For example, the primary node1 loses its network, drops its standby node2 by writing a new record
  * to the disk, accepts more writes, and then fails. node2 must read that record before a promotion,
@@ -17,7 +17,7 @@ import {isLeasedByMajority} from '../config/times/inequalities.ts';
 import {isAlive, type PeerRuntime} from '../state/peer.ts';
 import type {Doubt} from '../state/replica.ts';
 import type {MediumRuntime} from '../state/state.ts';
-import {takeoverClaimAgainst} from './arbiter.ts';
+import {takeoverClaimAgainst} from './witness.ts';
 import {isUnbrokenSince, witnessVouches} from './medium-trust.ts';
 import {no, type Refusal} from './refusal.ts';
 import {readsSlotOf} from './slot-trust.ts';
@@ -32,11 +32,11 @@ export function refuseIfRecordUnread(
   peer: PeerRuntime,
   {sinceMs}: Doubt,
 ): Refusal | null {
-  const {config, nowMs, viewSinceMs, arbiter} = question.engine;
+  const {config, nowMs, viewSinceMs, witness} = question.engine;
   const {name} = peer;
   const detail = `${name} may have gone on alone, and what it has stored for the cluster`;
   // The media that are in use now cannot show what was stored before a reload set them up.
-  if (Math.max(viewSinceMs, arbiter.bornMs) > sinceMs)
+  if (Math.max(viewSinceMs, witness.bornMs) > sinceMs)
     return bringBackRefusal(name, `${detail} was not read before the cluster was changed`);
   // If a medium was replaced or restored since the doubt arose, the record may be lost. The other
   // media cannot stand in for it, because they may have been restored too without showing it.
@@ -64,7 +64,7 @@ export function refuseIfRecordUnread(
  */
 function hasReadLastRecord(question: PromotionCheck, peer: PeerRuntime, sinceMs: number): boolean {
   const {engine} = question;
-  const {config, arbiter} = engine;
+  const {config, witness} = engine;
   if (isLeasedByMajority(config)) return hasHeardMajority(question, peer);
   const isRead = ({id, readMs}: MediumRuntime): boolean =>
     (readMs ?? -Infinity) >= peer.stateSinceMs && isUnbrokenSince(engine, id, sinceMs);
@@ -73,11 +73,11 @@ function hasReadLastRecord(question: PromotionCheck, peer: PeerRuntime, sinceMs:
   // peer (`member`), and is neither a different etcd server than before nor has conflicting
   // entries (`foreign`).
   if (!witnessVouches(engine, peer, sinceMs)) return false;
-  if (arbiter.rows.get(peer.name)?.member == null || arbiter.fault?.kind === 'foreign')
+  if (witness.rows.get(peer.name)?.member == null || witness.fault?.kind === 'foreign')
     return false;
   // A read of the witness is recent enough if we have announced our takeover there (a takeover
   // claim), or if it happened after the peer was known to be off.
-  const isAnswered = arbiter.fault === null && arbiter.answeredMs! >= peer.stateSinceMs;
+  const isAnswered = witness.fault === null && witness.answeredMs! >= peer.stateSinceMs;
   return takeoverClaimAgainst(engine, peer.name) !== null || (peer.state === 'dead' && isAnswered);
 }
 

@@ -1,7 +1,7 @@
 /**
- * Computes when each of this node's leases expires: on the heartbeat disks, on the witness
- * (`arbiter`), and from quorum. It does the same for each peer's *promise* not to take over, which
- * the peer makes by acknowledging (echoing) our heartbeat. node-lease.ts combines these times.
+ * Computes when each of this node's leases expires: on the heartbeat disks, on the witness, and
+ * from quorum. It does the same for each peer's *promise* not to take over, which the peer makes by
+ * acknowledging (echoing) our heartbeat. node-lease.ts combines these times.
  *
  * An expiry time is normally the last renewal plus the configured duration. But a reload can change
  * the duration, and must not extend a lease that was granted under the old configuration. For
@@ -21,7 +21,7 @@ import {lastStepsMs} from '../base/common/ending.ts';
 import type {DiskConfig} from '../config/types.ts';
 import type {NodeName} from '../base/common/ids.ts';
 import type {LeasesLeft} from '../state/own-leases.ts';
-import {arbiterLeaseEndMs} from './arbiter.ts';
+import {witnessLeaseEndMs} from './witness.ts';
 import {whyNoLease} from './medium-trust.ts';
 import {quorumLeaseEndMs, isExcludedAsDead} from './quorum.ts';
 import type {Engine} from '../state/state.ts';
@@ -50,28 +50,28 @@ export function captureLeaseExpiries(engine: Engine, basis: LeaseBasis = 'presum
     promisedMs: promiseMs(config),
     leases: leasesOf(config),
     quorumMs: quorumMs(engine, basis),
-    arbiterMs: config.arbiter === null ? null : arbiterMs(engine, basis),
+    witnessMs: config.witness === null ? null : witnessMs(engine, basis),
   };
 }
 
 /** Returns true unless the witness may still show this node's lease as short. */
 export function witnessKnowsLongLease({config, ownLease}: Engine): boolean {
-  return config.arbiter === null || !ownLease.unaware.has(config.arbiter.id);
+  return config.witness === null || !ownLease.unaware.has(config.witness.id);
 }
 
 /**
  * Returns the deadlines that this node would get by requesting the long lease on the disks
- * (`diskMs`) or on the witness (`arbiterMs`).
+ * (`diskMs`) or on the witness (`witnessMs`).
  */
 export function longLeaseDeadlines(engine: Engine): {
   readonly diskMs: number;
-  readonly arbiterMs: number;
+  readonly witnessMs: number;
 } {
   // A request on a disk that was replaced may never reach the nodes that still use the original.
   const distrusted = engine.config.disks.filter(({id}) => whyNoLease(engine, id) !== null);
   return {
     diskMs: diskLeaseEndMs(engine, 'proven', new Set(distrusted.map(({id}) => id))),
-    arbiterMs: engine.arbiter.lease.untilMs - lastStepsMs,
+    witnessMs: engine.witness.lease.untilMs - lastStepsMs,
   };
 }
 
@@ -179,10 +179,10 @@ export function quorumMs(engine: Engine, basis: LeaseBasis): number {
  * Returns when the lease on the witness expires. Until a lease has been obtained after a reload,
  * the expiry time from before the reload limits the result.
  */
-export function arbiterMs(engine: Engine, basis: LeaseBasis): number {
-  const endMs = arbiterLeaseEndMs(engine, basis);
-  const leftMs = expiriesAtReload(engine, basis)?.arbiterMs ?? null;
-  if (!engine.arbiter.lease.isPresumed || leftMs === null) return endMs;
+export function witnessMs(engine: Engine, basis: LeaseBasis): number {
+  const endMs = witnessLeaseEndMs(engine, basis);
+  const leftMs = expiriesAtReload(engine, basis)?.witnessMs ?? null;
+  if (!engine.witness.lease.isPresumed || leftMs === null) return endMs;
   return basis === 'proven' ? leftMs : Math.min(endMs, leftMs);
 }
 

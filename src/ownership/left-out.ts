@@ -6,7 +6,7 @@
  * There are two signs of a removal: a peer's daemon refuses this node's connection (`refusedBy`),
  * or a shared disk, a bucket or the witness shows that a peer has changed the configuration without
  * this node (`supersededBy`). Both are saved until that peer accepts this node again. The *witness*
- * (`arbiter` in the code) is an etcd server that stores the leases.
+ * is an etcd server that stores the leases.
  */
 
 import type {NodeName} from '../base/common/ids.ts';
@@ -41,7 +41,7 @@ export function hasSuperseded(engine: Engine, peer: PeerRuntime): boolean {
   // Without any report of the peer's configuration, the saved result stands. With one, a different
   // configuration counts only if the two were equal before (`hadSameConfig`), or if it was already
   // saved as a sign of removal.
-  const isShown = peer.configReport !== null || engine.arbiter.rows.get(peer.name)?.member != null;
+  const isShown = peer.configReport !== null || engine.witness.rows.get(peer.name)?.member != null;
   const isSaved = engine.facts.supersededBy?.includes(peer.name) === true;
   if (!isShown) return isSaved;
   return (

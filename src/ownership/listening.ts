@@ -11,8 +11,8 @@
  * `same` or an `other` one, or that it rejects this node (`turned-away`). It is null until then.
  *
  * The wait depends on the service's *class*, which says how harmful it would be to run the service
- * on two nodes. The *witness* (`arbiter`) is an etcd server that stores each node's lease and a
- * digest of its configuration.
+ * on two nodes. The *witness* is an etcd server that stores each node's lease and a digest of its
+ * configuration.
  */
 
 import type {ServiceClass} from '../config/types.ts';
@@ -108,9 +108,9 @@ export function turnedAwayText({name}: PeerRuntime): string {
  * null if there is none. A heartbeat on a shared disk is not enough, because it may be of any age.
  */
 function signOfOtherConfig(engine: Engine, peer: PeerRuntime): string | null {
-  const {arbiter, config, peerView, nowMs} = engine;
+  const {witness, config, peerView, nowMs} = engine;
   const {name} = peer;
-  const holdsLease = (arbiter.rows.get(name)?.present ?? null) !== null;
+  const holdsLease = (witness.rows.get(name)?.present ?? null) !== null;
   if (peer.greeting === 'other' || (holdsLease && hasOtherConfig(engine, peer)))
     return `${name}'s configuration differs from this node's`;
   if (reportsSameConfig(engine, peer)) return null;
@@ -123,11 +123,11 @@ function signOfOtherConfig(engine: Engine, peer: PeerRuntime): string | null {
 }
 
 /**
- * Returns true if a heartbeat or the witness (`arbiter`) shows that the peer has our configuration.
- * Even an old entry is enough, because a change of the configuration would have updated it.
+ * Returns true if a heartbeat or the witness shows that the peer has our configuration. Even an old
+ * entry is enough, because a change of the configuration would have updated it.
  */
 function reportsSameConfig(engine: Engine, peer: PeerRuntime): boolean {
-  const member = engine.arbiter.rows.get(peer.name)?.member ?? null;
+  const member = engine.witness.rows.get(peer.name)?.member ?? null;
   return (peer.configReport !== null || member !== null) && !hasOtherConfig(engine, peer);
 }
 

@@ -1,7 +1,7 @@
 /**
  * Decides how far this node may rely on a lease medium, that is, on a shared disk, an S3 bucket or
- * the witness (`arbiter`) on which the nodes store their leases (docs/reference/rules.md). The same
- * rules apply to all three:
+ * the witness on which the nodes store their leases (docs/reference/rules.md). The same rules apply
+ * to all three:
  * - A medium proves something about a peer only after it has passed a test. The peer reports a
  *   completed write in its heartbeats (a *receipt*), and this node must then find that write on the
  *   medium. A medium that fails to show it, as a lagging replica or a cache would, is disqualified.
@@ -84,7 +84,7 @@ export function isUnbrokenSince({trust}: Engine, id: string, sinceMs: number): b
  * since `sinceMs`.
  */
 export function witnessVouches(engine: Engine, peer: PeerRuntime, sinceMs: number): boolean {
-  const {arbiter} = engine.config;
-  if (arbiter === null) return false;
-  return isUnbrokenSince(engine, arbiter.id, sinceMs) && !distrustOf(engine, arbiter.id, peer);
+  const {witness} = engine.config;
+  if (witness === null) return false;
+  return isUnbrokenSince(engine, witness.id, sinceMs) && !distrustOf(engine, witness.id, peer);
 }

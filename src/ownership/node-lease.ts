@@ -4,7 +4,7 @@
  *
  * This node may run such a service while at least one of these conditions is true:
  * - It has recently written to a majority of the heartbeat disks.
- * - It has a lease on the witness, an etcd server that the code calls `arbiter`.
+ * - It has a lease on the witness.
  * - It has quorum, if the cluster uses quorum as the lease (`byMajority`).
  * - In any other cluster, every node that could take the service over (its `contenders`) has
  *   recently acknowledged our heartbeats. An acknowledgement is a *promise* not to take over for
@@ -33,7 +33,7 @@ import {
   promiseMs,
   promiseReserveMs,
   stopReserveMs,
-  arbiterLeadMs,
+  witnessLeadMs,
   promiseSlackMs,
 } from '../config/times/inequalities.ts';
 import {shortLeaseMs} from '../config/times/short-lease.ts';
@@ -49,7 +49,7 @@ import {
   diskLeaseEndMs,
   promiseEndTimes,
   quorumMs,
-  arbiterMs,
+  witnessMs,
 } from './lease-expiries.ts';
 import {mayAttestP3, contenders} from './needs-lease.ts';
 
@@ -74,7 +74,7 @@ export class NodeLease {
   readonly #promiseDurationMs: number;
   /** When the leases from the disks, the witness and the quorum expire. */
   readonly #diskMs: number;
-  readonly #arbiterMs: number;
+  readonly #witnessMs: number;
   readonly #quorumMs: number;
   /**
    * When the short lease from a quorum ends. It is kept apart from `#quorumMs` because no time for
@@ -101,8 +101,8 @@ export class NodeLease {
     // `unaware` lists the peers, disks and witness that have not confirmed our request for the long
     // lease. `lastLease` is the extended lease that a node gets when all others have shut down.
     this.#diskMs = diskLeaseEndMs(engine, basis, engine.ownLease.unaware);
-    this.#arbiterMs = witnessKnowsLongLease(engine)
-      ? Math.max(arbiterMs(engine, basis), engine.lastLease?.arbiterMs ?? -Infinity)
+    this.#witnessMs = witnessKnowsLongLease(engine)
+      ? Math.max(witnessMs(engine, basis), engine.lastLease?.witnessMs ?? -Infinity)
       : -Infinity;
     this.#quorumMs = quorumMs(engine, basis);
     this.#shortQuorumMs = shortQuorumEndMs(engine);
@@ -112,7 +112,7 @@ export class NodeLease {
 
   /** When the last of the leases from the disks, the witness and the quorum expires. */
   get #leaseEndMs(): number {
-    return Math.max(this.#diskMs, this.#arbiterMs, this.#quorumMs);
+    return Math.max(this.#diskMs, this.#witnessMs, this.#quorumMs);
   }
 
   /** Returns the time when this node must have stopped the service. */
@@ -150,13 +150,13 @@ export class NodeLease {
    * it.
    */
   guardDeadlineMs(service: ServiceRuntime): number {
-    const arbiterEndMs = this.#arbiterMs - arbiterLeadMs(this.reserveMs(service));
+    const witnessEndMs = this.#witnessMs - witnessLeadMs(this.reserveMs(service));
     const shortestMs = Math.min(...this.#leases.map(({leaseMs}) => leaseMs));
     const promisedMs = this.#firstPromiseEndMs(
       service,
       promiseSlackMs(shortestMs, this.#promiseDurationMs),
     );
-    return Math.max(this.#diskMs, arbiterEndMs, this.#quorumMs, promisedMs);
+    return Math.max(this.#diskMs, witnessEndMs, this.#quorumMs, promisedMs);
   }
 
   /**

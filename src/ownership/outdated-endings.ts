@@ -9,7 +9,7 @@
  * 3. The last that node2 knows of node1 is still the clean shutdown. If node2 relied on that, it
  *    would start `db` too.
  *
- * The code calls the witness `arbiter`, and `promiseMs` is the dead time (the heartbeat timeout).
+ * `promiseMs` is the dead time (the heartbeat timeout).
  *
  * A *confirmation* is an operator's `ha confirm-dead`. A node that was just added to the cluster
  * also has one (`byAddition`), because it has not joined yet. The *class* of a service determines
@@ -26,7 +26,7 @@ import {
   leasesOf,
   promiseMs,
 } from '../config/times/inequalities.ts';
-import {holdsWitnessLease} from './arbiter.ts';
+import {holdsWitnessLease} from './witness.ts';
 import {mayAttestP3} from './needs-lease.ts';
 import {slotDoubt} from './slot-trust.ts';
 import {byAddition} from '../base/common/proof.ts';

@@ -6,7 +6,7 @@
  *
  * A *verdict* says whether the service may be taken over from that node (the decision `take`), and
  * on which proof, such as fencing or an expired lease. `reading` holds the current evidence, and
- * computes the verdicts. The *witness* (`arbiter` in the code) is an etcd that stores the leases.
+ * computes the verdicts. The *witness* is an etcd that stores the leases.
  */
 
 import type {Verdict} from '../judge/types.ts';
@@ -23,7 +23,7 @@ import type {ServiceRuntime} from '../state/service.ts';
 import {claimOf, type Engine} from '../state/state.ts';
 import {isDownByReport, refuseWeakCrossSiteProof} from './other-site.ts';
 import {asLocalRefusal, no, stallRefusal, type StoppedPeer, type Refusal} from './refusal.ts';
-import {outlivesPeerLease, renewsLease, requestTakeoverClaim} from './arbiter.ts';
+import {outlivesPeerLease, renewsLease, requestTakeoverClaim} from './witness.ts';
 import {fenceCooldownMs} from '../state/fences.ts';
 import {refuseUntilPeerProbe} from './fresh-probe.ts';
 import {refuseIfDirectivesMissing} from './directives-rule.ts';

@@ -24,7 +24,7 @@ import {epochsUnheard} from './other-site.ts';
 import {isAlive} from '../state/peer.ts';
 import {keepQuestion} from '../arbitration/kept-question.ts';
 import {lastOwner, takeOwnership} from './epoch.ts';
-import {takeoverClaimAgainst} from './arbiter.ts';
+import {takeoverClaimAgainst} from './witness.ts';
 import {proofRank} from '../base/common/proof.ts';
 import {record} from '../state/emit.ts';
 import {rulesOf} from '../fsm/service-machine.ts';
@@ -130,7 +130,7 @@ const epochMax = 0xffff_fff0;
 /**
  * Returns a lower bound for the service's new epoch, or 0 if there is none. If the cluster has a
  * witness (an etcd server), this node writes a *takeover claim* there before it takes over on a
- * peer's expired lease (`requestTakeoverClaim` in arbiter.ts). This function writes nothing. It
+ * peer's expired lease (`requestTakeoverClaim` in witness.ts). This function writes nothing. It
  * only looks up the claims against the nodes in `stoppedPeers`, and returns their highest etcd
  * revision.
  *

@@ -21,8 +21,8 @@
  * `promisesToRead` is what it announces, and `mayContinueWithoutUs` is what the primary may still
  * be relying on.
  *
- * The record is stored on a medium (the heartbeat disks or the witness, which the code calls
- * `arbiter`), or on a majority of the nodes.
+ * The record is stored on a medium (the heartbeat disks or the witness), or on a majority of the
+ * nodes.
  */
 
 import {isLeasedByMajority, leavesByStore} from '../config/times/inequalities.ts';
@@ -112,12 +112,12 @@ export function mayContinueWithoutUs(
  * record on the witness or on the shared disks.
  */
 function canReadRecord(engine: Engine, service: ServiceRuntime, peer: PeerRuntime): boolean {
-  const {config, arbiter} = engine;
+  const {config, witness} = engine;
   // The kind `awaited` means that commits wait for the standbys.
   if (service.replica.copyingOf(service.config)?.kind !== 'awaited') return false;
   if (!leavesByStore(config, service.config)) return false;
   // The witness works, and the peer has an entry there.
-  if (arbiter.fault === null && arbiter.rows.get(peer.name)?.member != null) return true;
+  if (witness.fault === null && witness.rows.get(peer.name)?.member != null) return true;
   // Otherwise a working disk must show the peer's slot, the area to which it writes its heartbeats.
   return !isDiskless(engine) && readsSlotOf(engine, peer, ({fault}) => fault === null);
 }

@@ -5,8 +5,8 @@
  * no other node may have run it at any time since the suspension.
  *
  * A node that takes over on an expired lease first stores a takeover claim, on the shared disks or
- * on the witness (an etcd server, `arbiter` in the code). So the absence of a claim shows that even
- * an unreachable node has not taken over.
+ * on the witness (an etcd server). So the absence of a claim shows that even an unreachable node
+ * has not taken over.
  *
  * Each exported function is one rule, and returns a refusal or null. After a permanent refusal, the
  * processes are killed and the service goes through an ordinary start.
@@ -23,7 +23,7 @@ import {claimsToRun, hasReceivedStates, isDown} from '../state/claims.ts';
 import {isAlive, isOff, type PeerRuntime} from '../state/peer.ts';
 import type {ServiceRuntime} from '../state/service.ts';
 import {claimOf, type Engine, type MediumRuntime} from '../state/state.ts';
-import {holdsWitnessLease} from './arbiter.ts';
+import {holdsWitnessLease} from './witness.ts';
 import {findsNoClaim, hasRunSince} from './claim.ts';
 import {hasLostSavedState} from './doubts.ts';
 import type {TurnEvidence} from './evidence.ts';
@@ -88,9 +88,9 @@ export function refuseUnlessLeaseRenewed(question: ResumeCheck): Refusal | null 
  * have to come from nodes that are off.
  */
 function refuseIfClaimBlocksLease({engine, service}: ResumeCheck): Refusal | null {
-  const {config, arbiter, peerView} = engine;
+  const {config, witness, peerView} = engine;
   // `markedUs` is the takeover claim against this node, if there is one.
-  const {markedUs} = arbiter;
+  const {markedUs} = witness;
   if (markedUs === null || config.disks.length > 0) return null;
   const rivals = contenders(engine, service);
   // Find the nodes that could take over and have acknowledged no heartbeat sent since we saw the
@@ -108,9 +108,9 @@ function refuseIfClaimBlocksLease({engine, service}: ResumeCheck): Refusal | nul
  * holds no lease. A peer whose daemon left with `--keep` does not count. Its services still run, so
  * it would block a new start as well.
  */
-function seemsPoweredOff({arbiter, config, nowMs, peers}: Engine, peer: PeerRuntime): boolean {
+function seemsPoweredOff({witness, config, nowMs, peers}: Engine, peer: PeerRuntime): boolean {
   // On the witness, `present` is the peer's lease, and `member` is its permanent entry.
-  const {present, member} = arbiter.rows.get(peer.name) ?? {};
+  const {present, member} = witness.rows.get(peer.name) ?? {};
   // `thirdNodeReports` says when a node last received a heartbeat from each of the others.
   const hears = ({thirdNodeReports}: PeerRuntime): boolean =>
     nowMs < (thirdNodeReports.get(peer.name)?.advancedMs ?? -Infinity) + config.timing.deadMs;
@@ -152,7 +152,7 @@ function takeoverEvidence(engine: Engine, service: ServiceRuntime): string | nul
   });
   if (rival !== undefined) return `${rival.name} has taken the service over`;
   if (!service.owner) return 'another node has started the service later than this one';
-  const isClaimed = engine.arbiter.markedUs !== null && !peers.some(isAlive);
+  const isClaimed = engine.witness.markedUs !== null && !peers.some(isAlive);
   return isClaimed ? 'the witness has a takeover claim against this node' : null;
 }
 
@@ -265,10 +265,10 @@ function refuseIfPeerMayHaveForgotten(question: ResumeCheck, peer: PeerRuntime):
  * full-length lease again yet.
  */
 function isWitnessAwaited(engine: Engine, sinceMs: number): boolean {
-  const {config, arbiter} = engine;
-  if (config.arbiter === null || arbiter.fault !== null || arbiter.markedUs !== null) return false;
+  const {config, witness} = engine;
+  if (config.witness === null || witness.fault !== null || witness.markedUs !== null) return false;
   const hasLease = holdsWitnessLease(engine) && witnessKnowsLongLease(engine);
-  return !hasLease && isUnbrokenSince(engine, config.arbiter.id, sinceMs);
+  return !hasLease && isUnbrokenSince(engine, config.witness.id, sinceMs);
 }
 
 /**
@@ -289,7 +289,7 @@ function isTakeoverRuledOut(question: ResumeCheck, peer: PeerRuntime): boolean {
  */
 function witnessHasNoClaim({engine, service}: ResumeCheck, peer: PeerRuntime): boolean {
   const isUnclaimed =
-    holdsWitnessLease(engine) && witnessKnowsLongLease(engine) && engine.arbiter.markedUs === null;
+    holdsWitnessLease(engine) && witnessKnowsLongLease(engine) && engine.witness.markedUs === null;
   return isUnclaimed && witnessVouches(engine, peer, service.lease.suspension!.endMs);
 }
 

@@ -13,8 +13,8 @@
  *      on a majority of the disks (`findsNoRequest`).
  *    - With quorum, a majority of the nodes must report that they have received no request
  *      (`majorityGrantedNoLongLease`).
- *    - With the witness (`arbiter`, an etcd server), it writes a takeover claim in a transaction
- *      that fails if node1 has made a request (`revisionsForEarlyClaim`).
+ *    - With the witness (an etcd server), it writes a takeover claim in a transaction that fails if
+ *      node1 has made a request (`revisionsForEarlyClaim`).
  * 3. If there is no request, node1 has no lease left. Otherwise node2 must respect the long lease.
  *
  * An `incarnation` (`life` in the witness) is the number of one run of a node's daemon, and a
@@ -68,7 +68,7 @@ function uncertaintyWaitMs(engine: Engine, peer: PeerRuntime): number {
   // Without any heartbeat from the peer, only a clean shutdown of its latest daemon, recorded on
   // the witness, rules out the long lease.
   if (peer.incarnation === 0) {
-    const member = engine.arbiter.rows.get(peer.name)?.member;
+    const member = engine.witness.rows.get(peer.name)?.member;
     return member?.left === true && member.life >= lastIncarnation(engine, peer) ? 0 : Infinity;
   }
   if (peer.lease !== 'short' || peer.incarnation < peer.latestIncarnation) return Infinity;
@@ -161,7 +161,7 @@ export function revisionsForEarlyClaim(
   engine: Engine,
   peer: PeerRuntime,
 ): {readonly termRevision: number; readonly memberRevision: number} | null {
-  const {term, member} = engine.arbiter.rows.get(peer.name) ?? {};
+  const {term, member} = engine.witness.rows.get(peer.name) ?? {};
   if (term?.isShort !== true || term.life !== member?.life) return null;
   if (member.life !== peer.incarnation || engine.nowMs < shortEndMs(engine, peer)) return null;
   return {termRevision: term.revision, memberRevision: member.revision};

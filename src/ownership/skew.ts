@@ -15,11 +15,10 @@ import {remember} from './epoch.ts';
 
 /**
  * Returns true if the peer may use a different configuration, according to its heartbeats or to its
- * entry on the witness (`arbiter`). An entry from a release that is too old also counts as
- * different.
+ * entry on the witness. An entry from a release that is too old also counts as different.
  */
-export function hasOtherConfig({arbiter, config}: Engine, peer: PeerRuntime): boolean {
-  const member = arbiter.rows.get(peer.name)?.member ?? null;
+export function hasOtherConfig({witness, config}: Engine, peer: PeerRuntime): boolean {
+  const member = witness.rows.get(peer.name)?.member ?? null;
   if (peer.isSkewed) return true;
   return member !== null && (member.config !== config.digest || member.isTooOld === true);
 }
@@ -28,8 +27,8 @@ export function hasOtherConfig({arbiter, config}: Engine, peer: PeerRuntime): bo
  * Returns true if this daemon has had no heartbeat from the peer, and knows from the witness alone
  * that its release is too old.
  */
-export function isTooOldOnWitness({arbiter}: Engine, peer: PeerRuntime): boolean {
-  return peer.configReport === null && arbiter.rows.get(peer.name)?.member?.isTooOld === true;
+export function isTooOldOnWitness({witness}: Engine, peer: PeerRuntime): boolean {
+  return peer.configReport === null && witness.rows.get(peer.name)?.member?.isTooOld === true;
 }
 
 /**
@@ -37,9 +36,9 @@ export function isTooOldOnWitness({arbiter}: Engine, peer: PeerRuntime): boolean
  * installed yet. For such a peer, a changed configuration on this node is no different from a new
  * installation.
  */
-export function isUnmet({facts, arbiter}: Engine, {name, configReport}: PeerRuntime): boolean {
+export function isUnmet({facts, witness}: Engine, {name, configReport}: PeerRuntime): boolean {
   const isSaved = facts.peers.some(({node}) => node === name);
-  return configReport === null && !isSaved && (arbiter.rows.get(name)?.member ?? null) === null;
+  return configReport === null && !isSaved && (witness.rows.get(name)?.member ?? null) === null;
 }
 
 /**

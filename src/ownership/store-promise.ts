@@ -34,11 +34,11 @@ export function usesStorePromise({config}: Engine, service: ServiceRuntime): boo
 }
 
 /** Returns true if this node can currently write to the witness and to a majority of the disks. */
-export function canStoreRecord({config, media, arbiter}: Engine): boolean {
+export function canStoreRecord({config, media, witness}: Engine): boolean {
   const disks = media.filter(({kind}) => kind === 'disk');
   const working = disks.filter(({fault}) => fault === null);
   const hasDisks = disks.length === 0 || 2 * working.length > disks.length;
-  return hasDisks && (config.arbiter === null || (arbiter.fault ?? arbiter.write.fault) === null);
+  return hasDisks && (config.witness === null || (witness.fault ?? witness.write.fault) === null);
 }
 
 /** Returns true if the record names the node as the primary or as a replica. */

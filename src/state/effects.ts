@@ -10,14 +10,13 @@
  * `run-plan`. The daemon writes the first two to disk before it starts `web`, and reports the
  * outcome with the input `plan-result`.
  *
- * The code's *arbiter* is the manual's witness, an etcd server that stores the leases. The *guard*
- * is the process that suspends or stops services when the node's lease expires. A *plan* is a start
- * or stop, and a *probe* checks whether a service's resources are up. A *slot* is the area of a
- * shared disk to which one node writes its heartbeats. A fencing *level* is the position of a
- * device in the list of a node's fence devices.
+ * The *guard* is the process that suspends or stops services when the node's lease expires. A
+ * *plan* is a start or stop, and a *probe* checks whether a service's resources are up. A *slot* is
+ * the area of a shared disk to which one node writes its heartbeats. A fencing *level* is the
+ * position of a device in the list of a node's fence devices.
  */
 
-import type {ArbiterQuestion} from '../arbitration/arbiter.ts';
+import type {WitnessQuestion} from '../arbitration/witness.ts';
 import type {WatchdogConfig} from '../config/types.ts';
 import type {ActionPlan, Expectation, PlanId, Round} from '../failover/types.ts';
 import type {GuardOrder} from '../guard/types.ts';
@@ -228,10 +227,10 @@ export type Effect =
       readonly level: number;
     }
   /**
-   * Sends a request to the witness. The result is the input `arbiter-answer`, within the configured
+   * Sends a request to the witness. The result is the input `witness-answer`, within the configured
    * time limit.
    */
-  | {readonly type: 'ask-arbiter'; readonly id: number; readonly question: ArbiterQuestion}
+  | {readonly type: 'ask-witness'; readonly id: number; readonly question: WitnessQuestion}
   /** Resets this node now. */
   | {
       readonly type: 'self-fence';

@@ -9,14 +9,13 @@
  * For example, the engine on node2 emits the effect `fence` for node1. The daemon calls the fence
  * device, and passes the outcome back as the input `fence-result`.
  *
- * The code's *arbiter* is the manual's witness, an etcd server that stores the leases. The *guard*
- * is the process that suspends or stops services when the node's lease expires. A *plan* is a start
- * or stop, and a *probe* checks whether a service's resources are up. A *stall* is a period in
- * which the daemon did not run. The *digest* is a hash of the settings on which all nodes must
- * agree.
+ * The *guard* is the process that suspends or stops services when the node's lease expires. A
+ * *plan* is a start or stop, and a *probe* checks whether a service's resources are up. A *stall*
+ * is a period in which the daemon did not run. The *digest* is a hash of the settings on which all
+ * nodes must agree.
  */
 
-import type {ArbiterAnswer} from '../arbitration/arbiter.ts';
+import type {WitnessAnswer} from '../arbitration/witness.ts';
 import type {WatchdogReport} from '../arbitration/watchdog.ts';
 import type {PauseResult} from '../base/common/pause.ts';
 import type {ClusterConfig} from '../config/types.ts';
@@ -197,8 +196,8 @@ type News =
   /** `ha drill` runs for at most `forMs` from now. 0 means that it has ended. */
   | {readonly type: 'drill'; readonly forMs: number}
 
-  /** The response to `ask-arbiter`. Every request gets one, even if the witness did not answer. */
-  | {readonly type: 'arbiter-answer'; readonly answer: ArbiterAnswer}
+  /** The response to `ask-witness`. Every request gets one, even if the witness did not answer. */
+  | {readonly type: 'witness-answer'; readonly answer: WitnessAnswer}
   /** True if a record could not be written to disk, false if writing works again. */
   | {readonly type: 'storage-state'; readonly failed: boolean; readonly detail: string}
   /**

@@ -2,30 +2,30 @@
  * Holds the state that determines whether this node may run services: its leases, the watchdog, the
  * ping targets, and the leases from the previous configuration.
  *
- * `arbiter` is the witness, an etcd server on which each node holds a lease. A `mark` is a takeover
- * claim, which a node writes there before it takes over from an unreachable peer.
+ * The witness is an etcd server on which each node holds a lease. A `mark` is a takeover claim,
+ * which a node writes there before it takes over from an unreachable peer.
  */
 
 import type {
-  ArbiterFault,
-  ArbiterQuestion,
-  ArbiterRow,
+  WitnessFault,
+  WitnessQuestion,
+  WitnessRow,
   MemberEntry,
   WitnessWarnings,
   WriteFault,
-} from '../arbitration/arbiter.ts';
+} from '../arbitration/witness.ts';
 import type {leasesOf} from '../config/times/inequalities.ts';
 import type {WatchdogConfig} from '../config/types.ts';
 import type {NodeName, DiskId} from '../base/common/ids.ts';
-import type {ArbiterLease} from './arbiter-lease.ts';
+import type {WitnessLease} from './witness-lease.ts';
 
 /** This node's lease on the witness, and what the witness reports about the other nodes. */
-export interface ArbiterRuntime {
+export interface WitnessRuntime {
   /** When this daemon began to use the witness. */
   readonly bornMs: number;
-  readonly lease: ArbiterLease;
+  readonly lease: WitnessLease;
   /** Why the last request to the witness has failed. Null if it has not. */
-  fault: {readonly kind: ArbiterFault; readonly detail: string} | null;
+  fault: {readonly kind: WitnessFault; readonly detail: string} | null;
   /**
    * The last conclusive test of whether the witness accepts writes, and how many tests in a row
    * have received no answer.
@@ -38,11 +38,11 @@ export interface ArbiterRuntime {
   /** The etcd revision in the last response that was accepted. */
   revision: number;
   /** What the witness showed about each node in that response. */
-  rows: ReadonlyMap<NodeName, ArbiterRow>;
+  rows: ReadonlyMap<NodeName, WitnessRow>;
   /** The request to the witness that is in progress, with its time limit. Null if none is. */
   asked: {
     readonly id: number;
-    readonly question: ArbiterQuestion;
+    readonly question: WitnessQuestion;
     readonly untilMs: number;
   } | null;
   /** Counts the requests to the witness. The count serves as the `id` of the newest one. */
@@ -142,7 +142,7 @@ export interface LeasesLeft {
   /** Until when quorum allows this node to run services. */
   readonly quorumMs: number;
   /** Until when the witness allows this node to run services. Null if there was no witness. */
-  readonly arbiterMs: number | null;
+  readonly witnessMs: number | null;
   /**
    * A newly started daemon is presumed to hold a lease until it has obtained one. These are the
    * same times without that presumption, so that a reload does not turn a presumed lease into a
@@ -199,7 +199,7 @@ export interface LastLease {
    * renewal that announced it.
    */
   readonly disksMs: Map<DiskId, number>;
-  arbiterMs: number;
+  witnessMs: number;
 }
 
 /** The answers of the ping targets. */

@@ -3,9 +3,9 @@
  * src/ownership change this state, and only while `step` runs. One such call is a turn. Other code
  * gets a copy from `view`.
  *
- * In the names here, `arbiter` is the witness (an etcd server that stores the leases), and a
- * `claim` is what a node reports about a service. A slot is the area of a shared disk to which one
- * node writes its heartbeats. The guard is the process that enforces the node's lease.
+ * In the names here, a `claim` is what a node reports about a service. A slot is the area of a
+ * shared disk to which one node writes its heartbeats. The guard is the process that enforces the
+ * node's lease.
  */
 
 import type {PauseResult} from '../base/common/pause.ts';
@@ -19,7 +19,7 @@ import type {DiskId, LinkId, NodeName, ServiceName} from '../base/common/ids.ts'
 import type {NodeLoad} from '../base/common/node-load.ts';
 import type {Cause} from '../base/common/words.ts';
 import type {
-  ArbiterRuntime,
+  WitnessRuntime,
   WatchdogRuntime,
   LeasesLeft,
   PingRuntime,
@@ -330,7 +330,7 @@ export interface Engine {
    * state is unknown is absent.
    */
   interfaces: ReadonlyMap<string, string | null>;
-  arbiter: ArbiterRuntime;
+  witness: WitnessRuntime;
   /**
    * Set once this node has decided to reset itself, with the reason. From then on it sends nothing.
    */

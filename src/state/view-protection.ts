@@ -3,8 +3,7 @@
  * watchdog, its ping targets and the witness. It is plain data that can be converted to JSON, and
  * all ages are in ms.
  *
- * The *guard* is the process that suspends or stops services when the node's lease expires. The
- * code's *arbiter* is the manual's witness, an etcd server that stores the leases.
+ * The *guard* is the process that suspends or stops services when the node's lease expires.
  */
 
 import type {GuardNews} from '../guard/types.ts';
@@ -68,7 +67,7 @@ export interface PingView {
 }
 
 /** The witness, as this node sees it. */
-export interface ArbiterView {
+export interface WitnessView {
   readonly id: string;
   /**
    * `held` means that this node has its lease, `none` that the witness answers but this node has no

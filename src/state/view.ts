@@ -16,7 +16,7 @@ import type {FreezeInfo} from './saved-state.ts';
 import type {Work} from './work.ts';
 import type {NodeView, MediumView} from './view-nodes.ts';
 import type {ServiceView, OrderView} from './view-services.ts';
-import type {GuardView, WatchdogView, PingView, ArbiterView} from './view-protection.ts';
+import type {GuardView, WatchdogView, PingView, WitnessView} from './view-protection.ts';
 
 /** The whole cluster, as this node sees it. */
 export interface EngineView {
@@ -55,7 +55,7 @@ export interface EngineView {
    * The witness, as this node sees it. Absent if none is configured, or if the daemon is too old to
    * report it.
    */
-  readonly arbiter?: ArbiterView;
+  readonly arbiter?: WitnessView;
   readonly clusterFrozen: FreezeInfo | null;
   readonly nodeFrozen: FreezeInfo | null;
   /** The active directives about nodes and the cluster. */

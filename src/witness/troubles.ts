@@ -1,6 +1,6 @@
 /** What will keep a witness from working. `ha witness` and the nodes show the same list. */
 
-import type {WitnessTopic, WitnessWarnings} from '../arbitration/arbiter.ts';
+import type {WitnessTopic, WitnessWarnings} from '../arbitration/witness.ts';
 import {quotaBytes} from './share.ts';
 
 /** Each trouble, and the alarm of the nodes. They notice the last two by themselves. */

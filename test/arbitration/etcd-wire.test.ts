@@ -1,7 +1,7 @@
 /** What is sent to etcd, word for word, and what is made of each answer: whole, odd or foreign. */
 
 import {describe, expect, it} from 'vitest';
-import type {ArbiterQuestion, MemberEntry} from '../../src/arbitration/arbiter.ts';
+import type {WitnessQuestion, MemberEntry} from '../../src/arbitration/witness.ts';
 import {
   numberIn,
   rangeBody,
@@ -37,7 +37,7 @@ const context: WriteContext = {
 };
 
 const member = {life: 3, ttlMs: 9_000, watchdogMs: 5_000, keeping: false, held: []};
-const questions: readonly ArbiterQuestion[] = [
+const questions: readonly WitnessQuestion[] = [
   {
     kind: 'acquire',
     leaseId: '77',

@@ -2,7 +2,7 @@
 
 import {judge} from '../../src/judge/judge.ts';
 import type {
-  ArbiterEvidence,
+  WitnessEvidence,
   DiskEvidence,
   JudgeInput,
   LinkEvidence,
@@ -35,7 +35,7 @@ export const expiredDisk: DiskEvidence = {
   fault: null,
   watchdogMs: 0,
 };
-export const arbiter: ArbiterEvidence = {
+export const witness: WitnessEvidence = {
   medium: 'arbitrator#1',
   fault: null,
   member: {keeping: false},

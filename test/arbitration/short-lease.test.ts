@@ -4,7 +4,7 @@ import {describe, expect, it} from 'vitest';
 import {mayFenceWithoutDelay} from '../../src/judge/leases.ts';
 import type {PeerEvidence} from '../../src/judge/types.ts';
 import {naming} from '../naming.ts';
-import {arbiter, ask, expiredDisk, freshLink, majority, peer, verdictOn} from './question.ts';
+import {witness, ask, expiredDisk, freshLink, majority, peer, verdictOn} from './question.ts';
 
 const nothingSaid = {onDisks: false, byMajority: false};
 const onDisks = {...nothingSaid, onDisks: true};
@@ -15,7 +15,7 @@ const recent = {...expiredDisk, changeAgeMs: 2_000};
 const silent = {...recent, isSilent: true} as const;
 const quorum = {...majority, quietMs: [6_000, 6_000]};
 /** With the long lease the node would have 3 s left to stop its services. */
-const slowStop = {...arbiter, stopMs: 4_000};
+const slowStop = {...witness, stopMs: 4_000};
 
 describe('a short lease that has ended', () => {
   it.each<readonly [string, Partial<PeerEvidence>, string]>([

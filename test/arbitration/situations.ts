@@ -1,6 +1,6 @@
 /** Situations, each with the verdict that it must lead to. */
 
-import {arbiter, expiredDisk, freshLink, majority, silentLink, type Change} from './question.ts';
+import {witness, expiredDisk, freshLink, majority, silentLink, type Change} from './question.ts';
 
 const cutOff = {pingReachable: false, carrier: true};
 /** How long each node of three has not heard the peer, this one first. */
@@ -240,94 +240,94 @@ export const rows: readonly (readonly [string, Change, string])[] = [
   ],
   [
     'who renews its lease in the arbiter lives, and is not fenced',
-    {peer: {fence: 'none', arbiter: {...arbiter, markedMs: null, present: true}}},
+    {peer: {fence: 'none', arbiter: {...witness, markedMs: null, present: true}}},
     'wait arbiter-wait P0 D12',
   ],
   [
     'who cannot ask the arbiter may be cut off itself, and fences nobody',
-    {peer: {fence: 'none', arbiter: {...arbiter, fault: 'unreachable: refused'}}},
+    {peer: {fence: 'none', arbiter: {...witness, fault: 'unreachable: refused'}}},
     'refuse arbiter-unreachable P0 D13',
   ],
   [
     'a mark of the arbiter is a lease that ended',
-    {peer: {arbiter}},
+    {peer: {arbiter: witness}},
     'take arbiter-granted P2 D12,D7',
   ],
   [
     'an arbiter that cannot be reached says nothing',
-    {peer: {arbiter: {...arbiter, fault: 'unreachable: refused'}}},
+    {peer: {arbiter: {...witness, fault: 'unreachable: refused'}}},
     'refuse arbiter-unreachable P0 D13',
   ],
   [
     'whom the arbiter has never seen did not obey it',
-    {peer: {arbiter: {...arbiter, member: null}}},
+    {peer: {arbiter: {...witness, member: null}}},
     'refuse arbiter-no-member P0 D14',
   ],
   [
     'a lease that is only absent is no mark',
-    {peer: {arbiter: {...arbiter, markedMs: null}}},
+    {peer: {arbiter: {...witness, markedMs: null}}},
     'wait arbiter-wait P0 D12',
   ],
   [
     'a lease that is held is waited for',
-    {peer: {arbiter: {...arbiter, markedMs: null, present: true}}},
+    {peer: {arbiter: {...witness, markedMs: null, present: true}}},
     'wait arbiter-wait P0 D12',
   ],
   [
     'what ran by promise is given time to stop, marked or not',
-    {peer: {arbiter: {...arbiter, stopMs: 1_001}}},
+    {peer: {arbiter: {...witness, stopMs: 1_001}}},
     'wait arbiter-wait P0 D12',
   ],
   [
     'services that were left running are no proof, marked or not',
-    {peer: {arbiter: {...arbiter, member: {keeping: true}}}},
+    {peer: {arbiter: {...witness, member: {keeping: true}}}},
     'refuse peer-maintenance P0 D16',
   ],
   [
     'a mark and a fresh link: alive',
-    {peer: {arbiter, links: [freshLink]}},
+    {peer: {arbiter: witness, links: [freshLink]}},
     'refuse peer-alive P0 D1',
   ],
   [
     'a mark without a watchdog is not enough for data',
-    {peer: {arbiter}, class: 'data'},
+    {peer: {arbiter: witness}, class: 'data'},
     'refuse proof-too-weak P2 D12,D7,D4',
   ],
   [
     'a watchdog that is not waited out yet is waited for',
-    {peer: {arbiter: {...arbiter, resetMs: 501}}, class: 'data'},
+    {peer: {arbiter: {...witness, resetMs: 501}}, class: 'data'},
     'wait proof-too-weak P2 D12,D7,D4',
   ],
   [
     'a watchdog that is waited out makes it P3',
-    {peer: {arbiter: {...arbiter, resetMs: 500}}, class: 'data'},
+    {peer: {arbiter: {...witness, resetMs: 500}}, class: 'data'},
     'take arbiter-granted P3 D12,D6',
   ],
   [
     'with a disk too, both leases must have ended: the mark alone does not do',
-    {peer: {arbiter, disks: [{...expiredDisk, changeAgeMs: 8_500}]}},
+    {peer: {arbiter: witness, disks: [{...expiredDisk, changeAgeMs: 8_500}]}},
     'wait disk-wait P0 D5',
   ],
   [
     'with a disk too, both leases must have ended: nor does the disk alone',
-    {peer: {arbiter: {...arbiter, markedMs: null}, disks: [expiredDisk]}},
+    {peer: {arbiter: {...witness, markedMs: null}, disks: [expiredDisk]}},
     'wait arbiter-wait P0 D12',
   ],
   [
     'with a disk too, an arbiter that proves nothing refuses',
-    {peer: {arbiter: {...arbiter, fault: 'none'}, disks: [expiredDisk]}},
+    {peer: {arbiter: {...witness, fault: 'none'}, disks: [expiredDisk]}},
     'refuse arbiter-unreachable P0 D13',
   ],
   [
     'of two leases the weaker one is the proof',
-    {peer: {arbiter, disks: [{...expiredDisk, watchdogMs: 5_000}]}, class: 'data'},
+    {peer: {arbiter: witness, disks: [{...expiredDisk, watchdogMs: 5_000}]}, class: 'data'},
     'refuse proof-too-weak P2 D6,D12,D7,D4',
   ],
   [
     'cut off from all links, the arbiter is waited for, as a disk is',
     {
       own: {isolated: true, carrier: false},
-      peer: {arbiter: {...arbiter, markedMs: null}},
+      peer: {arbiter: {...witness, markedMs: null}},
     },
     'wait arbiter-wait P0 D12',
   ],
@@ -377,14 +377,14 @@ export const rows: readonly (readonly [string, Change, string])[] = [
   ],
   [
     'with a disk too, what the mark is worth does not make more of the disk',
-    {peer: {arbiter: {...arbiter, resetMs: 500}, disks: [expiredDisk]}, class: 'data'},
+    {peer: {arbiter: {...witness, resetMs: 500}, disks: [expiredDisk]}, class: 'data'},
     'refuse proof-too-weak P2 D7,D12,D6,D4',
   ],
   [
     'of two waits the longer one counts, whichever it is',
     {
       peer: {
-        arbiter: {...arbiter, stopMs: 1_700},
+        arbiter: {...witness, stopMs: 1_700},
         disks: [{...expiredDisk, changeAgeMs: 8_500}],
       },
     },
@@ -394,7 +394,7 @@ export const rows: readonly (readonly [string, Change, string])[] = [
     'a wait whose end is not known has none, whatever else is waited for',
     {
       peer: {
-        arbiter: {...arbiter, markedMs: null},
+        arbiter: {...witness, markedMs: null},
         disks: [{...expiredDisk, changeAgeMs: 8_500}],
       },
     },
@@ -448,7 +448,7 @@ export const rows: readonly (readonly [string, Change, string])[] = [
   ],
   [
     'where the end of the lease is not known, nobody says when to look again',
-    {peer: {fence: 'none', arbiter: {...arbiter, markedMs: null}}, class: 'data'},
+    {peer: {fence: 'none', arbiter: {...witness, markedMs: null}}, class: 'data'},
     'fence fencing P0 D10',
   ],
   [

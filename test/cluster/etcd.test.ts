@@ -1,4 +1,4 @@
-/** An etcd of three members as the arbiter: what it proves, and what its loss must not do. */
+/** An etcd of three members as the witness: what it proves, and what its loss must not do. */
 
 import {setTimeout as delay} from 'node:timers/promises';
 import {describe, expect} from 'vitest';

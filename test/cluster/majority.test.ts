@@ -1,4 +1,4 @@
-/** Three nodes without disk or arbiter: the majority is the proof, and who loses it gives way. */
+/** Three nodes without disk or witness: the majority is the proof, and who loses it gives way. */
 
 import {describe, expect} from 'vitest';
 import {naming} from '../naming.ts';

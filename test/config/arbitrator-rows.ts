@@ -1,4 +1,4 @@
-/** Texts that produce each finding about the arbiter. */
+/** Texts that produce each finding about the witness. */
 
 import {openToAll} from '../../src/base/common/foreign-writer.ts';
 import {withDisk, type Texts} from './support.ts';

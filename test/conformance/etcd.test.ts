@@ -8,8 +8,8 @@ import {request} from 'node:https';
 import {tmpdir} from 'node:os';
 import {join} from 'node:path';
 import {afterAll, beforeAll, describe, expect, it} from 'vitest';
-import type {ArbiterQuestion} from '../../src/arbitration/arbiter.ts';
-import type {EtcdArbiter} from '../../src/arbitration/io/etcd.ts';
+import type {WitnessQuestion} from '../../src/arbitration/witness.ts';
+import type {EtcdWitness} from '../../src/arbitration/io/etcd.ts';
 import {makeAuthority, makeCertificate} from '../arbitration/io/certificates.ts';
 import {
   acquire,
@@ -34,7 +34,7 @@ async function startOne(extra: readonly string[] = []): Promise<Member> {
   return members[0]!;
 }
 
-const renew = (leaseId: string): ArbiterQuestion => ({kind: 'renew', leaseId, member: null});
+const renew = (leaseId: string): WitnessQuestion => ({kind: 'renew', leaseId, member: null});
 
 function passwordFile(name: string, text: string): string {
   writeFileSync(at(name), `${text}\n`, {mode: 0o600});
@@ -80,7 +80,7 @@ afterAll(async () => {
 
 describe.skipIf(!hasEtcd).each(['simple', 'jwt'])('etcd with users and %s tokens', (kind) => {
   let etcd: Member;
-  let own: EtcdArbiter;
+  let own: EtcdWitness;
   const leaseId = '701';
 
   beforeAll(async () => {
@@ -142,7 +142,7 @@ describe.skipIf(!hasEtcd)('etcd that asks for certificates', () => {
     const own = `--cert-file ${at(`${server}.crt`)} --key-file ${at(`${server}.key`)}`;
     return `${own} --client-cert-auth --trusted-ca-file ${at('ca.crt')}`.split(' ');
   };
-  const with_ = (etcd: Member, name: string, user: string | null = null): EtcdArbiter => {
+  const with_ = (etcd: Member, name: string, user: string | null = null): EtcdWitness => {
     const password = user === null ? null : passwordFile('password-tls', 'right');
     const own = {ca: at('ca.crt'), cert: at(`${name}.crt`), key: at(`${name}.key`)};
     return client([etcd.url], {files: {...own, user, password}});

@@ -125,7 +125,7 @@ export function clusterConfig(options: {
     arrays: [],
     watchdogs: new Map(),
     pings: new Map(),
-    arbiter: null,
+    witness: null,
     digest: '0123456789abcdef',
     ...options.change,
   };

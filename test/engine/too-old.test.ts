@@ -93,7 +93,7 @@ it.each([
   const {engine} = desk;
   const entry = {life: 1, ttlMs: 9_000, watchdogMs: 0, keeping: false, held: [], revision: 1};
   const member = {...entry, config: config.digest, ...mark};
-  engine.arbiter.rows = new Map([[node2, {node: node2, present: null, mark: null, member}]]);
+  engine.witness.rows = new Map([[node2, {node: node2, present: null, mark: null, member}]]);
   desk.runUntil(desk.nowMs + 2 * config.timing.deadMs);
   expect(hasOtherConfig(engine, engine.peers.get(node2)!)).toBe(isRefused);
   const skews = view(engine, desk.nowMs).alarms.filter(({code}) => code === 'CONFIG_SKEW');

@@ -1,6 +1,6 @@
 import {describe, expect, it} from 'vitest';
 import {retriesOfMemory} from '../../src/config/older-keys.ts';
-import type {ArbiterConfig} from '../../src/config/types.ts';
+import type {WitnessConfig} from '../../src/config/types.ts';
 import {nextDueMs} from '../../src/engine/index.ts';
 import {serviceName} from '../../src/base/common/ids.ts';
 import {plansParallelMax} from '../../src/base/common/limits.ts';
@@ -18,7 +18,7 @@ import {
 import {naming} from '../naming.ts';
 
 /** It never answers. */
-const arbiter: ArbiterConfig = {
+const witness: WitnessConfig = {
   id: 'arbitrator#1',
   kind: 'etcd',
   endpoints: ['http://192.0.2.1:2379'],
@@ -211,7 +211,7 @@ describe('a turn of the engine', () => {
   it('waits for a witness only as long as two requests take, counted from the last action', () => {
     const names = Array.from({length: 3 * plansParallelMax}, (_, at) => serviceName(`web${at}`));
     const services = [serviceConfig(), ...names.map((name) => serviceConfig({name}))];
-    const desk = new Desk(clusterConfig({change: {services, arbiter}}), {
+    const desk = new Desk(clusterConfig({change: {services, witness}}), {
       facts: new Map(names.map((name) => [name, startedHere])),
     });
     const probe = {state: 'up', partial: false, verifiable: true, resources: []} as const;
@@ -223,9 +223,9 @@ describe('a turn of the engine', () => {
     desk.command({verb: 'shutdown', keep: true, keepMs: 600_000});
     desk.runUntil(45_000);
     desk.finish('done');
-    desk.runUntil(45_000 + 2 * arbiter.timeoutMs);
+    desk.runUntil(45_000 + 2 * witness.timeoutMs);
     expect(ends()).toEqual([]);
-    desk.runUntil(45_000 + 2 * arbiter.timeoutMs + 7_000);
+    desk.runUntil(45_000 + 2 * witness.timeoutMs + 7_000);
     expect(ends()).toMatchSnapshot();
   });
 

@@ -172,7 +172,7 @@ function looseness(
   const lookMs = Math.max(0, ...disks.map(({renewMs, ioMs}) => renewMs + ioMs));
   // No device was slow here, and etcd ended each lease at once or a second later.
   const agentMs = Math.max(0, ...config.nodes.map((node) => fenceMsMax(config, node)));
-  const leaseMs = config.arbiter?.ttlMs ?? 0;
+  const leaseMs = config.witness?.ttlMs ?? 0;
   const roomMs = timing.stallMs + timing.beatMs + timing.delayMs + 2 * lookMs + agentMs + leaseMs;
   const earliest = Math.min(...starts) - start.fromMs;
   const latest = start.untilMs! - Math.max(...starts);

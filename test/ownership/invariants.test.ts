@@ -49,10 +49,10 @@ const defects: readonly [string, (service: ServiceRuntime, engine: Engine) => un
     'the epoch of a peer is ignored',
     (service, {peers}) => storePeerClaim(peers.get(node2)!, service, claim),
   ],
-  ['a lease in etcd that does not exist was renewed', (_, {arbiter}) => arbiter.lease.renew(9e9)],
+  ['a lease in etcd that does not exist was renewed', (_, {witness}) => witness.lease.renew(9e9)],
   [
     'a node is marked as dead without a lease in etcd',
-    (_, {arbiter}) => arbiter.lease.mark(node2, {revision: 1, atMs: 0}),
+    (_, {witness}) => witness.lease.mark(node2, {revision: 1, atMs: 0}),
   ],
   [
     'a stall has ended after a heartbeat that was not sent',
@@ -111,7 +111,7 @@ describe('the copy of an engine for a dry run', () => {
     const {engine, service} = resting();
     const copy = copyEngine(engine);
     expect(shared(service, copy.services[0]!)).toEqual([]);
-    expect(shared(engine.arbiter, copy.arbiter)).toEqual([]);
+    expect(shared(engine.witness, copy.witness)).toEqual([]);
     expect(shared(engine, copy)).toEqual(['peerView']);
   });
 });

@@ -5,7 +5,7 @@ import {keepQuestion} from '../../src/arbitration/kept-question.ts';
 import {parseQuestion} from '../../src/arbitration/question.ts';
 import type {PeerEvidence} from '../../src/judge/types.ts';
 import {nodeName} from '../../src/base/common/ids.ts';
-import {arbiter, ask, expiredDisk, questionOf, silentLink} from '../arbitration/question.ts';
+import {witness, ask, expiredDisk, questionOf, silentLink} from '../arbitration/question.ts';
 
 type Known = Partial<PeerEvidence>;
 
@@ -19,7 +19,7 @@ const proofs: Readonly<Record<string, Known>> = {
   'expired lease': {disks: [expiredDisk]},
   'silence': {},
 };
-const held = {...arbiter, present: true, markedMs: null};
+const held = {...witness, present: true, markedMs: null};
 const hearsay = {node: nodeName('node3'), ageMs: 300, restMs: 4_700};
 const signs: readonly (readonly [string, Known, string])[] = [
   ['a second machine', {twinMs: 30_000}, 'refuse duplicate-node P0 D18'],

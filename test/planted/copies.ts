@@ -88,8 +88,8 @@ export const copies: readonly Defect[] = [
   {
     name: 'a witness or a disk that was replaced is asked for the last record',
     file: 'ownership/last-record.ts',
-    find: 'if (Math.max(viewSinceMs, arbiter.bornMs) > sinceMs)',
-    replace: 'if (Math.max(viewSinceMs, arbiter.bornMs) < sinceMs - Infinity)',
+    find: 'if (Math.max(viewSinceMs, witness.bornMs) > sinceMs)',
+    replace: 'if (Math.max(viewSinceMs, witness.bornMs) < sinceMs - Infinity)',
     by: {test: 'test/ownership/rules/copies.test.ts', title: 'came later'},
   },
   {

@@ -74,7 +74,7 @@ export const fencing: readonly Defect[] = [
     by: {scenario: 'fence-withheld-by-ping'},
   },
   {
-    name: 'who renews its lease in the arbiter is fenced',
+    name: 'who renews its lease on the witness is fenced',
     file: 'judge/when-to-fence.ts',
     find: ' || peer.arbiter?.present === true',
     replace: '',

@@ -13,7 +13,7 @@ export const rights: readonly Defect[] = [
   {
     name: 'a node that boots ignores the long lease in etcd',
     file: 'judge/leases.ts',
-    find: 'const waitMs = (member.extraMs ?? 0) - arbiter.markedMs;',
+    find: 'const waitMs = (member.extraMs ?? 0) - witness.markedMs;',
     replace: 'const waitMs = -arbiter.markedMs;',
     by: {scenario: 'last-node-etcd-unheard'},
   },

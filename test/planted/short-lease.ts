@@ -27,7 +27,7 @@ export const shortLease: readonly Defect[] = [
   {
     name: 'short lease: etcd counts before it has the request',
     file: 'ownership/lease-expiries.ts',
-    find: '!ownLease.unaware.has(config.arbiter.id)',
+    find: '!ownLease.unaware.has(config.witness.id)',
     replace: 'ownLease.unaware.size >= 0',
     by: {scenario: 'short-lease-late-request-etcd'},
   },

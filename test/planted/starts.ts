@@ -57,7 +57,7 @@ export const starts: readonly Defect[] = [
     name: 'a node starts what it has no right to run',
     file: 'ownership/own-conditions.ts',
     find: 'if (!nodeLease.appliesTo(service)) return null;',
-    replace: 'if (!nodeLease.appliesTo(service) || engine.config.arbiter === null) return null;',
+    replace: 'if (!nodeLease.appliesTo(service) || engine.config.witness === null) return null;',
     by: {scenario: 'partition-one-of-two-disks'},
   },
   {

@@ -4,7 +4,7 @@ import {readFileSync, writeFileSync} from 'node:fs';
 import {describe, expect, test} from 'vitest';
 import {resourceLabels} from '../../src/daemon/node/resource-labels.ts';
 import type {DaemonView} from '../../src/operator/control/daemon-view.ts';
-import {arbiterText} from '../../src/operator/status/arbiter.ts';
+import {witnessText} from '../../src/operator/status/witness.ts';
 import {Place, serve} from '../cli/cli.ts';
 import {initialised} from '../cli/initialised.ts';
 import {accept, twoLinks} from '../config/support.ts';
@@ -122,5 +122,5 @@ test('an alarm that does not know its beginning shows no age', async () => {
 test('a witness that has never answered is not quoted', () => {
   const failure = {state: 'failed', detail: 'timed out', answeredAgeMs: null} as const;
   const view = withWitness({arbiter: {...withWitness().arbiter!, ...failure}});
-  expect(arbiterText(view)).toBe('has not answered since the daemon started (timed out)');
+  expect(witnessText(view)).toBe('has not answered since the daemon started (timed out)');
 });

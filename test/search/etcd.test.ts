@@ -71,20 +71,20 @@ const after =
   };
 
 const planted: Readonly<Record<string, StepFunction>> = {
-  'a lease counts for ever once it was given': after(({arbiter}) => {
-    if (arbiter.lease.id !== null) arbiter.lease.renew(Infinity);
+  'a lease counts for ever once it was given': after(({witness}) => {
+    if (witness.lease.id !== null) witness.lease.renew(Infinity);
   }),
-  'a lease counts from its answer, and a second longer': after(({arbiter, nowMs}) => {
-    if (arbiter.lease.id !== null && arbiter.answeredMs !== null) {
-      arbiter.lease.renew(nowMs + 7_000);
+  'a lease counts from its answer, and a second longer': after(({witness, nowMs}) => {
+    if (witness.lease.id !== null && witness.answeredMs !== null) {
+      witness.lease.renew(nowMs + 7_000);
     }
   }),
   'no answer of etcd is taken for a mark': after((engine) => {
-    const {arbiter, nowMs, peers} = engine;
-    if (arbiter.fault === null) return;
-    arbiter.fault = null;
-    arbiter.lease.acquire(arbiter.lease.id ?? 'made up', nowMs + 10_000);
-    for (const peer of peers.keys()) arbiter.lease.mark(peer, {revision: 1, atMs: nowMs});
+    const {witness, nowMs, peers} = engine;
+    if (witness.fault === null) return;
+    witness.fault = null;
+    witness.lease.acquire(witness.lease.id ?? 'made up', nowMs + 10_000);
+    for (const peer of peers.keys()) witness.lease.mark(peer, {revision: 1, atMs: nowMs});
   }),
 };
 

@@ -43,7 +43,7 @@ describe('an advancing position', () => {
 
   test.each(['node1', 'node2'])('causes no other work on %s', (node) => {
     const isWrite = (one: Effect): boolean =>
-      one.type === 'ask-arbiter' && 'member' in one.question && one.question.member !== null;
+      one.type === 'ask-witness' && 'member' in one.question && one.question.member !== null;
     const stage = pair('witness');
     const {config, services} = stage.engine(node);
     const forMs = 3 * storePositionEveryMs;
@@ -64,7 +64,7 @@ describe('an advancing position', () => {
     const stage = pair('witness', '20s');
     play(stage, 'ha-all node1 stop db; run 8s');
     const offset = stage.confirmedBy('node1');
-    const stored = stage.engine('node1').arbiter.written?.confirmed;
+    const stored = stage.engine('node1').witness.written?.confirmed;
     expect(known(stage, 'node2').confirmed.offset).toBe(offset);
     expect(stored).toMatchObject({db: {'app#1': {offset}}});
   });

@@ -10,14 +10,14 @@ import {createSecureContext} from 'node:tls';
 import {messageOf} from '../../base/common/result.ts';
 import {authorities} from '../../base/host/authorities.ts';
 import {RemoteHost} from '../../base/host/remote-host.ts';
-import type {ArbiterFiles} from '../../config/types.ts';
+import type {WitnessFiles} from '../../config/types.ts';
 import {readForeignSecret, type Secret} from '../../base/host/secret-file.ts';
-import type {ArbiterFault} from '../arbiter.ts';
+import type {WitnessFault} from '../witness.ts';
 import {textIn} from '../etcd-wire.ts';
 
 export type HttpOutcome =
   | {readonly ok: true; readonly status: number; readonly text: string}
-  | {readonly ok: false; readonly fault: ArbiterFault; readonly detail: string};
+  | {readonly ok: false; readonly fault: WitnessFault; readonly detail: string};
 
 export interface HttpQuestion {
   /** The origin, such as `https://192.0.2.1:2379`. */
@@ -40,7 +40,7 @@ const tlsPattern = /^(?:ERR_TLS_|ERR_SSL_|CERT_|DEPTH_|SELF_SIGNED|UNABLE_TO|HOS
 
 /**
  * Loads http and https only when they are needed. A static import would also load fetch, which
- * costs memory even in a daemon without an arbiter.
+ * costs memory even in a daemon without a witness.
  */
 const http = (): typeof import('node:http') => process.getBuiltinModule('node:http');
 const https = (): typeof import('node:https') => process.getBuiltinModule('node:https');
@@ -54,12 +54,12 @@ interface Route {
 const pooling = {keepAlive: true, maxSockets: 4, maxFreeSockets: 1};
 
 export class HttpClient {
-  readonly #files: ArbiterFiles;
+  readonly #files: WitnessFiles;
   readonly #hosts = new Map<string, RemoteHost>();
   #plain: Agent | null = null;
   #tls: Agent | null = null;
 
-  constructor(files: ArbiterFiles) {
+  constructor(files: WitnessFiles) {
     this.#files = files;
   }
 

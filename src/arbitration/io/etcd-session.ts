@@ -4,16 +4,16 @@
  * changed. The session then logs in again, within the request's deadline.
  */
 
-import type {ArbiterFiles} from '../../config/types.ts';
+import type {WitnessFiles} from '../../config/types.ts';
 import type {Secret} from '../../base/host/secret-file.ts';
-import {witnessTopics, type ArbiterFault, type WitnessWarnings} from '../arbiter.ts';
+import {witnessTopics, type WitnessFault, type WitnessWarnings} from '../witness.ts';
 import {judgeAnswer, type Judged} from '../etcd-answer.ts';
 import {field, textIn, trialWriteBody} from '../etcd-wire.ts';
 import {HttpClient} from './etcd-request.ts';
 
 export type Asked =
   | {readonly ok: true; readonly body: unknown}
-  | {readonly ok: false; readonly fault: ArbiterFault; readonly detail: string};
+  | {readonly ok: false; readonly fault: WitnessFault; readonly detail: string};
 
 export interface Request {
   /** The path of the request, such as `/v3/kv/range`. */
@@ -52,7 +52,7 @@ const triesMax = 3;
 const noToken = '';
 
 export class EtcdSession {
-  readonly #files: ArbiterFiles;
+  readonly #files: WitnessFiles;
   readonly #nowMs: () => number;
   readonly #http: HttpClient;
   readonly #password: Secret | null;
@@ -60,7 +60,7 @@ export class EtcdSession {
   #token: string | null = null;
 
   /** `password` takes the place of the file, for a process that may no longer read it. */
-  constructor(files: ArbiterFiles, nowMs: () => number, password?: string) {
+  constructor(files: WitnessFiles, nowMs: () => number, password?: string) {
     this.#password = password === undefined ? null : {ok: true, text: password};
     this.#files = files;
     this.#nowMs = nowMs;

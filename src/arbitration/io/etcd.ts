@@ -1,13 +1,13 @@
 /**
- * Uses etcd as the arbiter, through its JSON gateway and Node's http client. It sends one request
+ * Uses etcd as the witness, through its JSON gateway and Node's http client. It sends one request
  * at a time. Within one deadline it tries the etcd members in turn until one responds.
  */
 
 import {randomBytes} from 'node:crypto';
 import {isDeepStrictEqual} from 'node:util';
-import type {ArbiterConfig, ArbiterFiles} from '../../config/types.ts';
+import type {WitnessConfig, WitnessFiles} from '../../config/types.ts';
 import type {NodeName} from '../../base/common/ids.ts';
-import type {ArbiterAnswer, ArbiterOutcome, ArbiterQuestion, WriteFault} from '../arbiter.ts';
+import type {WitnessAnswer, WitnessOutcome, WitnessQuestion, WriteFault} from '../witness.ts';
 import {isFull, unlistedRequest} from '../etcd-answer.ts';
 import {probeBody, probedLease, showsChanges, storedIn} from '../etcd-readback.ts';
 import {
@@ -27,8 +27,8 @@ import {
 import {EtcdSession, trialWrite, warningsIn, type Asked} from './etcd-session.ts';
 
 export interface EtcdOptions {
-  readonly config: Pick<ArbiterConfig, 'endpoints' | 'prefix' | 'timeoutMs'>;
-  readonly files: ArbiterFiles;
+  readonly config: Pick<WitnessConfig, 'endpoints' | 'prefix' | 'timeoutMs'>;
+  readonly files: WitnessFiles;
   readonly cluster: string;
   readonly self: NodeName;
   readonly nodes: readonly NodeName[];
@@ -38,7 +38,7 @@ export interface EtcdOptions {
 }
 
 type Fault = Asked & {readonly ok: false};
-type Good = ArbiterOutcome & {readonly ok: true};
+type Good = WitnessOutcome & {readonly ok: true};
 
 /** An outcome, with the raft term of its response. */
 type Reading = {readonly ok: true; readonly term: string; readonly outcome: Good} | Fault;
@@ -58,7 +58,7 @@ const notFromEtcd =
 
 const newStamp = (): string => randomBytes(8).toString('hex');
 
-export class EtcdArbiter {
+export class EtcdWitness {
   readonly #options: EtcdOptions;
   readonly #context: WireContext;
   readonly #session: EtcdSession;
@@ -94,7 +94,7 @@ export class EtcdArbiter {
   }
 
   /** Sends a request to etcd. Returns the result or an error within the configured timeout. */
-  async ask(id: number, question: ArbiterQuestion): Promise<ArbiterAnswer> {
+  async ask(id: number, question: WitnessQuestion): Promise<WitnessAnswer> {
     const issuedMs = this.#options.nowMs();
     const untilMs = issuedMs + this.#options.config.timeoutMs;
     const outcome = await this.#carryOut(question, untilMs);
@@ -105,7 +105,7 @@ export class EtcdArbiter {
     this.#session.close();
   }
 
-  async #carryOut(question: ArbiterQuestion, untilMs: number): Promise<ArbiterOutcome> {
+  async #carryOut(question: WitnessQuestion, untilMs: number): Promise<WitnessOutcome> {
     switch (question.kind) {
       case 'acquire':
         return this.#acquire(question, untilMs);
@@ -127,9 +127,9 @@ export class EtcdArbiter {
    * "already exists". That error counts as success.
    */
   async #acquire(
-    question: ArbiterQuestion & {readonly kind: 'acquire'},
+    question: WitnessQuestion & {readonly kind: 'acquire'},
     untilMs: number,
-  ): Promise<ArbiterOutcome> {
+  ): Promise<WitnessOutcome> {
     const {leaseId, ttlMs} = question;
     const seconds = Math.ceil(ttlMs / 1_000);
     const granted = await this.#post('/v3/lease/grant', {ID: leaseId, TTL: seconds}, untilMs);
@@ -146,9 +146,9 @@ export class EtcdArbiter {
    * change of leader, both responses must have the same raft term.
    */
   async #renew(
-    question: ArbiterQuestion & {readonly kind: 'renew'},
+    question: WitnessQuestion & {readonly kind: 'renew'},
     untilMs: number,
-  ): Promise<ArbiterOutcome> {
+  ): Promise<WitnessOutcome> {
     const {leaseId} = question;
     const alive = await this.#keepAlive(leaseId, untilMs);
     if (!alive.ok) return alive;
@@ -203,9 +203,9 @@ export class EtcdArbiter {
 
   /** If a request for the long lease is not done, the caller concludes that it has no lease. */
   async #term(
-    question: ArbiterQuestion & {readonly kind: 'term'},
+    question: WitnessQuestion & {readonly kind: 'term'},
     untilMs: number,
-  ): Promise<ArbiterOutcome> {
+  ): Promise<WitnessOutcome> {
     const read = await this.#read(question, untilMs);
     if (!read.ok || question.revision !== undefined) return read;
     const holds = this.#holds(read, question.leaseId);
@@ -235,9 +235,9 @@ export class EtcdArbiter {
    * this request.
    */
   async #release(
-    question: ArbiterQuestion & {readonly kind: 'release'},
+    question: WitnessQuestion & {readonly kind: 'release'},
     untilMs: number,
-  ): Promise<ArbiterOutcome> {
+  ): Promise<WitnessOutcome> {
     const {leaseId, member} = question;
     // The entry gets half of the time. A full etcd refuses it, but still ends the lease.
     if (member !== undefined) await this.#read(question, (this.#options.nowMs() + untilMs) / 2);
@@ -252,7 +252,7 @@ export class EtcdArbiter {
     return outcome.rows.find(({node}) => node === self)?.present?.leaseId === leaseId;
   }
 
-  async #read(question: ArbiterQuestion, untilMs: number): Promise<ArbiterOutcome> {
+  async #read(question: WitnessQuestion, untilMs: number): Promise<WitnessOutcome> {
     const read = await this.#reading(question, untilMs);
     return read.ok ? read.outcome : read;
   }
@@ -262,7 +262,7 @@ export class EtcdArbiter {
    * since it was read, for example by a write whose response was lost, the transaction is sent
    * again with the new revision. The caller is still waiting then, so it has made no newer write.
    */
-  async #reading(question: ArbiterQuestion, untilMs: number): Promise<Reading> {
+  async #reading(question: WitnessQuestion, untilMs: number): Promise<Reading> {
     const stamp = newStamp();
     const build = (): Json | null => txnBody(this.#writeContext(stamp), question);
     if (this.#stored === null && build() !== null) {

@@ -1,5 +1,5 @@
 /**
- * Signs the entries of this cluster in the arbiter. A signed entry contains the id of the cluster
+ * Signs the entries of this cluster in the witness. A signed entry contains the id of the cluster
  * key, the signature and the text. The signature covers the name of the entry and the text. If two
  * clusters use the same prefix by mistake, they notice the wrong signatures, and do not end each
  * other's leases.
@@ -18,7 +18,7 @@ const tagBytes = 16;
 const pattern = /^(\d{1,5}) ([\da-f]{32}) (.*)$/s;
 
 /**
- * Creates the signer for arbiter entries. It signs with the first cluster key, and accepts a
+ * Creates the signer for witness entries. It signs with the first cluster key, and accepts a
  * signature from any of the keys.
  */
 export function createSeal(keys: () => readonly SealKey[]): Seal {

@@ -12,7 +12,7 @@ import {blank, dim, paragraph, strong, type Line} from '../../operator/status/li
 import {formatWait} from '../../operator/status/model.ts';
 import {table} from '../../operator/status/table.ts';
 
-type Config = Pick<ClusterConfig, 'services' | 'takeover' | 'nodes' | 'disks' | 'arbiter'>;
+type Config = Pick<ClusterConfig, 'services' | 'takeover' | 'nodes' | 'disks' | 'witness'>;
 
 /** The most paragraphs, and the most names in one. */
 const shownMax = 8;
@@ -30,7 +30,7 @@ function fateOfClass(config: Config, takeover: Takeover & {readonly startMs?: nu
   if (worstMs === null) {
     if (config.takeover === 'manual') return down('takeover = manual');
     // An unguarded service has a lease that does not count. A warning says why.
-    const isLeased = config.disks.length > 0 || config.arbiter !== null;
+    const isLeased = config.disks.length > 0 || config.witness !== null;
     const lacks = serviceClass === 'exclusive' && isLeased;
     return down(lacks ? 'its lease is not enough' : `needs ${classNeeds[serviceClass]}`);
   }

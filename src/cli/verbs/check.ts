@@ -107,7 +107,7 @@ export async function check(invocation: Invocation): Promise<number> {
       ...findingLines(paths.conf, findings),
       ...differenceLines(differences),
       ...poolFaultLines(hostIds),
-      ...(config.arbiter === null ? [] : arbiterLines(view)),
+      ...(config.witness === null ? [] : witnessLines(view)),
       ...failingLines(failing),
       ...bucketLines(buckets),
       blank,
@@ -204,10 +204,10 @@ function differenceLines(
 }
 
 /**
- * Warns if the arbiter does not answer. The forecast assumes a working arbiter, so it
- * would be misleading without this warning.
+ * Warns if the witness does not answer. The forecast assumes a working witness, so it would be
+ * misleading without this warning.
  */
-function arbiterLines(view: DaemonView | null): readonly Line[] {
+function witnessLines(view: DaemonView | null): readonly Line[] {
   if (view?.arbiter?.state !== 'failed') return [];
   const effect =
     'Services keep running, but takeovers that rely on the witness are not possible until ' +

@@ -142,9 +142,9 @@ async function play(
 }
 
 /**
- * Slots on the disks and entries in the arbiter keep their signature until they are written again.
+ * Slots on the disks and entries on the witness keep their signature until they are written again.
  * A node that works has done that within its lease.
  */
-function resignMs({timing, disks, arbiter}: ClusterConfig): number {
-  return Math.max(timing.beatMs, arbiter?.ttlMs ?? 0, ...disks.map(({leaseMs}) => leaseMs));
+function resignMs({timing, disks, witness}: ClusterConfig): number {
+  return Math.max(timing.beatMs, witness?.ttlMs ?? 0, ...disks.map(({leaseMs}) => leaseMs));
 }

@@ -1,6 +1,6 @@
 /**
  * The `ha witness` actions that run on a cluster node. `use` sets the node up with a witness's
- * access code. `check` tests the connection to the arbiter.
+ * access code. `check` tests the connection to the witness.
  */
 
 import {randomBytes} from 'node:crypto';
@@ -17,7 +17,7 @@ import {
 } from '../../arbitration/io/etcd-session.ts';
 import {findKey, setKey} from '../../config/edit/ini.ts';
 import {rewriteIni} from '../../config/edit/rewrite-ini.ts';
-import type {ArbiterFiles} from '../../config/types.ts';
+import type {WitnessFiles} from '../../config/types.ts';
 import {exitCodes} from '../../base/common/exit-codes.ts';
 import {nodeName} from '../../base/common/ids.ts';
 import {ok, type Result} from '../../base/common/result.ts';
@@ -133,7 +133,7 @@ function withSection(text: string, {name, address}: Grant, path: string): Result
     cert_file: path,
     key_file: path,
   };
-  // A value that one node has for another arbiter would take precedence over the new one.
+  // A value that one node has for another witness would take precedence over the new one.
   const common = rewriteIni(text, {
     entry: ({key, scope}, {name: own}) =>
       own === section && scope !== null && key in lines ? null : {},
@@ -166,7 +166,7 @@ async function tried(grant: Grant, path: string): Promise<string | null> {
 
 const keyOf = (prefix: string): string => Buffer.from(`${prefix}/`).toString('base64');
 
-async function ask(url: string, files: ArbiterFiles, request: Request): Promise<Asked> {
+async function ask(url: string, files: WitnessFiles, request: Request): Promise<Asked> {
   const session = new EtcdSession(files, nowMs);
   try {
     return await session.ask(url, request, questionMs);
@@ -175,26 +175,26 @@ async function ask(url: string, files: ArbiterFiles, request: Request): Promise<
   }
 }
 
-/** Shows which members of the arbiter take a write of this node. cluster.conf lists them. */
+/** Shows which members of the witness take a write of this node. cluster.conf lists them. */
 export async function check(invocation: Invocation): Promise<number> {
   const {world, paths} = invocation;
   const loaded = await usableConfig(invocation);
   if (typeof loaded === 'number') return loaded;
-  const {arbiter} = loaded.config;
-  if (arbiter === null) {
+  const {witness} = loaded.config;
+  if (witness === null) {
     const how = 'Run "ha witness add NAME" on a third machine, then "ha witness use" on this node.';
     world.stderr.write(`ha: ${clusterFile} has no [${section}]. ${how}\n`);
     return exitCodes.configuration;
   }
-  const files = arbiter.files.get(nodeName(paths.nodeName ?? hostname()));
+  const files = witness.files.get(nodeName(paths.nodeName ?? hostname()));
   const lines = await Promise.all(
-    arbiter.endpoints.map((url) =>
-      answerOf(url, files ?? null, `${arbiter.prefix}/${loaded.config.name}`),
+    witness.endpoints.map((url) =>
+      answerOf(url, files ?? null, `${witness.prefix}/${loaded.config.name}`),
     ),
   );
   for (const {text} of lines) world.stdout.write(`${printable(text)}\n`);
   const answering = lines.filter((line) => line.isOk).length;
-  const isEnough = answering > arbiter.endpoints.length / 2;
+  const isEnough = answering > witness.endpoints.length / 2;
   const effect = 'Services keep running, but takeovers that rely on the witness are not possible.';
   if (!isEnough) {
     world.stdout.write(`Too few etcd members accept writes to form a quorum. ${effect}\n`);
@@ -204,7 +204,7 @@ export async function check(invocation: Invocation): Promise<number> {
 
 async function answerOf(
   url: string,
-  files: ArbiterFiles | null,
+  files: WitnessFiles | null,
   root: string,
 ): Promise<{readonly isOk: boolean; readonly text: string}> {
   if (files === null) {

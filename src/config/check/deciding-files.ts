@@ -56,10 +56,10 @@ export const decidingKinds = {
     files: 'the files for LXC containers (`cf`), HAST (`conf`) and PostgreSQL (such as `hba_file`)',
     code: 'HA_CONF_FILE_WRITABLE',
   },
-  // If another user can change the arbiter's credentials, that is only a warning, not an error. On
+  // If another user can change the witness's credentials, that is only a warning, not an error. On
   // a host that also runs etcd, these files often belong to the etcd user, who could stop the
-  // arbiter anyway.
-  arbiter: {files: 'credentials of `[arbitrator#1]`', code: 'HA_CONF_ARBITER_WRITABLE'},
+  // witness anyway.
+  witness: {files: 'credentials of `[arbitrator#1]`', code: 'HA_CONF_ARBITER_WRITABLE'},
 } as const satisfies Readonly<Record<string, Kind>>;
 
 type KindName = keyof typeof decidingKinds;
@@ -171,8 +171,8 @@ function namedFiles(
       ...as('script', alert.place, alertScripts(alert)),
       ...as('secret', alert.place, alertSecrets(alert)),
     ]),
-    ...credentialPaths(config.arbiter, own).flatMap(({path}) =>
-      config.arbiter === null ? [] : as('arbiter', config.arbiter.place, [path]),
+    ...credentialPaths(config.witness, own).flatMap(({path}) =>
+      config.witness === null ? [] : as('witness', config.witness.place, [path]),
     ),
   ];
 }

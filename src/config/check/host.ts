@@ -9,7 +9,7 @@ import {familyOf} from '../../base/common/ip-address.ts';
 import {ipv6GroupOf} from '../read/address-values.ts';
 import {launchKey} from '../../base/common/run-as.ts';
 import {arraySection, needsOf, kindList, kindOf} from '../../drivers/types.ts';
-import {checkArbiterHost} from '../cluster/arbitrator.ts';
+import {checkWitnessHost} from '../cluster/arbitrator.ts';
 import {checkStored} from './stored.ts';
 import type {ConfigFiles} from '../config-files.ts';
 import {checkWriters, decidingFiles, serviceTriggers} from './deciding-files.ts';
@@ -37,7 +37,7 @@ export function checkHost(draft: ClusterDraft, files: ConfigFiles, report: Repor
   for (const disk of draft.media.disks) checkDevice(disk, own, {facts: files.facts, report});
   checkFenceHost(fencesOn(draft.config, own), files.facts, report);
   checkWatchdogHost(draft.config.watchdogs.get(own), files.facts, report);
-  checkArbiterHost(draft.config.arbiter, own, {facts: files.facts, report});
+  checkWitnessHost(draft.config.witness, own, {facts: files.facts, report});
   arraySection.checkHost(draft.config.arrays, files.facts, report);
   checkInterfaces(draft, own, {facts: files.facts, report});
   checkIpv4(draft, own, {facts: files.facts, report});

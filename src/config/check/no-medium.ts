@@ -12,7 +12,7 @@ const code = 'HA_CONF_NO_MEDIUM';
 
 /** Only `ha check` gives these notes, because such a pair is safe and needs no change. */
 export function noMediumNotes(config: ClusterConfig): readonly Finding[] {
-  if (config.arbiter !== null || config.disks.length > 0 || isLeasedByMajority(config)) return [];
+  if (config.witness !== null || config.disks.length > 0 || isLeasedByMajority(config)) return [];
   const {severity, remedy: hint} = configCodes[code];
   return config.services.flatMap((service) => {
     const primary = service.resources.find(

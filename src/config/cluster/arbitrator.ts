@@ -11,7 +11,7 @@ import type {IniSection} from '../read/ini.ts';
 import {key} from '../read/key.ts';
 import type {Place} from '../findings/place.ts';
 import {readSection, type Section} from '../section/section.ts';
-import type {ArbiterConfig, ArbiterFiles} from '../types.ts';
+import type {WitnessConfig, WitnessFiles} from '../types.ts';
 import {limits} from '../../base/common/limit-table.ts';
 
 export const arbitratorKeys = {
@@ -71,11 +71,11 @@ export interface ArbitratorScope {
   readonly ttlMs: number;
 }
 
-/** Returns the arbiter of the cluster, or null if none is configured. */
+/** Returns the witness of the cluster, or null if none is configured. */
 export function readArbitrator(
   sections: readonly IniSection[],
   scope: ArbitratorScope,
-): ArbiterConfig | null {
+): WitnessConfig | null {
   const {report, nodes} = scope;
   const [first, second] = sections;
   if (first === undefined) return null;
@@ -143,7 +143,7 @@ function filesOf(
   values: Section<typeof arbitratorKeys>,
   node: string,
   report: Report,
-): ArbiterFiles {
+): WitnessFiles {
   const files = {
     ca: values.get('ca_file', node),
     cert: values.get('cert_file', node),
@@ -166,10 +166,10 @@ function filesOf(
 
 /** Returns the paths of the key, certificate and password files that a node reads. */
 export function credentialPaths(
-  arbiter: ArbiterConfig | null,
+  witness: WitnessConfig | null,
   node: NodeName,
 ): readonly {readonly path: string; readonly isSecret: boolean}[] {
-  const files = arbiter?.files.get(node);
+  const files = witness?.files.get(node);
   if (files === undefined) return [];
   const all = [
     {path: files.ca, isSecret: false},
@@ -181,25 +181,25 @@ export function credentialPaths(
 }
 
 /**
- * Checks the key, certificate and password files that this host uses for the arbiter. Skips files
+ * Checks the key, certificate and password files that this host uses for the witness. Skips files
  * that are not in `facts`.
  */
-export function checkArbiterHost(
-  arbiter: ArbiterConfig | null,
+export function checkWitnessHost(
+  witness: WitnessConfig | null,
   own: NodeName,
   {facts, report}: {readonly facts: HostFacts; readonly report: Report},
 ): void {
-  if (arbiter === null || facts.credentials === undefined) return;
-  for (const {path, isSecret} of credentialPaths(arbiter, own)) {
+  if (witness === null || facts.credentials === undefined) return;
+  for (const {path, isSecret} of credentialPaths(witness, own)) {
     const fact = facts.credentials.get(path);
     if (fact === undefined) continue;
     if (fact === null) {
       const message = `${path} is missing or cannot be read`;
-      report('HA_CONF_ARBITER_FILE', arbiter.place, message);
+      report('HA_CONF_ARBITER_FILE', witness.place, message);
     } else if (isSecret && (fact.mode & 0o077) !== 0) {
       const found = (fact.mode & 0o777).toString(8).padStart(4, '0');
       const message = `${path} must have mode 0600, but has ${found}`;
-      report('HA_CONF_ARBITER_SECRET', arbiter.place, message, `Run "chmod 600 ${path}".`);
+      report('HA_CONF_ARBITER_SECRET', witness.place, message, `Run "chmod 600 ${path}".`);
     }
   }
 }

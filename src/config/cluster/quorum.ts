@@ -37,15 +37,15 @@ export function readQuorum(
   if (policy === null)
     return needsQuorum(config) ? {...quorumOf('stop', config), isDefault: true} : null;
   if (policy === 'ignore') return null;
-  const {nodes, disks, arbiter} = config;
+  const {nodes, disks, witness} = config;
   if (nodes.length < 3) {
     const rule = 'needs at least three nodes';
     const message = `no_quorum = ${policy} ${rule}, but the cluster has ${nodes.length}`;
     report('HA_CONF_QUORUM', place, message);
     return null;
   }
-  if (policy !== 'freeze' && (disks.length > 0 || arbiter !== null)) {
-    const found = arbiter === null ? 'a disk heartbeat' : `[${arbiter.id}]`;
+  if (policy !== 'freeze' && (disks.length > 0 || witness !== null)) {
+    const found = witness === null ? 'a disk heartbeat' : `[${witness.id}]`;
     const message = `no_quorum = ${policy} cannot be used together with ${found}`;
     report('HA_CONF_QUORUM', place, message, 'Write no_quorum = freeze, or remove the key.');
     return null;
@@ -58,8 +58,8 @@ export function readQuorum(
  * better off without quorum, because it can then keep running on its last node.
  */
 function needsQuorum(config: QuorumSource['config']): boolean {
-  const {nodes, disks, arbiter, fences, services, takeover} = config;
-  const hasOtherProof = disks.length > 0 || arbiter !== null || fences.length > 0;
+  const {nodes, disks, witness, fences, services, takeover} = config;
+  const hasOtherProof = disks.length > 0 || witness !== null || fences.length > 0;
   if (nodes.length < 3 || hasOtherProof || takeover === 'manual') return false;
   return services.some(
     (one) =>

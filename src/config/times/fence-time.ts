@@ -127,7 +127,7 @@ export function biasMs(config: Fenced, node: NodeName, callMs = Infinity): numbe
  * ends when that has run out.
  */
 export function turnSpan(
-  config: Fenced & Pick<ClusterConfig, 'nodes' | 'services' | 'disks' | 'arbiter' | 'quorum'>,
+  config: Fenced & Pick<ClusterConfig, 'nodes' | 'services' | 'disks' | 'witness' | 'quorum'>,
   node: NodeName,
   own: NodeName,
 ): {readonly fromMs: number; readonly untilMs: number} {

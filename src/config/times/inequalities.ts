@@ -63,7 +63,7 @@ export interface TimedConfig {
   readonly services: readonly ServiceConfig[];
   readonly watchdogs: ClusterConfig['watchdogs'];
   readonly fences: ClusterConfig['fences'];
-  readonly arbiter: ClusterConfig['arbiter'];
+  readonly witness: ClusterConfig['witness'];
   readonly quorum: ClusterConfig['quorum'];
   readonly place: Place;
 }
@@ -114,18 +114,18 @@ export function diskDeadMsMin(disk: {readonly ioMs: number; readonly renewMs: nu
 
 /**
  * Returns the leases that allow a node to run its services. Normally there is one for each
- * heartbeat disk and one for the arbiter. With `no_quorum = stop` or `self-fence`, there is a
+ * heartbeat disk and one for the witness. With `no_quorum = stop` or `self-fence`, there is a
  * single lease instead, which the node holds while a majority of the nodes answers it.
  */
 export function leasesOf({
   disks,
-  arbiter,
+  witness,
   quorum = null,
-}: Pick<ClusterConfig, 'disks' | 'arbiter'> & {
+}: Pick<ClusterConfig, 'disks' | 'witness'> & {
   readonly quorum?: ClusterConfig['quorum'];
 }): readonly {readonly leaseMs: number}[] {
   if (quorum?.leaseMs != null) return [{leaseMs: quorum.leaseMs}];
-  return arbiter === null ? disks : [...disks, {leaseMs: arbiter.ttlMs}];
+  return witness === null ? disks : [...disks, {leaseMs: witness.ttlMs}];
 }
 
 /**
@@ -136,7 +136,7 @@ export function extraLeaseMs(leaseMs: number): number {
   return Math.min(7 * leaseMs, 60_000);
 }
 
-/** The interval at which a node that wants to take over polls the arbiter, ms. */
+/** The interval at which a node that wants to take over polls the witness, ms. */
 export function markEveryMs(ttlMs: number): number {
   return Math.min(1_000, Math.floor(ttlMs / 8));
 }
@@ -256,7 +256,7 @@ export function isLeasedByMajority({quorum}: Pick<ClusterConfig, 'quorum'>): boo
  * class takes over while the writer may live, and may store its record too late.
  */
 export function leavesByStore(config: ClusterConfig, {serviceClass}: ServiceConfig): boolean {
-  const hasStore = isLeasedByMajority(config) || config.arbiter !== null || config.disks.length > 0;
+  const hasStore = isLeasedByMajority(config) || config.witness !== null || config.disks.length > 0;
   return hasStore && (serviceClass === 'exclusive' || serviceClass === 'data');
 }
 
@@ -281,7 +281,7 @@ export function isBoundByLease(question: BoundQuestion): boolean {
  * The guard's deadline lies this long before the end of a lease in etcd. Another node may take over
  * at that very moment, so the last steps must be over by then. The other leases have a margin.
  */
-export function arbiterLeadMs(reserveMs: number): number {
+export function witnessLeadMs(reserveMs: number): number {
   return Math.min(lastStepsMs, reserveMs / 2);
 }
 

@@ -8,11 +8,11 @@ import {
   promiseMs,
   promiseReserveMs,
   stopReserveMs,
-  arbiterLeadMs,
+  witnessLeadMs,
   promiseSlackMs,
 } from './inequalities.ts';
 import {shortLeaseMs} from './short-lease.ts';
-import type {ArbiterConfig, ClusterConfig, ServiceConfig} from '../types.ts';
+import type {WitnessConfig, ClusterConfig, ServiceConfig} from '../types.ts';
 
 /** The earliest and the latest time, ms. They depend on the last renewal before the fault. */
 export type Range = readonly [number, number];
@@ -52,7 +52,7 @@ export function leaseEnds(
 }
 
 function longLeaseEnds(config: ClusterConfig, service: ServiceConfig): LeaseEnds {
-  const {arbiter, disks, quorum, timing} = config;
+  const {witness, disks, quorum, timing} = config;
   const leases = disks.map(({renewMs, ioMs, leaseMs}): Range => [
     leaseMs - renewMs - ioMs,
     leaseMs,
@@ -62,7 +62,7 @@ function longLeaseEnds(config: ClusterConfig, service: ServiceConfig): LeaseEnds
   }
   const reserveMs = stopReserveMs(service, leasesOf(config));
   const leaseRange = (leadMs: number): Range => {
-    const all = arbiter === null ? leases : [...leases, arbiterEndsMs(arbiter, leadMs)];
+    const all = witness === null ? leases : [...leases, witnessEndsMs(witness, leadMs)];
     return [Math.min(...all.map(([ms]) => ms)), Math.max(...all.map(([, ms]) => ms))];
   };
   const promise = promiseEndsMs(config);
@@ -75,10 +75,10 @@ function longLeaseEnds(config: ClusterConfig, service: ServiceConfig): LeaseEnds
   return {
     beginMs: later(leaseRange(0), -reserveMs, -promiseReserveMs(reserveMs, promiseMs(config))),
     endMs: later(leaseRange(0), 0, 0),
-    deadlineMs: later(leaseRange(arbiterLeadMs(reserveMs)), 0, slackMs),
+    deadlineMs: later(leaseRange(witnessLeadMs(reserveMs)), 0, slackMs),
   };
 }
 
-function arbiterEndsMs({ttlMs, renewMs, timeoutMs}: ArbiterConfig, leadMs: number): Range {
+function witnessEndsMs({ttlMs, renewMs, timeoutMs}: WitnessConfig, leadMs: number): Range {
   return [ttlMs - renewMs - timeoutMs - leadMs, ttlMs - leadMs];
 }

@@ -113,10 +113,10 @@ function ofProofs(
   service: ServiceConfig,
   stay: readonly NodeName[],
 ): readonly Measure[] {
-  const {disks, arbiter, quorum, fences, watchdogs} = config;
+  const {disks, witness, quorum, fences, watchdogs} = config;
   const proofs = proofsOf(config, {nodes: mainNodes(service)});
   const hasLease = proofs.has('P2') || proofs.has('P3');
-  const leaseMedia = disks.length + (arbiter === null ? 0 : 1);
+  const leaseMedia = disks.length + (witness === null ? 0 : 1);
   const ofNodes = stay.flatMap((node): readonly Measure[] => {
     const devices = fences.filter((one) => one.node === node);
     const isVerified = devices.every(({method}) => method.kind === 'agent' || method.status);

@@ -138,11 +138,11 @@ export function stopRows(config: TimedConfig): readonly Row[] {
 }
 
 /**
- * Returns the timing settings of each disk lease and of the arbiter lease. For the arbiter, `ioMs`
+ * Returns the timing settings of each disk lease and of the witness lease. For the witness, `ioMs`
  * is the timeout of a request to etcd. `enough` is the setting that satisfies rule I4 if half of
  * the lease is reserved for the stop.
  */
-function stoppedBy({disks, arbiter}: TimedConfig): readonly {
+function stoppedBy({disks, witness}: TimedConfig): readonly {
   readonly id: string;
   readonly ioMs: number;
   readonly renewMs: number;
@@ -153,8 +153,8 @@ function stoppedBy({disks, arbiter}: TimedConfig): readonly {
     const enoughMs = Math.max(2 * (disk.renewMs + 2 * disk.ioMs), leaseMsMin(disk));
     return {...disk, enough: `lease = ${time(enoughMs)} in [${disk.id}]`};
   });
-  if (arbiter === null) return onDisks;
-  const {id, timeoutMs: ioMs, renewMs, ttlMs: leaseMs} = arbiter;
+  if (witness === null) return onDisks;
+  const {id, timeoutMs: ioMs, renewMs, ttlMs: leaseMs} = witness;
   // The renewal interval is a quarter of the TTL, and grows with it.
   const enough = `ttl = ${time(Math.ceil((8 * ioMs) / 1_000) * 1_000)} in [${id}]`;
   return [...onDisks, {id, ioMs, renewMs, leaseMs, enough}];
@@ -162,7 +162,7 @@ function stoppedBy({disks, arbiter}: TimedConfig): readonly {
 
 function slowestToStop({
   disks,
-  arbiter,
+  witness,
   services,
   watchdogs,
 }: TimedConfig): {readonly service: ServiceConfig; readonly stopMs: number} | null {
@@ -172,18 +172,18 @@ function slowestToStop({
   });
   return (
     leased
-      .map((service) => ({service, stopMs: stopReserveMs(service, leasesOf({disks, arbiter}))}))
+      .map((service) => ({service, stopMs: stopReserveMs(service, leasesOf({disks, witness}))}))
       .sort((left, right) => right.stopMs - left.stopMs)[0] ?? null
   );
 }
 
 /**
- * Rule I8: a node that has lost its lease in the arbiter, or its majority, must have stopped its
+ * Rule I8: a node that has lost its lease on the witness, or its majority, must have stopped its
  * services before another node starts them. Returns a row for each of these two cases that is
  * configured. The row checks that the other nodes wait at least as long as the lease lasts, despite
  * clock errors. Rule I5 covers leases on disks.
  */
-export function turnedDownRows({arbiter, quorum, timing, place}: TimedConfig): readonly Row[] {
+export function turnedDownRows({witness, quorum, timing, place}: TimedConfig): readonly Row[] {
   const ratio = timing.clockErrorRatio;
   const rowOf = (own: {subject: string; waitMs: number; leaseMs: number; place: Place}): Row => ({
     subject: own.subject,
@@ -194,9 +194,9 @@ export function turnedDownRows({arbiter, quorum, timing, place}: TimedConfig): r
     place: own.place,
   });
   const rows: Row[] = [];
-  if (arbiter !== null) {
-    const {id: subject, ttlMs: waitMs} = arbiter;
-    rows.push(rowOf({subject, waitMs, leaseMs: heldMs(waitMs, ratio), place: arbiter.place}));
+  if (witness !== null) {
+    const {id: subject, ttlMs: waitMs} = witness;
+    rows.push(rowOf({subject, waitMs, leaseMs: heldMs(waitMs, ratio), place: witness.place}));
   }
   if (quorum?.leaseMs != null) {
     const {waitMs, leaseMs} = quorum;
@@ -205,10 +205,10 @@ export function turnedDownRows({arbiter, quorum, timing, place}: TimedConfig): r
   return rows;
 }
 
-/** I12: a lease in the arbiter must stay valid even if two requests in a row time out. */
-export function arbiterRows({arbiter}: TimedConfig): readonly Row[] {
-  if (arbiter === null) return [];
-  const {id: subject, ttlMs: leftMs, renewMs, timeoutMs, place} = arbiter;
+/** I12: a lease on the witness must stay valid even if two requests in a row time out. */
+export function witnessRows({witness}: TimedConfig): readonly Row[] {
+  if (witness === null) return [];
+  const {id: subject, ttlMs: leftMs, renewMs, timeoutMs, place} = witness;
   const rightMs = renewMs + 2 * timeoutMs;
   return [
     {

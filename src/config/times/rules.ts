@@ -10,7 +10,7 @@ import {fenceMsMax} from './fence-time.ts';
 import {ruleIds, waitMarginMs} from './inequalities.ts';
 import type {Inequality, RuleId, TimedConfig} from './inequalities.ts';
 import {
-  arbiterRows,
+  witnessRows,
   deadRows,
   diskDeadRows,
   fenceRows,
@@ -86,8 +86,8 @@ export const safetyRules: Readonly<Record<RuleId, SafetyRule>> = {
       'force it to stop',
     duty: 'should',
     rows: stopRows,
-    absent: ({disks, arbiter}) =>
-      disks.length === 0 && arbiter === null
+    absent: ({disks, witness}) =>
+      disks.length === 0 && witness === null
         ? 'no shared disk or witness is configured'
         : 'no service needs a lease',
   },
@@ -157,7 +157,7 @@ export const safetyRules: Readonly<Record<RuleId, SafetyRule>> = {
     formula: 'TTL >= R + 2 x timeout',
     protects: 'a lease on the witness stays valid even if two requests in a row time out',
     duty: 'must',
-    rows: arbiterRows,
+    rows: witnessRows,
     absent: because('no witness is configured'),
   },
   I13: {

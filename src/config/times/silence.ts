@@ -8,7 +8,7 @@
  */
 
 import type {
-  ArbiterEvidence,
+  WitnessEvidence,
   DiskEvidence,
   JudgeInput,
   LinkEvidence,
@@ -16,7 +16,7 @@ import type {
 } from '../../judge/types.ts';
 import {contenderWaitMs, markEveryMs, ownerEndsMs} from './inequalities.ts';
 import {promiseMs, watchedWaitMs} from './inequalities.ts';
-import type {ArbiterConfig, ClusterConfig, DiskConfig, ServiceConfig} from '../types.ts';
+import type {WitnessConfig, ClusterConfig, DiskConfig, ServiceConfig} from '../types.ts';
 import type {NodeName} from '../../base/common/ids.ts';
 
 export type Phase = 'early' | 'late';
@@ -47,8 +47,8 @@ export interface SignsOfLife {
    * majority with them.
    */
   readonly others?: true;
-  /** True if the node that runs the service still renews its lease in the arbiter. */
-  readonly arbiter: boolean;
+  /** True if the node that runs the service still renews its lease on the witness. */
+  readonly witness: boolean;
 }
 
 /**
@@ -92,12 +92,12 @@ export function againMs(disk: DiskConfig, phase: Phase): number {
 }
 
 /**
- * Returns how many ms after the fault another node can mark the failed node as dead in the arbiter.
+ * Returns how many ms after the fault another node can mark the failed node as dead on the witness.
  * The failed node's lease must expire first. `early` gives the shortest time: the last renewal of
  * the lease was as long before the fault as possible. `late` gives the longest time: the renewal
  * was just before the fault.
  */
-export function markedMs({ttlMs, renewMs, timeoutMs}: ArbiterConfig, phase: Phase): number {
+export function markedMs({ttlMs, renewMs, timeoutMs}: WitnessConfig, phase: Phase): number {
   if (phase === 'early') return ttlMs - renewMs - timeoutMs;
   return ttlMs + expiryMs + markEveryMs(ttlMs) + 2 * timeoutMs;
 }
@@ -107,26 +107,26 @@ function shortEndMs(config: ClusterConfig, phase: Phase): number {
   return heardMs(config, phase) + promiseMs(config);
 }
 
-function arbiterAt(
+function witnessAt(
   silence: Silence,
   signs: SignsOfLife,
   {phase, ms}: {readonly phase: Phase; readonly ms: number},
-): ArbiterEvidence | null {
+): WitnessEvidence | null {
   const {config, watchdogMs} = silence;
-  const {arbiter} = config;
-  if (arbiter === null) return null;
+  const {witness} = config;
+  if (witness === null) return null;
   const {clockErrorRatio} = config.timing;
-  const owner = {leaseMs: arbiter.ttlMs, watchdogMs, clockErrorRatio};
+  const owner = {leaseMs: witness.ttlMs, watchdogMs, clockErrorRatio};
   const agoMs =
-    ms - (silence.isShort === true ? shortEndMs(config, phase) : markedMs(arbiter, phase));
-  const isMarked = !signs.arbiter && agoMs >= 0;
+    ms - (silence.isShort === true ? shortEndMs(config, phase) : markedMs(witness, phase));
+  const isMarked = !signs.witness && agoMs >= 0;
   return {
-    medium: arbiter.id,
+    medium: witness.id,
     fault: null,
     member: {keeping: false},
     present: !isMarked,
     markedMs: isMarked ? agoMs : null,
-    stopMs: ownerEndsMs(owner, arbiter.ttlMs),
+    stopMs: ownerEndsMs(owner, witness.ttlMs),
     resetMs: watchdogMs === 0 ? 0 : watchedWaitMs(0, watchdogMs, clockErrorRatio),
   };
 }
@@ -214,7 +214,7 @@ export function questionAt(
       keepingMs: null,
       confirmedDead: null,
       fence: at.fence,
-      arbiter: arbiterAt(silence, signs, at),
+      arbiter: witnessAt(silence, signs, at),
       quorum: quorumAt(silence, signs, at),
       heardThisLife: true,
       ...(hasEnded && {short: {onDisks: true, byMajority: true}}),

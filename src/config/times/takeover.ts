@@ -9,7 +9,7 @@ import {searchMsMax} from './address-search.ts';
 import {fenceMsMax, turnSpan} from './fence-time.ts';
 import {isLeasedByMajority, markEveryMs, watchedWaitMs} from './inequalities.ts';
 import {hasShortLease} from './short-lease.ts';
-import type {ArbiterConfig, ClusterConfig, DiskConfig, ServiceClass} from '../types.ts';
+import type {WitnessConfig, ClusterConfig, DiskConfig, ServiceClass} from '../types.ts';
 import {expiryMs, healthyMs, markedMs, questionAt, rereadMs} from './silence.ts';
 import {usualCallMs, usualFencingMs, usualLeaseMs, usualReadingMs} from './usual-time.ts';
 import {usualSilenceMs, type UsualFencing} from './usual-time.ts';
@@ -66,8 +66,8 @@ export interface Means {
   /** False while the ping targets do not answer. */
   readonly isConnected: boolean;
   readonly badDiskCount: number;
-  readonly hasArbiter: boolean;
-  /** False if the other node has never had a lease in the arbiter. */
+  readonly hasWitness: boolean;
+  /** False if the other node has never had a lease on the witness. */
   readonly isMember: boolean;
   readonly hasFence: boolean;
 }
@@ -75,7 +75,7 @@ export interface Means {
 export const allMeans: Means = {
   isConnected: true,
   badDiskCount: 0,
-  hasArbiter: true,
+  hasWitness: true,
   isMember: true,
   hasFence: true,
 };
@@ -214,7 +214,7 @@ function sourcesOf(question: Question): readonly ProofSource[] {
   return sources;
 }
 
-const noSigns = {links: false, disk: false, arbiter: false, others: true} as const;
+const noSigns = {links: false, disk: false, witness: false, others: true} as const;
 const mostDemanding = {name: serviceName('any'), serviceClass: 'data'} as const;
 
 /** The evidence when a node has been silent for longer than any wait. */
@@ -225,20 +225,25 @@ function longSilence({config, nodes, unguarded, means}: Question, watchdogMs: nu
   const {peer, own} = asked;
   const fault = 'it fails its test';
   const disks = peer.disks.map((disk, at) => (at < means.badDiskCount ? {...disk, fault} : disk));
-  const arbiter = peer.arbiter && {
+  const witness = peer.arbiter && {
     ...peer.arbiter,
-    ...(!means.hasArbiter && {fault}),
+    ...(!means.hasWitness && {fault}),
     ...(!means.isMember && {member: null}),
   };
   const ping = !means.isConnected && {pingReachable: false};
-  return {...asked, takeover: 'proven', peer: {...peer, disks, arbiter}, own: {...own, ...ping}};
+  return {
+    ...asked,
+    takeover: 'proven',
+    peer: {...peer, disks, arbiter: witness},
+    own: {...own, ...ping},
+  };
 }
 
 function leaseOf(
-  {disks, arbiter}: ClusterConfig,
+  {disks, witness}: ClusterConfig,
   proof: ProofClass,
 ): Pick<ProofSource, 'name' | 'waits'> {
-  const media = [...(disks.length > 0 ? ['disk'] : []), ...(arbiter === null ? [] : ['etcd'])];
+  const media = [...(disks.length > 0 ? ['disk'] : []), ...(witness === null ? [] : ['etcd'])];
   if (media.length === 0) return {name: 'node majority', waits: quorumWaits};
   const name = `${media.join(' and ')} lease${proof === 'P3' ? ' and watchdog' : ''}`;
   return {name, waits: leaseWaits};
@@ -278,7 +283,7 @@ function fenceWaits({config, nodes}: Question): readonly (readonly TakeoverPart[
   const silenceMs = Math.max(
     ...config.links.map((link) => link.deadMs + config.timing.delayMs),
     ...config.disks.map((disk) => disk.renewMs + disk.ioMs + disk.deadMs),
-    config.arbiter === null ? 0 : markedMs(config.arbiter, 'late'),
+    config.witness === null ? 0 : markedMs(config.witness, 'late'),
   );
   const turnMs = (node: NodeName): number =>
     Math.max(
@@ -304,7 +309,7 @@ export function waitOf(config: ClusterConfig, disk: DiskConfig): number {
 
 /**
  * Returns the steps that a takeover must wait for until the silent node's lease has expired: one
- * list per disk, and one for the arbiter, if there is one. The last step for a disk is to read it
+ * list per disk, and one for the witness, if there is one. The last step for a disk is to read it
  * once more, in case the silent node renewed the lease since the previous read.
  */
 function leaseWaits({config}: Question): readonly (readonly TakeoverPart[])[] {
@@ -316,7 +321,7 @@ function leaseWaits({config}: Question): readonly (readonly TakeoverPart[])[] {
       {what: `read ${disk.id} once more`, durationMs: rereadMs(disk)},
     ];
   });
-  return config.arbiter === null ? onDisks : [...onDisks, arbiterWaits(config, config.arbiter)];
+  return config.witness === null ? onDisks : [...onDisks, witnessWaits(config, config.witness)];
 }
 
 /**
@@ -324,8 +329,8 @@ function leaseWaits({config}: Question): readonly (readonly TakeoverPart[])[] {
  * expired lease up to a second late, and a further query is needed to see that it is gone. Two
  * request timeouts are allowed for that query, because it may have to wait for an earlier request.
  */
-function arbiterWaits(config: ClusterConfig, arbiter: ArbiterConfig): readonly TakeoverPart[] {
-  const {ttlMs, timeoutMs} = arbiter;
+function witnessWaits(config: ClusterConfig, witness: WitnessConfig): readonly TakeoverPart[] {
+  const {ttlMs, timeoutMs} = witness;
   const watchdogMs = watchdogMsMax(config);
   const lease = [
     {what: 'wait until the lease on the witness expires', durationMs: ttlMs + expiryMs},

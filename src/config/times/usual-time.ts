@@ -37,29 +37,29 @@ export function usualSilenceMs({links, disks, timing}: ClusterConfig): number {
   );
 }
 
-function markMs({arbiter}: ClusterConfig): number {
-  if (arbiter === null) return 0;
-  return arbiter.ttlMs - arbiter.renewMs / 2 + expiryMs / 4 + markEveryMs(arbiter.ttlMs) / 2;
+function markMs({witness}: ClusterConfig): number {
+  if (witness === null) return 0;
+  return witness.ttlMs - witness.renewMs / 2 + expiryMs / 4 + markEveryMs(witness.ttlMs) / 2;
 }
 
 /** The other nodes report a silence this much later. */
 const reportMs = ({timing}: ClusterConfig): number => 1.5 * timing.beatMs;
 
 export function usualLeaseMs(config: ClusterConfig, proof: ProofClass): number {
-  const {disks, arbiter, quorum, watchdogs, timing} = config;
+  const {disks, witness, quorum, watchdogs, timing} = config;
   if (quorum?.leaseMs != null) return quorum.waitMs + reportMs(config);
   const watchdogMs = Math.max(0, ...[...watchdogs.values()].map((one) => one.timeoutMs));
   const watchedMs = (leaseMs: number): number =>
     proof === 'P3' ? watchedWaitMs(leaseMs, watchdogMs, timing.clockErrorRatio) : 0;
   // After the dead time of the links, the silent node still gets the time to stop its services.
   const linksMs = usualSilenceMs({...config, disks: []});
-  const promisedMs = linksMs + (arbiter?.ttlMs ?? 0) / 2;
+  const promisedMs = linksMs + (witness?.ttlMs ?? 0) / 2;
   const {clockErrorRatio} = timing;
   const owner = {leaseMs: 0, watchdogMs: proof === 'P3' ? watchdogMs : 0, clockErrorRatio};
   return Math.max(
     ...disks.map(({leaseMs}) => linksMs + ownerEndsMs(owner, leaseMs)),
     ...disks.map(({waitMs, leaseMs}) => Math.max(waitMs, watchedMs(leaseMs))),
-    arbiter === null ? 0 : Math.max(markMs(config) + watchedMs(0), promisedMs),
+    witness === null ? 0 : Math.max(markMs(config) + watchedMs(0), promisedMs),
   );
 }
 
@@ -80,7 +80,7 @@ export function usualFencingMs(config: ClusterConfig, fencing: UsualFencing): nu
   const timedMs = isTimed ? callMs : Infinity;
   const delayMs =
     (turns > 0 ? biasMs(config, node, timedMs) : 0) + (turns > 1 ? biasMs(config, by, timedMs) : 0);
-  const left = fencing.isShort === true ? {...config, disks: [], arbiter: null} : config;
+  const left = fencing.isShort === true ? {...config, disks: [], witness: null} : config;
   const silentMs = Math.max(usualSilenceMs(left), markMs(left));
   const leaseMs = Math.max(
     ...left.disks.map((disk) => (turns > 0 ? disk.leaseMs : 0)),

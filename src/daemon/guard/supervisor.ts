@@ -54,9 +54,9 @@ export class GuardSupervisor {
     const {run, state, version} = options.setup;
     const start = () => GuardLine.start(setupOf(options), this.#supervisor);
     const packed = (order: HelperOrder): string => {
-      const {name, nodes, timing, disks, arbiter} = order.config;
+      const {name, nodes, timing, disks, witness} = order.config;
       const {keys} = options.lease();
-      return pack({...order, keys, state, config: {name, nodes, timing, disks, arbiter}});
+      return pack({...order, keys, state, config: {name, nodes, timing, disks, witness}});
     };
     this.#options = options;
     this.#deadlines = new DeadlinesFile(run, options.bootId);

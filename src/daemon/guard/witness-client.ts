@@ -1,6 +1,6 @@
 /** The access of the guard's helper processes to the witness (etcd). */
 
-import type {ArbiterAnswer, ArbiterQuestion} from '../../arbitration/arbiter.ts';
+import type {WitnessAnswer, WitnessQuestion} from '../../arbitration/witness.ts';
 import {machineMs as nowMs} from '../../guard/io/wire.ts';
 import type {HelperOrder, WithKeys} from './parcel.ts';
 
@@ -12,25 +12,25 @@ import type {HelperOrder, WithKeys} from './parcel.ts';
 export async function witnessClient(
   {node, config, keys}: WithKeys<HelperOrder>,
   members: 'in-turn' | 'at-once',
-): Promise<((question: ArbiterQuestion) => Promise<ArbiterAnswer>) | null> {
-  const {arbiter, name: cluster, nodes} = config;
-  const files = arbiter?.files.get(node);
-  if (arbiter === null || files === undefined) return null;
-  const [{EtcdArbiter}, {createSeal}] = await Promise.all([
+): Promise<((question: WitnessQuestion) => Promise<WitnessAnswer>) | null> {
+  const {witness, name: cluster, nodes} = config;
+  const files = witness?.files.get(node);
+  if (witness === null || files === undefined) return null;
+  const [{EtcdWitness}, {createSeal}] = await Promise.all([
     import('../../arbitration/io/etcd.ts'),
     import('../../arbitration/io/seal.ts'),
   ]);
   const seal = createSeal(() => keys);
   const groups =
-    members === 'in-turn' ? [arbiter.endpoints] : arbiter.endpoints.map((one) => [one]);
+    members === 'in-turn' ? [witness.endpoints] : witness.endpoints.map((one) => [one]);
   const common = {cluster, self: node, nodes, files, seal, nowMs};
   const clients = groups.map(
-    (endpoints) => new EtcdArbiter({...common, config: {...arbiter, endpoints}}),
+    (endpoints) => new EtcdWitness({...common, config: {...witness, endpoints}}),
   );
   return (question) => firstGood(clients.map((etcd) => etcd.ask(0, question)));
 }
 
-function firstGood(asked: readonly Promise<ArbiterAnswer>[]): Promise<ArbiterAnswer> {
+function firstGood(asked: readonly Promise<WitnessAnswer>[]): Promise<WitnessAnswer> {
   const all = Promise.all(asked);
   const each = asked.map(async (one) =>
     (await one).outcome.ok ? one : ((await all).find(({outcome}) => outcome.ok) ?? one),

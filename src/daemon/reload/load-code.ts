@@ -42,7 +42,7 @@ export async function loadCode(
 }
 
 async function loadParts(config: ClusterConfig): Promise<void> {
-  if (config.arbiter !== null) await etcdCode.load();
+  if (config.witness !== null) await etcdCode.load();
   if (config.disks.length > 0) await diskCode.load();
   if (config.fences.length > 0) await fenceCode.load();
   if (config.pings.size > 0) await pingCode.load();

@@ -23,7 +23,7 @@ import {hasMedium} from '../../ownership/alone.ts';
 import {isReportOnDisks} from '../../ownership/deadline.ts';
 import {isEndingOutdated} from '../../ownership/outdated-endings.ts';
 import {hasQuorum, isAnswering, isExcludedAsDead} from '../../ownership/quorum.ts';
-import {isMemberWritten} from '../proof/arbiter-member.ts';
+import {isMemberWritten} from '../proof/witness-member.ts';
 import type {Proposal} from '../../state/change.ts';
 import {isDown} from '../../state/claims.ts';
 import {isAlive, isOff, type PeerRuntime} from '../../state/peer.ts';
@@ -184,7 +184,7 @@ function whyDecisionUnstored(engine: Engine, proposal: Proposal): Awaited['why']
   if (downPeers.length === 0 && leasesKey(config) === leasesKey(proposal.config)) return null;
   const isStored =
     isReportOnDisks(engine, proposal.decidedMs ?? Infinity) ||
-    (config.arbiter !== null && isMemberWritten(engine));
+    (config.witness !== null && isMemberWritten(engine));
   if (isStored) return null;
   if (hasMedium(engine)) return 'answer';
   // The write is impossible. That blocks the change only if a member that is down may return, and
@@ -192,12 +192,12 @@ function whyDecisionUnstored(engine: Engine, proposal: Proposal): Awaited['why']
   const mayReturn = downPeers.some(
     (peer) => !isExcludedAsDead(engine, peer) && proposal.config.nodes.includes(peer.name),
   );
-  const hasLease = config.disks.length > 0 || config.arbiter !== null;
+  const hasLease = config.disks.length > 0 || config.witness !== null;
   return mayReturn && (hasLease || hasQuorum(engine) === false) ? 'storage' : null;
 }
 
 /** Returns a string that is equal for configurations that store the leases in the same places. */
-function leasesKey({disks, arbiter}: ClusterConfig): string {
+function leasesKey({disks, witness}: ClusterConfig): string {
   const slots = disks.map(({id, device, slotBlock}) => [id, [...device], [...slotBlock]]);
-  return JSON.stringify([slots, arbiter?.endpoints, arbiter?.prefix]);
+  return JSON.stringify([slots, witness?.endpoints, witness?.prefix]);
 }

@@ -12,8 +12,8 @@ import {isExcludedAsDead} from '../../ownership/quorum.ts';
 import {isDown} from '../../state/claims.ts';
 import {isAlive} from '../../state/peer.ts';
 import type {Engine} from '../../state/state.ts';
-import {lateMs, releaseWitnessLease} from '../proof/arbiter.ts';
-import {isMemberWritten} from '../proof/arbiter-member.ts';
+import {lateMs, releaseWitnessLease} from '../proof/witness.ts';
+import {isMemberWritten} from '../proof/witness-member.ts';
 import {guardExitWaitMs} from '../proof/guard-at-exit.ts';
 import {needsNoKeepNotice, peersUnawareOfKeep} from '../proof/takeover-risk.ts';
 import {watchdogDelaysExit} from '../proof/watchdog-at-exit.ts';
@@ -92,14 +92,14 @@ function guardWait(engine: Engine): LeaveWait | null {
 }
 
 /**
- * With `keep`, our entry in the witness tells a peer that has missed our heartbeats that the
+ * With `keep`, our entry on the witness tells a peer that has missed our heartbeats that the
  * services keep running. A peer that has acknowledged them does not need the entry, because it
  * saves the announcement itself.
  */
 function keepEntryWait(engine: Engine): LeaveWait | null {
   if (isMemberWritten(engine)) return null;
   const isNeeded = !arePeersInformed(engine) && !engine.services.every(({state}) => isDown(state));
-  if (!isNeeded && engine.arbiter.fault !== null) return null;
+  if (!isNeeded && engine.witness.fault !== null) return null;
   return {
     subject: 'the witness to record that the services keep running',
     otherwise: isNeeded
@@ -127,7 +127,7 @@ function releaseWait(engine: Engine): LeaveWait | null {
  * heartbeat. If a peer depends on the write, an earlier request may time out first.
  */
 function witnessWaitMs({config}: Engine, isNeeded: boolean): number {
-  const requestMs = (config.arbiter?.timeoutMs ?? 0) + lateMs;
+  const requestMs = (config.witness?.timeoutMs ?? 0) + lateMs;
   return config.timing.beatMs + (isNeeded ? 2 * requestMs : courtesyMs);
 }
 

@@ -15,12 +15,12 @@ const waitMsMax = 5_000;
 
 /** Returns true if a start waits for a takeover claim. The check also requests that claim. */
 export function awaitsWitness(engine: Engine, service: ServiceRuntime): boolean {
-  if (engine.config.arbiter === null) return false;
+  if (engine.config.witness === null) return false;
   const passed = checkPeersAllowStart({engine, service, reading: new TurnEvidence(engine)});
   if (passed.ok || passed.cause.reason !== 'arbiter-wait' || passed.waitMs != null) return false;
   // The witness accepts no claim against a peer that still holds its lease (`present`).
   return [...engine.peers.values()].some(
-    (peer) => !isAlive(peer) && (engine.arbiter.rows.get(peer.name)?.present ?? null) === null,
+    (peer) => !isAlive(peer) && (engine.witness.rows.get(peer.name)?.present ?? null) === null,
   );
 }
 

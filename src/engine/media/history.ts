@@ -99,7 +99,7 @@ export function acceptIfShared(engine: Engine, trust: MediumTrust): void {
 export function isSharedWith(engine: Engine, trust: MediumTrust, peer: PeerRuntime): boolean {
   const {name} = peer;
   const hasNoticed = isAnswering(peer) && trust.peers.get(name)?.reported?.isReplaced === true;
-  if (hasNoticed && trust.id === engine.config.arbiter?.id) return true;
+  if (hasNoticed && trust.id === engine.config.witness?.id) return true;
   const slot = engine.peerView.tracksOf(name).find(({medium}) => medium.id === trust.id);
   return trust.verified.has(name) || (slot !== undefined && slot.lastMs > trust.brokenMs);
 }

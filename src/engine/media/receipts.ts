@@ -135,12 +135,10 @@ function accessNow(engine: Engine, trust: MediumTrust): void {
   else disk.nextWriteMs = engine.nowMs;
 }
 
-/**
- * Reads the disk, or queries the witness (`arbiter`), without waiting for the next regular access.
- */
-function readNow({config, arbiter, out, nowMs}: Engine, {id}: MediumTrust): void {
-  if (id !== config.arbiter?.id) out.push({type: 'read-slots', disk: id as DiskId});
-  else if (arbiter.fault === null && arbiter.lease.id !== null) arbiter.nextMs = nowMs;
+/** Reads the disk, or queries the witness, without waiting for the next regular access. */
+function readNow({config, witness, out, nowMs}: Engine, {id}: MediumTrust): void {
+  if (id !== config.witness?.id) out.push({type: 'read-slots', disk: id as DiskId});
+  else if (witness.fault === null && witness.lease.id !== null) witness.nextMs = nowMs;
 }
 
 /** One read of a peer's entry. `issuedMs` is when the read began. */

@@ -33,8 +33,8 @@ export function adoptMedia(engine: Engine): void {
   const {config, node, trust, facts, nowMs} = engine;
   const wanted = new Map<string, string>();
   for (const {id, device} of config.disks) wanted.set(id, device.get(node) ?? '');
-  if (config.arbiter !== null) {
-    const {id, endpoints, prefix} = config.arbiter;
+  if (config.witness !== null) {
+    const {id, endpoints, prefix} = config.witness;
     wanted.set(id, [...endpoints.toSorted(), prefix].join(' '));
   }
   for (const [id, known] of trust) {
@@ -127,11 +127,11 @@ export function saveTrustIfDue(engine: Engine): void {
  * version is saved as soon as its writer or the medium fails, because it is then the last one seen.
  */
 function isSaveDue(engine: Engine, trust: MediumTrust): boolean {
-  const {facts, peers, media, arbiter, nowMs} = engine;
+  const {facts, peers, media, witness, nowMs} = engine;
   const saved = facts.media?.find(({id}) => id === trust.id);
   if (saved === undefined) return trust.seen.size > 0;
   if (saved.isBroken === true && !doesBreakMatter(engine, trust)) return true;
-  const {fault} = media.find(({id}) => id === trust.id) ?? arbiter;
+  const {fault} = media.find(({id}) => id === trust.id) ?? witness;
   // If the interval is over or the medium has failed, a newer version from any writer needs a save.
   // Otherwise only one from an unreachable peer does.
   const coversAllWriters = nowMs >= trust.nextSaveMs || fault !== null;

@@ -1,7 +1,6 @@
 /**
- * Verifies each response of the witness, the etcd that the code calls the arbiter. The witness can
- * be trusted to store leases only if it was not replaced or restored (history.ts), and if all nodes
- * see the same data in it (receipts.ts).
+ * Verifies each response of the witness. The witness can be trusted to store leases only if it was
+ * not replaced or restored (history.ts), and if all nodes see the same data in it (receipts.ts).
  *
  * The second check uses *receipts*. For example, node1 has a lease and has seen etcd revision 57:
  * 1. node1's heartbeats carry the receipt 57, in the field `position`.
@@ -21,9 +20,9 @@
  * ruled out (`twinMs` is above 0).
  */
 
-import type {ArbiterOutcome, ArbiterRow} from '../../arbitration/arbiter.ts';
+import type {WitnessOutcome, WitnessRow} from '../../arbitration/witness.ts';
 import {proofNeeded, proofRank} from '../../base/common/proof.ts';
-import {holdsWitnessLease} from '../../ownership/arbiter.ts';
+import {holdsWitnessLease} from '../../ownership/witness.ts';
 import {isDown} from '../../state/claims.ts';
 import type {MediumTrust} from '../../state/medium-trust.ts';
 import {isAlive, isOff, type PeerRuntime} from '../../state/peer.ts';
@@ -45,7 +44,7 @@ const wholeStore = '*';
 
 /** Returns what this node has verified about the witness. */
 function trustOf({trust, config}: Engine): MediumTrust {
-  return trust.get(config.arbiter!.id)!;
+  return trust.get(config.witness!.id)!;
 }
 
 /**
@@ -53,7 +52,7 @@ function trustOf({trust, config}: Engine): MediumTrust {
  */
 export function checkWitnessAnswer(
   engine: Engine,
-  {clusterId, revision, rows}: ArbiterOutcome & {readonly ok: true},
+  {clusterId, revision, rows}: WitnessOutcome & {readonly ok: true},
   issuedMs: number,
 ): void {
   const trust = trustOf(engine);
@@ -89,7 +88,7 @@ export function checkWitnessAnswer(
  * keep a service running that a peer is about to take over.
  */
 export function acceptWitness(engine: Engine): void {
-  if (engine.config.arbiter === null) return;
+  if (engine.config.witness === null) return;
   const trust = trustOf(engine);
   const isAtRisk =
     engine.services.some(runsExclusively) &&
@@ -118,7 +117,7 @@ function mayUseOriginal(engine: Engine, trust: MediumTrust, peer: PeerRuntime): 
  * believes in its lease when it wakes. The TTL is therefore counted anew after a gap in its
  * heartbeats.
  */
-function checkLease(engine: Engine, {node, present, member}: ArbiterRow, issuedMs: number): void {
+function checkLease(engine: Engine, {node, present, member}: WitnessRow, issuedMs: number): void {
   const {config, peers, peerView, nowMs} = engine;
   const trust = trustOf(engine);
   const mayBePaused = nowMs - peers.get(node)!.lastSignOfLifeMs > 2 * config.timing.beatMs;
@@ -132,7 +131,7 @@ function checkLease(engine: Engine, {node, present, member}: ArbiterRow, issuedM
   if (leaseless === null || awaited === null || peerView.twinMs(node, nowMs) > 0) return;
   // The witness is wrong if the peer sent a receipt more than one TTL after its lease had
   // disappeared from the witness, and we received that receipt before this read.
-  const isLater = awaited.sentAfterMs > leaseless.sinceMs + config.arbiter!.ttlMs;
+  const isLater = awaited.sentAfterMs > leaseless.sinceMs + config.witness!.ttlMs;
   if (isLater && awaited.heardMs <= issuedMs)
     disqualify(engine, trust, `it does not show ${engine.node} the lease that ${node} holds`);
 }
@@ -147,7 +146,7 @@ function checkLease(engine: Engine, {node, present, member}: ArbiterRow, issuedM
  */
 function checkEntries(
   engine: Engine,
-  {node, present, member}: ArbiterRow,
+  {node, present, member}: WitnessRow,
   {revision, issuedMs}: {readonly revision: number; readonly issuedMs: number},
 ): void {
   const trust = trustOf(engine);
@@ -173,11 +172,11 @@ function checkEntries(
  * response, and without it before a heartbeat is sent.
  */
 export function refreshWitnessReceipt(engine: Engine, {isAnswered = false} = {}): void {
-  const {config, arbiter} = engine;
-  if (config.arbiter === null) return;
+  const {config, witness} = engine;
+  if (config.witness === null) return;
   const trust = trustOf(engine);
-  if (arbiter.fault !== null || !holdsWitnessLease(engine)) trust.position = 0;
-  else if (isAnswered) noteConfirmed(engine, trust, arbiter.revision);
+  if (witness.fault !== null || !holdsWitnessLease(engine)) trust.position = 0;
+  else if (isAnswered) noteConfirmed(engine, trust, witness.revision);
 }
 
 /**

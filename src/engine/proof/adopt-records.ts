@@ -1,6 +1,6 @@
 /**
  * Keeps this node's replication records up to date from what the other nodes report, in heartbeats,
- * on the heartbeat disks and in the witness, an etcd server (`arbiter`).
+ * on the heartbeat disks and in the witness, an etcd server.
  *
  * Each replicated service has a replication record. It names the last primary (`writer`) and the
  * replicas (`copies`) that have its confirmed writes, and so decides which replica may be promoted.
@@ -228,11 +228,11 @@ export function singleNodeQuorums(nodes: readonly NodeName[]): ReturnType<typeof
 }
 
 /**
- * Adopts newer records and confirmed positions from the nodes' entries in the witness. Call this
+ * Adopts newer records and confirmed positions from the nodes' entries on the witness. Call this
  * after each of its responses.
  */
 export function adoptWitnessRecords(engine: Engine): void {
-  for (const {node, member} of engine.arbiter.rows.values()) {
+  for (const {node, member} of engine.witness.rows.values()) {
     for (const [name, {record}] of Object.entries(member?.copies ?? {})) {
       const service = engine.byName.get(name as never) ?? engine.byOldName.get(name as never);
       if (service === undefined || service.copies.sent === null) continue;
@@ -254,7 +254,7 @@ export function adoptWitnessRecords(engine: Engine): void {
  */
 export function doubtRecordsIfLeaseLost(engine: Engine, nodeLease: NodeLease): void {
   // `markedUs` is set if a peer has recorded in the witness that it takes over from this node.
-  const isTakeoverRecorded = engine.arbiter.markedUs !== null;
+  const isTakeoverRecorded = engine.witness.markedUs !== null;
   for (const service of engine.services) {
     if (service.copies.sent === null || !nodeLease.appliesTo(service)) continue;
     if (!isTakeoverRecorded && engine.nowMs < nodeLease.mustBeStoppedMs(service)) continue;

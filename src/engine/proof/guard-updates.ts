@@ -22,7 +22,7 @@
  * assumed to have left from its predecessor.
  *
  * The guard's state is `off` if there is no guard, `holding` while it runs, and `failed` if it
- * could not be started. The code calls the witness `arbiter`.
+ * could not be started.
  */
 
 import {addressHoldMs} from '../../config/times/inequalities.ts';
@@ -136,12 +136,12 @@ function longLeaseFallbackOf(engine: Engine): LeaseRequestTimes | null {
   const {ownLease, guard, config, leaving, services} = engine;
   if (!mediumMayShowShortLease(engine)) return null;
   if (leaving !== 'no' && services.every(({state}) => isDown(state))) return null;
-  const {diskMs, arbiterMs} = longLeaseDeadlines(engine);
+  const {diskMs, witnessMs} = longLeaseDeadlines(engine);
   return {
     sinceMs: ownLease.shortMs,
     atMs: ownLease.guardAsksMs,
     diskMs: Math.max(0, diskMs),
-    arbiterMs: Math.max(0, arbiterMs),
+    arbiterMs: Math.max(0, witnessMs),
     addressesMs: guard.beatMs + addressHoldMs(config),
   };
 }

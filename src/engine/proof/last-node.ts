@@ -1,9 +1,9 @@
 /**
  * Gives the last running node an extended lease after all other nodes have shut down cleanly
  * (docs/reference/rules.md). The extended lease lets that node's services survive an outage of the
- * heartbeat disk or of the witness (`arbiter`), or a pause of the machine.
+ * heartbeat disk or of the witness, or a pause of the machine.
  *
- * The node announces the extended lease in its slot on the disk and in its entry in the witness,
+ * The node announces the extended lease in its slot on the disk and in its entry on the witness,
  * both of which another node must read before it takes over. So safety does not depend on whether
  * the other nodes are really off. This node relies on the extension only after a write has
  * announced it, and stops relying on it before it announces the ordinary lease again.
@@ -45,10 +45,10 @@ export function updateLastNodeLease(engine: Engine): void {
       endLastLease(engine);
     return;
   }
-  if (engine.lastLease !== null || (config.arbiter === null && config.disks.length === 0)) return;
-  engine.lastLease = {sequence: engine.sequence + 1, disksMs: new Map(), arbiterMs: -Infinity};
+  if (engine.lastLease !== null || (config.witness === null && config.disks.length === 0)) return;
+  engine.lastLease = {sequence: engine.sequence + 1, disksMs: new Map(), witnessMs: -Infinity};
   // Without heartbeat disks the disk lease is 0, and the witness's lease is logged instead.
-  const leaseMs = announcedLeaseMs(engine) || config.arbiter!.ttlMs + arbiterExtraMs(engine);
+  const leaseMs = announcedLeaseMs(engine) || config.witness!.ttlMs + witnessExtraMs(engine);
   const detail = `this node's lease now lasts ${formatDuration(leaseMs)}`;
   notify(engine, `all other nodes have shut down, so ${detail}`);
 }
@@ -88,12 +88,12 @@ function hasShutDown(engine: Engine, peer: PeerRuntime): boolean {
   // The peer's announcement (`leaving`) counts only if it comes from its newest run of the daemon
   // (incarnation), and if that daemon did not leave its services running with `--keep`.
   const isLastReport = peer.incarnation >= peer.latestIncarnation && peer.keepingUntilMs === null;
-  return (peer.leaving && isLastReport) || hasLeftArbiter(engine, peer);
+  return (peer.leaving && isLastReport) || hasLeftWitness(engine, peer);
 }
 
 /** Returns true if the peer's newest daemon has recorded its clean shutdown in the witness. */
-function hasLeftArbiter({arbiter}: Engine, {name, latestIncarnation}: PeerRuntime): boolean {
-  const member = arbiter.rows.get(name)?.member;
+function hasLeftWitness({witness}: Engine, {name, latestIncarnation}: PeerRuntime): boolean {
+  const member = witness.rows.get(name)?.member;
   return member?.left === true && member.life >= latestIncarnation;
 }
 
@@ -111,8 +111,8 @@ export function announcedLeaseMs({config, lastLease}: Engine): number {
  * That claim is the entry which a peer writes to the witness, once our ordinary lease has expired,
  * to announce that it will take over.
  */
-export function arbiterExtraMs({config, lastLease}: Engine): number {
-  return lastLease === null ? 0 : extraLeaseMs(config.arbiter?.ttlMs ?? 0);
+export function witnessExtraMs({config, lastLease}: Engine): number {
+  return lastLease === null ? 0 : extraLeaseMs(config.witness?.ttlMs ?? 0);
 }
 
 /**
@@ -140,10 +140,10 @@ export function noteSlotWritten(
  * before that.
  */
 export function noteLeaseHeld(engine: Engine): void {
-  const {lastLease, arbiter, config, node} = engine;
+  const {lastLease, witness, config, node} = engine;
   if (lastLease === null) return;
-  const extraMs = arbiter.rows.get(node)?.member?.extraMs ?? 0;
-  lastLease.arbiterMs = arbiter.lease.untilMs + heldMs(extraMs, config.timing.clockErrorRatio);
+  const extraMs = witness.rows.get(node)?.member?.extraMs ?? 0;
+  lastLease.witnessMs = witness.lease.untilMs + heldMs(extraMs, config.timing.clockErrorRatio);
 }
 
 /**

@@ -1,14 +1,14 @@
 /**
  * A healthy node holds a short lease, so that its services fail over quickly after a crash. A node
  * in trouble requests the long lease instead, to ride out the fault (own-lease.ts). This file
- * tracks the delivery of that request, and tells the witness (`arbiter`) whether this node has the
- * short or the long lease.
+ * tracks the delivery of that request, and tells the witness whether this node has the short or the
+ * long lease.
  *
  * The set `ownLease.unaware` lists the peers, disks and witness that may still take our lease to be
  * the short one. Each of them grants the long lease only once it has received the request.
  */
 
-import type {ArbiterQuestion} from '../../arbitration/arbiter.ts';
+import type {WitnessQuestion} from '../../arbitration/witness.ts';
 import {isExcludedAsDead} from '../../ownership/quorum.ts';
 import type {Engine} from '../../state/state.ts';
 
@@ -38,9 +38,9 @@ function hasReceivedRequest(engine: Engine, id: string): boolean {
   // A disk must have been written with the request.
   const disk = media.find((medium) => medium.id === id);
   if (disk !== undefined) return (disk.writeSequence ?? 0) >= ownLease.askedSequence;
-  // The witness is removed from `unaware` only by its response (arbiter.ts). Any other id is no
+  // The witness is removed from `unaware` only by its response (witness.ts). Any other id is no
   // longer configured, and is removed at once.
-  return id !== config.arbiter?.id;
+  return id !== config.witness?.id;
 }
 
 /** Notes that the peer, disk or witness `id` has our request, and so grants the long lease. */
@@ -54,11 +54,11 @@ export function noteRequestStored(engine: Engine, id: string): void {
  * named `term`, in the sense of a lease's duration, not of an election term. Returns null if no
  * update is needed. The field `life` is the start number of this daemon.
  */
-export function leaseLengthRequest(engine: Engine): ArbiterQuestion | null {
-  const {ownLease, arbiter, config, incarnation: life} = engine;
+export function leaseLengthRequest(engine: Engine): WitnessQuestion | null {
+  const {ownLease, witness, config, incarnation: life} = engine;
   const {isShort, revision, unaware} = ownLease;
-  const leaseId = arbiter.lease.id;
-  if (leaseId === null || !unaware.has(config.arbiter!.id)) return null;
+  const leaseId = witness.lease.id;
+  if (leaseId === null || !unaware.has(config.witness!.id)) return null;
   // Do not write "short" if the entry already says so, or if it has changed since our lease became
   // short. Such a change may be the guard's request for the long lease.
   if (isShort && (isStoredShort(engine) || revisionOf(engine) !== revision)) return null;
@@ -66,12 +66,12 @@ export function leaseLengthRequest(engine: Engine): ArbiterQuestion | null {
 }
 
 /** Returns the etcd revision of our entry `term`, or 0 if there is none. */
-export function revisionOf({arbiter, node}: Engine): number {
-  return arbiter.rows.get(node)?.term?.revision ?? 0;
+export function revisionOf({witness, node}: Engine): number {
+  return witness.rows.get(node)?.term?.revision ?? 0;
 }
 
 /** Returns true if the witness says that this daemon has the short lease. */
-export function isStoredShort({arbiter, node, incarnation}: Engine): boolean {
-  const term = arbiter.rows.get(node)?.term;
+export function isStoredShort({witness, node, incarnation}: Engine): boolean {
+  const term = witness.rows.get(node)?.term;
   return term?.isShort === true && term.life === incarnation;
 }

@@ -9,7 +9,7 @@
  *    given the short deadline before any peer is told.
  * 3. At any sign of trouble (`whyLong`), or if the guard would be unable to suspend (pause) one of
  *    the services, the node requests the long lease. It sends the request in its heartbeats, and
- *    writes it to the heartbeat disks and to the witness, an etcd server (`arbiter`).
+ *    writes it to the heartbeat disks and to the witness, an etcd server.
  * 4. Each peer, disk and witness grants the long lease once it has the request. Until then it is
  *    listed in `unaware` (lease-request.ts).
  *
@@ -24,7 +24,7 @@
 
 import {guardAsksMs, hasShortLease, overdueMs} from '../../config/times/short-lease.ts';
 import type {Frame} from '../../heartbeat/types.ts';
-import {holdsWitnessLease} from '../../ownership/arbiter.ts';
+import {holdsWitnessLease} from '../../ownership/witness.ts';
 import {isLeased} from '../../ownership/needs-lease.ts';
 import {isDown} from '../../state/claims.ts';
 import type {OwnLease} from '../../state/own-leases.ts';
@@ -107,16 +107,16 @@ function whyLong(engine: Engine): string | null {
  * they do not work, this node could not request the long lease later, when it needs it.
  */
 function mediumTrouble(engine: Engine): string | null {
-  const {media, config, arbiter, ownLease} = engine;
+  const {media, config, witness, ownLease} = engine;
   for (const {id, kind, fault, writeMs, isAsked} of media) {
     if (kind === 'disk' && (fault !== null || writeMs === null)) return `${id} is slow or fails`;
     // `isAsked` means that the guard has written a request for the long lease to this disk.
     if (isAsked === true) return 'its guard has asked';
   }
-  if (config.arbiter === null) return null;
-  if (!holdsWitnessLease(engine) || (arbiter.fault ?? arbiter.write.fault) !== null)
+  if (config.witness === null) return null;
+  if (!holdsWitnessLease(engine) || (witness.fault ?? witness.write.fault) !== null)
     return 'the witness is slow or fails';
-  // If our entry in the witness has changed and no longer says "short", the guard has written it.
+  // If our entry on the witness has changed and no longer says "short", the guard has written it.
   const isAsked =
     ownLease.isShort && !isStoredShort(engine) && revisionOf(engine) !== ownLease.revision;
   return isAsked ? 'its guard has asked' : null;
@@ -160,8 +160,8 @@ function mayShorten({ownLease, media, peers, leasesLeft, lastLease, nowMs}: Engi
  */
 function switchToShortLease(engine: Engine): void {
   const {ownLease, config, peers, nowMs} = engine;
-  const {disks, arbiter} = config;
-  const media = [...disks, ...(arbiter === null ? [] : [arbiter])].map(({id}) => id);
+  const {disks, witness} = config;
+  const media = [...disks, ...(witness === null ? [] : [witness])].map(({id}) => id);
   for (const id of [...peers.keys(), ...media]) ownLease.unaware.add(id);
   ownLease.isShort = true;
   ownLease.shortMs = ownLease.nextWriteMs = nowMs;

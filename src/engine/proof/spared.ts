@@ -5,8 +5,7 @@
  *
  * A daemon that shuts down with `--keep` also leaves its services running. That is announced in the
  * same way as a freeze, so this file tracks both announcements, and tells whether the other nodes
- * know of them. The *guard* is the process that ends services when the lease expires. The code
- * calls the witness `arbiter`.
+ * know of them. The *guard* is the process that ends services when the lease expires.
  */
 
 import {isReportOnDisks} from '../../ownership/deadline.ts';
@@ -17,7 +16,7 @@ import {isTooOld} from '../../state/peer-release.ts';
 import type {PeerRuntime} from '../../state/peer.ts';
 import type {ServiceRuntime} from '../../state/service.ts';
 import type {Engine} from '../../state/state.ts';
-import {isMemberWritten} from './arbiter-member.ts';
+import {isMemberWritten} from './witness-member.ts';
 
 /**
  * Notes when our heartbeats began to say that this node is frozen, or is shutting down with
@@ -91,6 +90,6 @@ export function knowsAnnouncement(engine: Engine, peer: PeerRuntime, sequence: n
  */
 export function isAnnouncementStored(engine: Engine, sinceMs: number): boolean {
   return (
-    isReportOnDisks(engine, sinceMs) || (engine.config.arbiter !== null && isMemberWritten(engine))
+    isReportOnDisks(engine, sinceMs) || (engine.config.witness !== null && isMemberWritten(engine))
   );
 }

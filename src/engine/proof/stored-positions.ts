@@ -4,7 +4,7 @@
  * therefore accompany the writes that happen anyway, and only the primary's node adds further ones.
  */
 
-import type {MemberEntry} from '../../arbitration/arbiter.ts';
+import type {MemberEntry} from '../../arbitration/witness.ts';
 import {isLaterPosition} from '../../base/common/confirmed-position.ts';
 import {isDown} from '../../state/claims.ts';
 import type {ServiceRuntime} from '../../state/service.ts';
@@ -38,19 +38,19 @@ export function storedPositions(engine: Engine): StoredPositions {
  * position of an epoch and the last one of a stopped primary are written at once.
  */
 export function isPositionWriteDue(engine: Engine): boolean {
-  const {arbiter, nowMs} = engine;
+  const {witness, nowMs} = engine;
   // An etcd that is out of space refuses a renewal that includes a write.
-  if (arbiter.lease.id === null || (arbiter.fault ?? arbiter.write.fault) !== null) return false;
+  if (witness.lease.id === null || (witness.fault ?? witness.write.fault) !== null) return false;
   const own = engine.services.filter(
     ({copies, replica}) =>
       copies.positions.known !== undefined && replica.record?.writer === engine.node,
   );
   if (own.length === 0) return false;
   const wanted = storedPositions(engine);
-  const {atMs, positions: sent} = arbiter.positionsSent;
+  const {atMs, positions: sent} = witness.positionsSent;
   const isPauseOver = nowMs >= atMs + storePositionEveryMs;
   // A write that has failed is repeated only after the pause.
-  const known = isPauseOver ? arbiter.written?.confirmed : sent;
+  const known = isPauseOver ? witness.written?.confirmed : sent;
   const isDue = ({config: {name}, state}: ServiceRuntime): boolean =>
     Object.entries(wanted[name] ?? {}).some(([rid, position]) => {
       const stored = known?.[name]?.[rid];

@@ -1,20 +1,20 @@
 /**
- * Tracks the storing of this node's replication records on the heartbeat disks and in the witness
- * (`arbiter`), where a standby can read them even after the primary has died.
+ * Tracks the storing of this node's replication records on the heartbeat disks and in the witness,
+ * where a standby can read them even after the primary has died.
  *
  * Each replicated service has a replication record. It names the last primary (`writer`) and the
  * replicas (`copies`) that have its confirmed writes, and so decides which replica may be promoted.
  * For example, the primary node1 loses contact with its standby node2:
  * 1. node1 makes a record without node2. Its report (`copies.sent`) now has `stored: 'no'`.
  * 2. The record is written to each disk as part of node1's heartbeat, in node1's area (`slot`), and
- *    to node1's entry in the witness (`storedCopies`).
+ *    to node1's entry on the witness (`storedCopies`).
  * 3. After each access the service is reviewed, and `noteStored` sets `stored: 'yes'` once a
  *    majority of the disks and the witness have the record.
  * 4. node1 can now confirm writes alone, provided that node2 has promised to read the stored record
  *    before it promotes itself (ownership/read-promise.ts).
  */
 
-import type {StoredCopies} from '../../arbitration/arbiter.ts';
+import type {StoredCopies} from '../../arbitration/witness.ts';
 import {isLeasedByMajority} from '../../config/times/inequalities.ts';
 import {settleDoubts} from '../../ownership/doubts.ts';
 import type {ServiceRuntime} from '../../state/service.ts';
@@ -39,12 +39,12 @@ export function settleAllDoubts(engine: Engine): void {
 
 /** Triggers an immediate write and read of the heartbeat disks and the witness. */
 export function requestStoreRead(engine: Engine): void {
-  const {arbiter} = engine;
+  const {witness} = engine;
   engine.readsAgain = true;
-  if (arbiter.lease.id !== null && arbiter.fault === null) arbiter.nextMs = engine.nowMs;
+  if (witness.lease.id !== null && witness.fault === null) witness.nextMs = engine.nowMs;
 }
 
-/** Returns the records for this node's entry in the witness. Those that do not fit are left out. */
+/** Returns the records for this node's entry on the witness. Those that do not fit are left out. */
 export function storedCopies(engine: Engine): Readonly<Record<string, StoredCopies>> {
   const stored: Record<string, StoredCopies> = {};
   let chars = 0;
@@ -64,7 +64,7 @@ export function storedCopies(engine: Engine): Readonly<Record<string, StoredCopi
  */
 export function hasRoomOnMedia(engine: Engine, {config, copies}: ServiceRuntime): boolean {
   if (engine.media.some(({isCramped}) => isCramped === true)) return false;
-  if (engine.config.arbiter === null) return true;
+  if (engine.config.witness === null) return true;
   // A service is listed in our entry only from its first report on.
   return copies.sent === null || storedCopies(engine)[config.name] !== undefined;
 }
@@ -80,11 +80,11 @@ export function noteStored(engine: Engine, service: ServiceRuntime): void {
     config,
   } = service;
   if (sent?.stored !== 'no') return;
-  const {disks, arbiter} = engine.config;
+  const {disks, witness} = engine.config;
   const slots = engine.media.filter(({kind}) => kind === 'disk');
-  const entry = arbiter === null ? null : storedCopies(engine)[config.name];
+  const entry = witness === null ? null : storedCopies(engine)[config.name];
   const storesNoRecords =
-    (disks.length === 0 && arbiter === null) || isLeasedByMajority(engine.config);
+    (disks.length === 0 && witness === null) || isLeasedByMajority(engine.config);
   if (storesNoRecords || !hasRoomOnMedia(engine, service)) {
     sent.stored = 'never';
     return;
@@ -94,7 +94,7 @@ export function noteStored(engine: Engine, service: ServiceRuntime): void {
     ({writeSequence = 0}) => writeSequence >= (sent.sequence || Infinity),
   );
   const isOnDisks = disks.length === 0 || 2 * written.length > disks.length;
-  const there = engine.arbiter.written?.copies?.[config.name];
-  const isInArbiter = entry === null || JSON.stringify(there) === JSON.stringify(entry);
-  if (isOnDisks && isInArbiter) sent.stored = 'yes';
+  const there = engine.witness.written?.copies?.[config.name];
+  const isInWitness = entry === null || JSON.stringify(there) === JSON.stringify(entry);
+  if (isOnDisks && isInWitness) sent.stored = 'yes';
 }

@@ -109,8 +109,8 @@ export function needsNoKeepNotice(engine: Engine, peer: PeerRuntime): boolean {
  * witness, because the peer may return while this daemon is stopped.
  */
 export function mustLearnOfKeep(engine: Engine, peer: PeerRuntime): boolean {
-  const {disks, arbiter} = engine.config;
-  return !isExcludedAsDead(engine, peer) && (!peer.left || disks.length > 0 || arbiter !== null);
+  const {disks, witness} = engine.config;
+  return !isExcludedAsDead(engine, peer) && (!peer.left || disks.length > 0 || witness !== null);
 }
 
 /** Returns the peers that must learn of `ha daemon stop --keep`, and have not acknowledged it. */

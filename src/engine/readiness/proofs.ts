@@ -7,7 +7,7 @@
  * A proof is evidence that a failed node no longer runs a service. Each service class needs a
  * certain level (docs/reference/rules.md): P0 is no proof, P1 is that this node is itself still
  * connected, and P2 and above rest on an expired lease or on fencing. The guard is the process that
- * stops a node's services when its lease expires. The witness is called `arbiter` in the code.
+ * stops a node's services when its lease expires.
  */
 
 import {hasAddress} from '../../config/times/address-search.ts';
@@ -29,7 +29,7 @@ import {isOff, type PeerRuntime} from '../../state/peer.ts';
 import type {ServiceRuntime} from '../../state/service.ts';
 import {heardAgeMs, markDirty, type Engine} from '../../state/state.ts';
 import {isBlind} from '../../config/times/fence-seen.ts';
-import {holdsWitnessLease} from '../../ownership/arbiter.ts';
+import {holdsWitnessLease} from '../../ownership/witness.ts';
 import {disqualifiedFor, distrustOf} from '../../ownership/medium-trust.ts';
 import {slotDoubt} from '../../ownership/slot-trust.ts';
 import {sectionOf} from '../proof/fence-test.ts';
@@ -46,7 +46,7 @@ export function meansAgainst(engine: Engine, peer: PeerRuntime): Means {
   return {
     isConnected: pingChecks(engine).length === 0,
     badDiskCount: diskChecks(engine, peer).filter((check) => !passes(check)).length,
-    hasArbiter: arbiterChecks(engine).every(passes),
+    hasWitness: witnessChecks(engine).every(passes),
     isMember: peerWitnessLeaseChecks(engine, peer).length === 0,
     hasFence: fenceChecks(engine, peer).some(passes),
   };
@@ -174,10 +174,10 @@ function leaseAndFenceChecks(
   peer: PeerRuntime,
 ): AgedCheck[] {
   // Report the witness only once: this node's own problem with it first, otherwise the peer's.
-  const [arbiter, member] = [arbiterChecks(engine), peerWitnessLeaseChecks(engine, peer)];
+  const [witness, member] = [witnessChecks(engine), peerWitnessLeaseChecks(engine, peer)];
   return [
     ...diskChecks(engine, peer),
-    ...(member.length > 0 && arbiter.every(passes) ? member : arbiter),
+    ...(member.length > 0 && witness.every(passes) ? member : witness),
     ...fenceChecks(engine, peer),
     ...guardChecks(engine, service, peer),
     ...watchdogChecks(engine, service, peer),
@@ -258,14 +258,14 @@ function fenceCheck({nowMs}: Engine, {name, fence}: PeerRuntime, device: FenceCo
 }
 
 /**
- * Reports whether this node can use the witness (`arbiter`). A single lost response is ignored
- * while the lease is still valid.
+ * Reports whether this node can use the witness. A single lost response is ignored while the lease
+ * is still valid.
  */
-export function arbiterChecks(engine: Engine): readonly AgedCheck[] {
-  const {arbiter, config, nowMs} = engine;
-  if (config.arbiter === null) return [];
-  const {fault, answeredMs, bornMs, write} = arbiter;
-  const {id: about, ttlMs} = config.arbiter;
+export function witnessChecks(engine: Engine): readonly AgedCheck[] {
+  const {witness, config, nowMs} = engine;
+  if (config.witness === null) return [];
+  const {fault, answeredMs, bornMs, write} = witness;
+  const {id: about, ttlMs} = config.witness;
   const found = {about, remedy: 'ha witness check', ageMs: nowMs - (answeredMs ?? bornMs)};
   if (fault !== null && (fault.kind !== 'unreachable' || found.ageMs > ttlMs / 2)) {
     return [{...found, word: 'not-ready', detail: `the witness cannot be used: ${fault.detail}`}];
@@ -284,17 +284,17 @@ export function arbiterChecks(engine: Engine): readonly AgedCheck[] {
  * example, a lease that the peer never had cannot expire.
  */
 function peerWitnessLeaseChecks(engine: Engine, peer: PeerRuntime): readonly AgedCheck[] {
-  const {arbiter, config, nowMs} = engine;
-  if (config.arbiter === null) return [];
-  const {id} = config.arbiter;
-  const found = {about: id, ageMs: nowMs - (arbiter.answeredMs ?? nowMs)};
-  if (arbiter.rows.get(peer.name)?.member === null) {
+  const {witness, config, nowMs} = engine;
+  if (config.witness === null) return [];
+  const {id} = config.witness;
+  const found = {about: id, ageMs: nowMs - (witness.answeredMs ?? nowMs)};
+  if (witness.rows.get(peer.name)?.member === null) {
     const detail = `${peer.name} has not had a lease on the witness yet`;
     return [{...found, word: 'unknown', detail}];
   }
-  // `arbiterChecks` reports a witness that this node cannot use at all.
+  // `witnessChecks` reports a witness that this node cannot use at all.
   const doubt =
-    arbiter.fault === null && holdsWitnessLease(engine) ? distrustOf(engine, id, peer) : null;
+    witness.fault === null && holdsWitnessLease(engine) ? distrustOf(engine, id, peer) : null;
   if (doubt === null) return [];
   const word = disqualifiedFor(engine, id, peer) === null ? 'unknown' : 'not-ready';
   return [{...found, word, detail: `the witness proves nothing: ${doubt}`}];

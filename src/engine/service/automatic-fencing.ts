@@ -39,7 +39,7 @@ import {isAlive, type PeerRuntime} from '../../state/peer.ts';
 import type {ServiceRuntime} from '../../state/service.ts';
 import {fencesOf, isInFenceCooldown} from '../../state/fences.ts';
 import {isFrozenPeer} from '../../ownership/directives-rule.ts';
-import {requestTakeoverClaim} from '../../ownership/arbiter.ts';
+import {requestTakeoverClaim} from '../../ownership/witness.ts';
 import {isBooting, switchOn} from '../proof/switch-on.ts';
 import {
   isStartedOrStarting,

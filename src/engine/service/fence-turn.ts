@@ -27,7 +27,7 @@ import {
 import {leasesOf} from '../../config/times/inequalities.ts';
 import type {ServiceClass} from '../../config/types.ts';
 import {mayFenceWithoutDelay} from '../../judge/leases.ts';
-import {requestTakeoverClaim} from '../../ownership/arbiter.ts';
+import {requestTakeoverClaim} from '../../ownership/witness.ts';
 import {peerEvidence} from '../../ownership/evidence.ts';
 import {fencesOf} from '../../state/fences.ts';
 import {needsNoProof} from '../../state/instances.ts';

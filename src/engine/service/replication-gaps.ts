@@ -54,7 +54,7 @@ function knowsRecord(
 ): boolean {
   const report = copies.heard.get(node);
 
-  const stored = engine.arbiter.rows.get(node)?.member?.copies?.[config.name];
+  const stored = engine.witness.rows.get(node)?.member?.copies?.[config.name];
   return [report?.record, stored?.record].some(
     (one) => one?.epoch === record.epoch && one.version === record.version,
   );

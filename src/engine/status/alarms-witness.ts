@@ -1,24 +1,21 @@
-/**
- * Computes the alarms about the witness, the etcd server that stores the nodes' leases. The code
- * calls it the *arbiter*.
- */
+/** Computes the alarms about the witness, the etcd server that stores the nodes' leases. */
 
 import {alarmOf, type Alarm} from '../../base/common/problem-codes.ts';
-import {holdsWitnessLease} from '../../ownership/arbiter.ts';
+import {holdsWitnessLease} from '../../ownership/witness.ts';
 import type {Engine} from '../../state/state.ts';
 
 /**
- * Returns the alarm for the witness (`arbiter`), or null. If it does not respond, the alarm is
- * raised after half of the lease time, so that a single lost response does not cause one. Any other
- * fault raises the alarm at once.
+ * Returns the alarm for the witness, or null. If it does not respond, the alarm is raised after
+ * half of the lease time, so that a single lost response does not cause one. Any other fault raises
+ * the alarm at once.
  */
-export function arbiterAlarm(engine: Engine): Alarm | null {
-  const {arbiter, config, nowMs} = engine;
-  if (config.arbiter === null) return null;
-  const {ttlMs} = config.arbiter;
+export function witnessAlarm(engine: Engine): Alarm | null {
+  const {witness, config, nowMs} = engine;
+  if (config.witness === null) return null;
+  const {ttlMs} = config.witness;
   // `bornMs` is when this daemon began to use the witness, and `holdsWitnessLease` is true while
   // this node has a lease there.
-  const {fault, answeredMs, bornMs} = arbiter;
+  const {fault, answeredMs, bornMs} = witness;
   const isUnansweredTooLong = nowMs - (answeredMs ?? bornMs) > ttlMs / 2;
   const isLeaseAlarmDue =
     fault === null ? !holdsWitnessLease(engine) && nowMs - bornMs > ttlMs : isUnansweredTooLong;
@@ -27,13 +24,13 @@ export function arbiterAlarm(engine: Engine): Alarm | null {
   const mayRecover = fault === null || fault.kind === 'unreachable';
   // The lease gives no reason for an alarm yet, but the witness may be refusing writes.
   if (!isLeaseAlarmDue && mayRecover) {
-    if (arbiter.write.fault === null) return null;
+    if (witness.write.fault === null) return null;
     const text = 'the witness refuses writes, so it permits no takeover';
-    return failed(`${text}: ${arbiter.write.fault.detail}`);
+    return failed(`${text}: ${witness.write.fault.detail}`);
   }
   // `markedUs` is set if another node has recorded on the witness that it takes over from this one.
   const noLeaseText =
-    arbiter.markedUs === null
+    witness.markedUs === null
       ? 'the witness holds no lease for this node, because the old one has expired'
       : 'another node has told the witness that it takes over, so this node cannot get a ' +
         'lease for its services';
@@ -44,8 +41,8 @@ export function arbiterAlarm(engine: Engine): Alarm | null {
 }
 
 /** Adds the witness's warnings about its disk space, its certificate and its version. */
-export function addWitnessWarnings(current: Map<string, Alarm>, {arbiter}: Engine): void {
-  const {space, certificate, version} = arbiter.warnings;
+export function addWitnessWarnings(current: Map<string, Alarm>, {witness}: Engine): void {
+  const {space, certificate, version} = witness.warnings;
   const remedies = ['ha witness check'];
   const add = (alarm: Alarm): void => {
     current.set(alarm.code, {...alarm, text: `the witness reports: ${alarm.text}`});

@@ -14,8 +14,7 @@
  * cleared.
  *
  * An *absence* is one of the two alarms for a service that should run but is not seen running: DOWN
- * or NOT_KNOWN. The code's *arbiter* is the manual's witness. The *guard* is the process that stops
- * services when this node's lease expires.
+ * or NOT_KNOWN. The *guard* is the process that stops services when this node's lease expires.
  */
 
 import {alarmOf, alarms, type Alarm} from '../../base/common/problem-codes.ts';
@@ -32,7 +31,7 @@ import {isOfAbsence, isOutage} from '../../base/common/outage.ts';
 import {failingOf} from '../service/failing.ts';
 import {restartAlarm} from './inventory-view.ts';
 import {addPeerAlarms, duplicateAlarm} from './alarms-peers.ts';
-import {arbiterAlarm, addWitnessWarnings} from './alarms-witness.ts';
+import {witnessAlarm, addWitnessWarnings} from './alarms-witness.ts';
 import {addServiceAlarms, addSharedResourceAlarm, reachAlarm} from './alarms-services.ts';
 import {downAlarm, isMissing, absenceCodeOf, downKey, whyDown} from './alarms-outage.ts';
 
@@ -178,9 +177,9 @@ function currentAlarms(engine: Engine): ReadonlyMap<string, Alarm> {
     if (cutOff !== null) current.set(`clients/${service.config.name}`, cutOff);
   }
   for (const peer of engine.peers.values()) addPeerAlarms(current, engine, peer);
-  const arbiter = arbiterAlarm(engine);
-  if (arbiter !== null) current.set('arbiter', arbiter);
-  if (engine.config.arbiter !== null) addWitnessWarnings(current, engine);
+  const witness = witnessAlarm(engine);
+  if (witness !== null) current.set('arbiter', witness);
+  if (engine.config.witness !== null) addWitnessWarnings(current, engine);
   if (
     hasQuorum(engine) === false &&
     engine.nowMs - engine.startedMs > engine.config.timing.deadMs

@@ -2,7 +2,7 @@
  * Builds the status of this node's guard, its watchdog and the witness.
  *
  * The *guard* is the separate process that stops or suspends services when this node's lease
- * expires. The code's *arbiter* is the manual's witness, the etcd server that stores the leases.
+ * expires.
  *
  * A `keepRisk` is the reason why the guard would end services, or the watchdog would reset the
  * node, after `ha daemon stop --keep`. It is null if there is no such risk.
@@ -13,9 +13,9 @@ import {whyGuardCannotReset} from '../proof/guard-abilities.ts';
 import {watchdogKeepRisk} from '../proof/watchdog-at-exit.ts';
 import type {Engine} from '../../state/state.ts';
 import type {EngineView} from '../../state/view.ts';
-import type {WatchdogView, ArbiterView} from '../../state/view-protection.ts';
-import type {ArbiterRow} from '../../arbitration/arbiter.ts';
-import {holdsWitnessLease} from '../../ownership/arbiter.ts';
+import type {WatchdogView, WitnessView} from '../../state/view-protection.ts';
+import type {WitnessRow} from '../../arbitration/witness.ts';
+import {holdsWitnessLease} from '../../ownership/witness.ts';
 
 /** Returns the state of the guard process and its last report, unless the guard is off. */
 export function guardView(engine: Engine): Pick<EngineView, 'guard'> {
@@ -43,22 +43,22 @@ export function watchdogView(engine: Engine): WatchdogView {
   };
 }
 
-/** Returns the state of the witness (`arbiter`) as plain data, or null if none is configured. */
-export function arbiterView(engine: Engine): ArbiterView | null {
-  const {arbiter, config, nowMs} = engine;
-  if (config.arbiter === null) return null;
-  const {fault, answeredMs, lease, revision} = arbiter;
+/** Returns the state of the witness as plain data, or null if none is configured. */
+export function witnessView(engine: Engine): WitnessView | null {
+  const {witness, config, nowMs} = engine;
+  if (config.witness === null) return null;
+  const {fault, answeredMs, lease, revision} = witness;
   const holds = holdsWitnessLease(engine);
   return {
-    id: config.arbiter.id,
+    id: config.witness.id,
     state: fault !== null ? 'failed' : holds ? 'held' : 'none',
     detail: fault === null ? '' : `${fault.kind}: ${fault.detail}`,
-    ...(arbiter.write.fault !== null && {writeFault: arbiter.write.fault.detail}),
+    ...(witness.write.fault !== null && {writeFault: witness.write.fault.detail}),
     leftMs: holds ? lease.untilMs - nowMs : null,
-    ttlMs: config.arbiter.ttlMs,
+    ttlMs: config.witness.ttlMs,
     answeredAgeMs: answeredMs === null ? null : nowMs - answeredMs,
     revision,
-    nodes: config.nodes.map((node) => ({node, lease: leaseOf(arbiter.rows.get(node))})),
+    nodes: config.nodes.map((node) => ({node, lease: leaseOf(witness.rows.get(node))})),
   };
 }
 
@@ -67,7 +67,7 @@ export function arbiterView(engine: Engine): ArbiterView | null {
  * holds a lease, and `member` once it has ever joined. `mark` is written by another node that is
  * taking over, and keeps this one from getting a new lease too early.
  */
-function leaseOf(row: ArbiterRow | undefined): ArbiterView['nodes'][number]['lease'] {
+function leaseOf(row: WitnessRow | undefined): WitnessView['nodes'][number]['lease'] {
   if (row === undefined || (row.present === null && row.member === null)) return 'never-seen';
   if (row.present !== null) return 'held';
   return row.mark === null ? 'none' : 'marked-out';

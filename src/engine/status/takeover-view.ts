@@ -201,7 +201,7 @@ function common(all: readonly Means[]): Means {
   return {
     isConnected: all.every(({isConnected}) => isConnected),
     badDiskCount: Math.max(0, ...all.map(({badDiskCount}) => badDiskCount)),
-    hasArbiter: all.every(({hasArbiter}) => hasArbiter),
+    hasWitness: all.every(({hasWitness}) => hasWitness),
     isMember: all.every(({isMember}) => isMember),
     hasFence: all.every(({hasFence}) => hasFence),
   };

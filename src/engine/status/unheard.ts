@@ -11,7 +11,7 @@ import {lastOwner} from '../../ownership/epoch.ts';
 import {NodeLease} from '../../ownership/node-lease.ts';
 import {isEndingOutdated} from '../../ownership/outdated-endings.ts';
 import {TurnEvidence} from '../../ownership/evidence.ts';
-import {outlivesPeerLease} from '../../ownership/arbiter.ts';
+import {outlivesPeerLease} from '../../ownership/witness.ts';
 import {lastStateOn} from '../../ownership/peers-stopped.ts';
 import type {PeerRuntime} from '../../state/peer.ts';
 import type {ServiceRuntime} from '../../state/service.ts';

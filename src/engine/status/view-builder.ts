@@ -2,8 +2,8 @@
  * Builds the engine's status as plain data, for `ha status` and the other readers. The other files
  * in this directory build its parts. If `about` names a service, only that service is included.
  *
- * The code's *arbiter* is the manual's witness. `media` are the network links and heartbeat disks,
- * and `orders` are the stored directives, such as freezes.
+ * `media` are the network links and heartbeat disks, and `orders` are the stored directives, such
+ * as freezes.
  */
 
 import {alarmViews} from './alarms.ts';
@@ -17,14 +17,14 @@ import type {EngineView} from '../../state/view.ts';
 import {pendingAlarms, proposalView} from './change-view.ts';
 import {workOf} from './work-view.ts';
 import {nodeView, mediumView} from './node-view.ts';
-import {guardView, watchdogView, arbiterView} from './protection-view.ts';
+import {guardView, watchdogView, witnessView} from './protection-view.ts';
 import {serviceView, orderViews} from './service-view.ts';
 
 /** Returns the status of the cluster as this node sees it. */
 export function buildView(engine: Engine, about?: ServiceName): EngineView {
   const {nowMs} = engine;
   const asked = about === undefined ? engine.services : [engine.byName.get(about) ?? []].flat();
-  const arbiter = arbiterView(engine);
+  const witness = witnessView(engine);
   const forecasts = forecastsOf(engine);
   return {
     cluster: engine.config.name,
@@ -53,7 +53,7 @@ export function buildView(engine: Engine, about?: ServiceName): EngineView {
     watchdog: watchdogView(engine),
     ...guardView(engine),
     ping: pingView(engine),
-    ...(arbiter === null ? {} : {arbiter}),
+    ...(witness === null ? {} : {arbiter: witness}),
     clusterFrozen: engine.facts.clusterFrozen,
     nodeFrozen: engine.facts.frozen,
     orders: orderViews(engine, null),

@@ -49,7 +49,7 @@ export function markForInput(engine: Engine, input: Input): void {
       return markForAcknowledgements(engine);
     case 'disk-state':
       return markWhere(engine, awaitsDisk);
-    case 'arbiter-answer':
+    case 'witness-answer':
       return input.answer.outcome.ok ? markWhere(engine, awaitsWitness) : undefined;
     case 'local-time':
     case 'patching':

@@ -8,7 +8,7 @@
  */
 
 import type {DiskConfig} from '../../config/types.ts';
-import {renewsLease} from '../../ownership/arbiter.ts';
+import {renewsLease} from '../../ownership/witness.ts';
 import {TurnEvidence} from '../../ownership/evidence.ts';
 import type {MediumTrust} from '../../state/medium-trust.ts';
 import {isAlive, type PeerRuntime} from '../../state/peer.ts';
@@ -47,7 +47,7 @@ export function noteFirstVerdicts(engine: Engine): void {
 }
 
 function compareOwnFacts(facts: Comparison, engine: Engine): void {
-  const {facts: saved, arbiter, watchdog} = engine;
+  const {facts: saved, witness, watchdog} = engine;
   const {proposal} = engine.change;
   // The configuration, and what operators have requested for the node or the cluster.
   facts.add(engine.config).add(engine.leaving).add(engine.pendingShutdown);
@@ -59,9 +59,9 @@ function compareOwnFacts(facts: Comparison, engine: Engine): void {
   facts.add(engine.stall.graceEndsMs).add(pingReachable(engine));
   facts.add(watchdog.state).add(watchdog.detail);
   // This node's leases.
-  facts.add(arbiter.lease.isHeld(engine.nowMs)).add(engine.lastLease === null);
-  facts.add(engine.ownLease.unaware.size).add(arbiter.fault?.kind);
-  facts.add(arbiter.write.fault === null);
+  facts.add(witness.lease.isHeld(engine.nowMs)).add(engine.lastLease === null);
+  facts.add(engine.ownLease.unaware.size).add(witness.fault?.kind);
+  facts.add(witness.write.fault === null);
   for (const medium of engine.media) facts.add(medium.fault);
   for (const disk of engine.config.disks) facts.add(hasAnsweredLately(engine, disk));
   // What this node remembers about the others.
@@ -103,7 +103,7 @@ function comparePeerFacts(facts: Comparison, engine: Engine, peer: PeerRuntime):
   facts.add(peer.left).add(peer.confirmedDead).add(peer.checkedMs);
   facts.add(fence.state).add(fence.attempt).add(fence.sinceMs);
   facts.add(fence.autoAtMs).add(fence.lied).add(fence.recheck?.isRecalled);
-  facts.add(engine.arbiter.lease.markOf(name, engine.nowMs));
+  facts.add(engine.witness.lease.markOf(name, engine.nowMs));
 }
 
 /**

@@ -29,7 +29,7 @@
 import type {Frame, Heard} from '../../heartbeat/types.ts';
 import type {DiskId, LinkId, NodeName} from '../../base/common/ids.ts';
 import {mayHoldRequest} from '../../base/common/lease-request.ts';
-import {discardTakeoverClaim} from '../proof/arbiter.ts';
+import {discardTakeoverClaim} from '../proof/witness.ts';
 import {forgetClaims} from '../../state/claims.ts';
 import {cause, record} from '../../state/emit.ts';
 import {checkFenceAgainstHeartbeat} from '../proof/false-off.ts';

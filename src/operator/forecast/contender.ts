@@ -167,11 +167,11 @@ function instantsOf(ground: Ground, signs: Signs, phase: Phase): readonly number
   const {config} = ground;
   const silent = signs.links ? [] : config.links.map(({deadMs}) => heardMs(config, phase) + deadMs);
   const {peer} = questionAt(silenceOf(ground, signs, phase), signs, {phase, ms: 0, fence: null});
-  const {arbiter} = peer;
-  if (config.arbiter !== null && arbiter !== null) {
-    const markMs = markedMs(config.arbiter, phase);
-    silent.push(...silent.map((ms) => ms + arbiter.stopMs));
-    if (!signs.arbiter) silent.push(markMs, markMs + arbiter.resetMs);
+  const {arbiter: witness} = peer;
+  if (config.witness !== null && witness !== null) {
+    const markMs = markedMs(config.witness, phase);
+    silent.push(...silent.map((ms) => ms + witness.stopMs));
+    if (!signs.witness) silent.push(markMs, markMs + witness.resetMs);
   }
   if (signs.disk) return silent;
   const changed = config.disks.flatMap((disk, index) => {

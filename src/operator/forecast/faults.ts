@@ -26,18 +26,18 @@ export function diskName({disks}: Pick<ClusterConfig, 'disks'>): 'bucket' | 'sha
 export function leasePlaces(config: ClusterConfig): string {
   const disk = config.disks.length > 0 ? [`the ${diskName(config)}`] : [];
   return (
-    [...disk, ...(config.arbiter === null ? [] : ['the witness'])].join(' and ') || 'its lease'
+    [...disk, ...(config.witness === null ? [] : ['the witness'])].join(' and ') || 'its lease'
   );
 }
 
 const always = (): null => null;
 const needsDisk = ({disks}: ClusterConfig): string | null =>
   disks.length > 0 ? null : 'no shared disk is configured';
-const needsArbiter = ({arbiter}: ClusterConfig): string | null =>
-  arbiter === null ? 'no witness is configured' : null;
+const needsWitness = ({witness}: ClusterConfig): string | null =>
+  witness === null ? 'no witness is configured' : null;
 const needsLease = (config: ClusterConfig): string | null =>
-  config.arbiter === null ? needsDisk(config) : null;
-const nothingLeft = {links: false, disk: false, arbiter: false} as const;
+  config.witness === null ? needsDisk(config) : null;
+const nothingLeft = {links: false, disk: false, witness: false} as const;
 /**
  * What the takeover node observes when only the active node has failed: it gets no sign of life
  * from the active node, but still hears all other nodes.
@@ -69,14 +69,14 @@ export const faultSpecs: readonly FaultSpec[] = [
   {
     id: 'network-cut',
     title: () => 'every link is cut, but the nodes stay up',
-    signs: {links: false, disk: true, arbiter: true},
+    signs: {links: false, disk: true, witness: true},
     owner: 'alive',
     absent: ({links}) => (links.length > 0 ? null : 'no network link is configured'),
   },
   {
     id: 'disk-loss',
     title: (owner, config) => `${owner} loses the ${diskName(config)}`,
-    signs: {links: true, disk: false, arbiter: true},
+    signs: {links: true, disk: false, witness: true},
     owner: 'alive',
     absent: needsDisk,
   },
@@ -90,9 +90,9 @@ export const faultSpecs: readonly FaultSpec[] = [
   {
     id: 'arbiter-loss',
     title: () => 'no node can reach the witness',
-    signs: {links: true, disk: true, arbiter: false},
+    signs: {links: true, disk: true, witness: false},
     owner: 'alive',
-    absent: needsArbiter,
+    absent: needsWitness,
   },
   {
     id: 'pause',

@@ -43,14 +43,14 @@ export function seenOffMs({config, owner}: Ground, {powerless}: Signs): number |
  * each tries to fence the other. The active node wins, because the node that runs fewer services
  * must wait for the fencing delay.
  *
- * With a shared disk or an arbiter, the active node does not fence. Either it still reaches the
- * disk or arbiter, and sees there that its peer is alive. Or it has lost that access too, and is
- * then not allowed to fence.
+ * With a shared disk or a witness, the active node does not fence. Either it still reaches the disk
+ * or witness, and sees there that its peer is alive. Or it has lost that access too, and is then
+ * not allowed to fence.
  */
 export function ownerFires({config, contender, service}: Ground, spec: FaultSpec): boolean {
-  const {fences, disks, arbiter, takeover} = config;
+  const {fences, disks, witness, takeover} = config;
   const isFenced = fences.some(({node}) => node === contender) && takeover !== 'manual';
-  const isAlone = disks.length === 0 && arbiter === null;
+  const isAlone = disks.length === 0 && witness === null;
   const needsProof = proofRank(proofNeeded[service.serviceClass]) >= proofRank('P2');
   return isFenced && isAlone && needsProof && spec.owner === 'alive' && !spec.signs.links;
 }

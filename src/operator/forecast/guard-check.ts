@@ -95,7 +95,7 @@ function checkStop(
     ...leaseKeys(config, 2 * wantedMs),
     ...(stopBudgetMs(service) < wantedMs ? [`stop_timeout = ${time(wantedMs)}`] : []),
   ];
-  const {maxMs} = config.arbiter === null ? diskKeys.lease : arbitratorKeys.ttl;
+  const {maxMs} = config.witness === null ? diskKeys.lease : arbitratorKeys.ttl;
   report(
     'HA_CONF_GUARD_SLOW_STOP',
     service.place,
@@ -110,13 +110,13 @@ function checkStop(
 }
 
 /** The keys that make each lease at least this long. */
-function leaseKeys({disks, arbiter, quorum}: ClusterConfig, leaseMs: number): readonly string[] {
+function leaseKeys({disks, witness, quorum}: ClusterConfig, leaseMs: number): readonly string[] {
   const isShort = (ms: number | null | undefined): boolean => (ms ?? Infinity) < leaseMs;
   return [
     ...disks
       .filter((disk) => isShort(disk.leaseMs))
       .map(({id}) => `lease = ${time(leaseMs)} in [${id}]`),
-    ...(isShort(arbiter?.ttlMs) ? [`ttl = ${time(leaseMs)} in [${arbiter!.id}]`] : []),
+    ...(isShort(witness?.ttlMs) ? [`ttl = ${time(leaseMs)} in [${witness!.id}]`] : []),
     ...(isShort(quorum?.leaseMs) ? [`dead = ${time(leaseMs / 2)} in [cluster]`] : []),
   ];
 }

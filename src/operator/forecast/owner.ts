@@ -190,15 +190,15 @@ function forecastAlive(ground: Ground, signs: Signs): OwnerForecast {
 /** Null if the node need not stop the service: it still renews a lease, or hears the other node. */
 function rightsOf(ground: Ground, signs: Signs): LeaseEnds | null {
   const {config, service} = ground;
-  const {arbiter, disks, links} = config;
-  const isRenewed = (disks.length > 0 && signs.disk) || (arbiter !== null && signs.arbiter);
+  const {witness, disks, links} = config;
+  const isRenewed = (disks.length > 0 && signs.disk) || (witness !== null && signs.witness);
   if (isRenewed || (signs.links && links.length > 0)) return null;
   return leaseEnds(config, service, staysShort(ground, signs));
 }
 
 /** True if the node may have the short lease, and can not ask for the long one after the fault. */
 export function staysShort({config, service, weak}: Ground, signs: Signs): boolean {
-  const hasMedium = signs.disk || signs.arbiter || signs.hasGuard === true;
+  const hasMedium = signs.disk || signs.witness || signs.hasGuard === true;
   const asks = signs.links || (hasMedium && !isLeasedByMajority(config));
   return !asks && allowsShortLease(config, service, weak);
 }

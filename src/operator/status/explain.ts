@@ -7,7 +7,7 @@
 import {repairSentences} from './repairs.ts';
 import type {DaemonView} from '../control/daemon-view.ts';
 import {evidenceWords} from '../../base/common/proof.ts';
-import {arbiterText, leasesMatter} from './arbiter.ts';
+import {witnessText, leasesMatter} from './witness.ts';
 import type {InstanceView, ServiceView} from '../../state/view-services.ts';
 import type {LocalInstanceView, VerdictView} from '../../state/view-local-instance.ts';
 import {formatAge} from '../../base/common/duration.ts';
@@ -244,7 +244,7 @@ function localLines(
   const progress = progressText(instance);
   const watchdog = service.serviceClass === 'data' ? watchdogText(view) : null;
   const isLeased = service.serviceClass === 'data' || service.serviceClass === 'exclusive';
-  const third = isLeased ? arbiterText(view, all) : null;
+  const third = isLeased ? witnessText(view, all) : null;
   const alarms = view.alarms.filter(
     (one) =>
       one.service === service.name &&

@@ -7,7 +7,7 @@ import type {InstanceView, ServiceView} from '../../state/view-services.ts';
 import {formatAge} from '../../base/common/duration.ts';
 import {plural} from '../../base/common/plural.ts';
 import {reasons} from '../../base/common/reasons.ts';
-import {leasesMatter} from './arbiter.ts';
+import {leasesMatter} from './witness.ts';
 import type {Item} from './item.ts';
 import {formatWait, movesByItself} from './model.ts';
 

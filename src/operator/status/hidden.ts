@@ -41,10 +41,10 @@ export function isHidden(view: DaemonView, former: Former, mute: readonly string
 }
 
 function lastsInCluster(view: DaemonView, code: string): boolean {
-  const {arbiter, nodes} = view;
+  const {arbiter: witness, nodes} = view;
   if (code === 'UNPROTECTED') return !isProtected(view);
   const {ends} = meaningOf(code);
-  if (ends === 'arbiter') return arbiter?.state === 'failed';
+  if (ends === 'arbiter') return witness?.state === 'failed';
   const isAlone = nodes.length > 1 && nodes.filter(isPresent).length === 1;
   return isAlone && ends === 'peer';
 }

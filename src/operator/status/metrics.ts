@@ -452,24 +452,24 @@ export const metrics: readonly Metric[] = [
     name: 'ha_arbiter_lease_held',
     type: 'gauge',
     help: '1 if this node holds its lease on the witness; absent if no witness is configured.',
-    samples: ({arbiter}) =>
-      arbiter === undefined
+    samples: ({arbiter: witness}) =>
+      witness === undefined
         ? []
-        : one(flag(arbiter.leftMs !== null), {arbiter: arbiter.id, state: arbiter.state}),
+        : one(flag(witness.leftMs !== null), {arbiter: witness.id, state: witness.state}),
   },
   {
     name: 'ha_arbiter_lease_seconds',
     type: 'gauge',
     help: 'Remaining time of the lease on the witness; absent if this node holds no lease.',
-    samples: ({arbiter}) =>
-      typeof arbiter?.leftMs === 'number' ? one(seconds(arbiter.leftMs)) : [],
+    samples: ({arbiter: witness}) =>
+      typeof witness?.leftMs === 'number' ? one(seconds(witness.leftMs)) : [],
   },
   {
     name: 'ha_arbiter_answer_age_seconds',
     type: 'gauge',
     help: 'Time since the witness last answered; absent if it has not answered yet.',
-    samples: ({arbiter}) =>
-      typeof arbiter?.answeredAgeMs === 'number' ? one(seconds(arbiter.answeredAgeMs)) : [],
+    samples: ({arbiter: witness}) =>
+      typeof witness?.answeredAgeMs === 'number' ? one(seconds(witness.answeredAgeMs)) : [],
   },
   {
     name: 'ha_incarnation',

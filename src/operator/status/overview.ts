@@ -6,7 +6,7 @@
 
 import type {DaemonView} from '../control/daemon-view.ts';
 import {abnormalLines} from './abnormal.ts';
-import {arbiterText} from './arbiter.ts';
+import {witnessText} from './witness.ts';
 import {formatAge} from '../../base/common/duration.ts';
 import {blank, faded, paragraph, type Line, type Tone} from './lines.ts';
 import {guardText} from './guard.ts';
@@ -57,15 +57,15 @@ export function overview(view: DaemonView, options: OverviewOptions): readonly L
     ...matrix(view, {all: options.all}),
     blank,
     ...linkTable(view),
-    ...arbiterLines(view, options.all),
+    ...witnessLines(view, options.all),
     ...(options.all || !isQuiet(view) ? guardLines(view) : []),
     ...watchdogLines(view),
     ...abnormalLines(view),
   ];
 }
 
-function arbiterLines(view: DaemonView, all: boolean): readonly Line[] {
-  const text = arbiterText(view, all);
+function witnessLines(view: DaemonView, all: boolean): readonly Line[] {
+  const text = witnessText(view, all);
   return text === null ? [] : [blank, ...paragraph(`the witness ${text}`, 0)];
 }
 

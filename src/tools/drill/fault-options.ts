@@ -125,7 +125,7 @@ function readTarget(
   const {nodes, links, disks, services} = config;
   const names: readonly string[] = {
     'node': nodes,
-    'node of a witness': config.arbiter === null ? [] : nodes,
+    'node of a witness': config.witness === null ? [] : nodes,
     'node with a fence': config.fences.map(({node}) => node),
     'node with ping targets': [...config.pings.keys()],
     'link': [...links.map(({id}) => id), all],

@@ -4,7 +4,7 @@
  * failed run are printed as a scenario.
  */
 
-import type {ArbiterMode} from './arbiter.ts';
+import type {WitnessMode} from './witness.ts';
 import type {BmcMode} from './bmc.ts';
 import type {CopyAction} from './copies/copy.ts';
 import type {PathMode} from './disk.ts';
@@ -53,7 +53,7 @@ export type Action =
       readonly mode: PathMode | 'tear';
     }
   /** Sets the quality of the connection to etcd for one node, or for all nodes (`*`). */
-  | {readonly verb: 'etcd'; readonly node: string; readonly mode: ArbiterMode}
+  | {readonly verb: 'etcd'; readonly node: string; readonly mode: WitnessMode}
   /** The members of etcd lose their majority, regain it, elect a new leader, or are made anew. */
   | {readonly verb: 'etcd-members'; readonly state: EtcdState}
   /** Sets how the fence device of a node behaves. */

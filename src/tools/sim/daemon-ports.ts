@@ -9,7 +9,7 @@ import type {Authenticator} from '../../heartbeat/types.ts';
 import type {Chance} from '../../base/common/chance.ts';
 import type {DiskId, LinkId, NodeName} from '../../base/common/ids.ts';
 import type {VirtualClock} from '../../base/common/virtual-clock.ts';
-import type {SimEtcd} from './arbiter.ts';
+import type {SimEtcd} from './witness.ts';
 import type {SimBmc} from './bmc.ts';
 import type {SharedDisk} from './disk.ts';
 import type {Guards} from './guard/guards.ts';

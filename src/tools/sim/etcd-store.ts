@@ -1,14 +1,14 @@
-/** The data and the leases of one simulated etcd cluster. arbiter.ts passes the requests to it. */
+/** The data and the leases of one simulated etcd cluster. witness.ts passes the requests to it. */
 
 import type {
-  ArbiterQuestion,
-  ArbiterRow,
+  WitnessQuestion,
+  WitnessRow,
   MarkEntry,
   MemberEntry,
   NodeEntry,
   Read,
   TermEntry,
-} from '../../arbitration/arbiter.ts';
+} from '../../arbitration/witness.ts';
 import {assert} from '../../base/common/assert.ts';
 import type {Chance} from '../../base/common/chance.ts';
 import type {NodeName} from '../../base/common/ids.ts';
@@ -75,7 +75,7 @@ export class EtcdStore {
   }
 
   /** Returns what the store held at `atMs`. */
-  read(atMs = Infinity): {readonly revision: number; readonly rows: readonly ArbiterRow[]} {
+  read(atMs = Infinity): {readonly revision: number; readonly rows: readonly WitnessRow[]} {
     const image = atMs < Infinity ? this.#images.find(({untilMs}) => untilMs > atMs) : undefined;
     const rows = [...(image?.rows ?? this.#rows)].map(([node, row]) => ({node, ...row}));
     return {revision: image?.revision ?? this.#revision, rows};
@@ -85,7 +85,7 @@ export class EtcdStore {
    * Returns the revision of the entry that a request would replace, or null if it writes none. The
    * real client makes each write conditional on this revision.
    */
-  replacedRevision(node: NodeName, question: ArbiterQuestion): number | null {
+  replacedRevision(node: NodeName, question: WitnessQuestion): number | null {
     const {member, term} = this.#row(node);
     if (question.kind === 'mark') return this.#row(question.peer).mark?.revision ?? 0;
     if (question.kind === 'term') return term?.revision ?? 0;
@@ -100,7 +100,7 @@ export class EtcdStore {
   }
 
   /** Carries out a request. Returns false if its condition does not hold. */
-  change(node: NodeName, question: ArbiterQuestion): boolean {
+  change(node: NodeName, question: WitnessQuestion): boolean {
     return this.#published(() => this.#change(node, question));
   }
 
@@ -161,7 +161,7 @@ export class EtcdStore {
     return result;
   }
 
-  #change(node: NodeName, question: ArbiterQuestion): boolean {
+  #change(node: NodeName, question: WitnessQuestion): boolean {
     const own = this.#row(node);
     switch (question.kind) {
       case 'read':
@@ -207,7 +207,7 @@ export class EtcdStore {
     }
   }
 
-  #mark({peer, entry, short}: ArbiterQuestion & {readonly kind: 'mark'}): boolean {
+  #mark({peer, entry, short}: WitnessQuestion & {readonly kind: 'mark'}): boolean {
     const row = this.#row(peer);
     const isOut =
       short === undefined

@@ -22,7 +22,7 @@ export interface Files {
 }
 
 export type Edit =
-  /** `no-media` takes the disks and the arbiter out. */
+  /** `no-media` takes the disks and the witness out. */
   | {readonly key: 'ports' | 'disks' | 'no-media'}
   /** The nodes of the cluster and of each service, as in `nodes`. */
   | {readonly key: 'members'; readonly to: string}
@@ -114,7 +114,7 @@ function changeOf({config, ports}: Files, edit: Edit): Partial<ClusterConfig> {
       return {disks};
     }
     case 'no-media':
-      return {disks: [], arbiter: null};
+      return {disks: [], witness: null};
     case 'members': {
       const nodes = edit.to.split('+').map(nodeName);
       return {nodes, services: config.services.map((service) => ({...service, nodes}))};

@@ -1,9 +1,9 @@
-/** Actions on the links, the disks and the arbiter. */
+/** Actions on the links, the disks and the witness. */
 
 import type {ClusterConfig} from '../../config/types.ts';
 import {nodeName, type NodeName} from '../../base/common/ids.ts';
 import type {Action} from './actions.ts';
-import type {SimEtcd} from './arbiter.ts';
+import type {SimEtcd} from './witness.ts';
 import {BlockDevice} from './block-device.ts';
 import type {SharedDisk} from './disk.ts';
 import type {MediumAction} from './medium-faults.ts';

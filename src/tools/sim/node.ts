@@ -10,7 +10,7 @@ import type {Chance} from '../../base/common/chance.ts';
 import type {LinkId, NodeName, ServiceName} from '../../base/common/ids.ts';
 import {plansParallelMax} from '../../base/common/limits.ts';
 import type {VirtualClock} from '../../base/common/virtual-clock.ts';
-import type {SimEtcd} from './arbiter.ts';
+import type {SimEtcd} from './witness.ts';
 import {SimBmc} from './bmc.ts';
 import {Daemon, wallOffsetMs} from './daemon.ts';
 import type {StepFunction} from './daemon-ports.ts';

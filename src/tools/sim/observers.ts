@@ -12,7 +12,7 @@ const routine: ReadonlySet<Effect['type']> = new Set([
   'guard',
   'probe',
   'check-ready',
-  'ask-arbiter',
+  'ask-witness',
   'feed-watchdog',
 ]);
 

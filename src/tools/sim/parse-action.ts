@@ -2,7 +2,7 @@
 
 import {clientsModes, etcdStates, forgeryKinds, ioModes, pingModes} from './actions.ts';
 import type {Action} from './actions.ts';
-import {arbiterModes} from './arbiter.ts';
+import {witnessModes} from './witness.ts';
 import {bmcModes} from './bmc.ts';
 import {moments, supplies} from './copies/copy.ts';
 import {pathModes} from './disk.ts';
@@ -139,7 +139,7 @@ function parseMode([verb, first, second, third, fourth]: readonly [
       return mode === undefined ? null : {verb, node: first, disk: second, mode};
     }
     case 'etcd': {
-      const mode = arbiterModes.find((one) => one === second);
+      const mode = witnessModes.find((one) => one === second);
       return mode === undefined ? null : {verb, node: first, mode};
     }
     case 'bmc': {

@@ -16,7 +16,7 @@ const unordered: ReadonlySet<Input['type']> = new Set<Input['type']>([
   'fence-ready',
   'fence-result',
   'power',
-  'arbiter-answer',
+  'witness-answer',
   'pinged',
   'load',
 ]);

@@ -19,7 +19,7 @@ import {beatsPerDead} from '../../config/cluster/timing.ts';
 import {requestBlocks} from '../../base/common/lease-request.ts';
 import {quorumOf} from '../../config/cluster/quorum.ts';
 import type {
-  ArbiterConfig,
+  WitnessConfig,
   ClusterConfig,
   DiskConfig,
   FenceConfig,
@@ -246,7 +246,7 @@ export function configOf(shape: ClusterShape): ClusterConfig {
     arrays: [],
     watchdogs: watchdogsOf(shape, nodes),
     pings: shape.ping === true ? pingsOf(nodes, timing) : new Map(),
-    arbiter: shape.etcd === true ? arbiterOf(shape, nodes) : null,
+    witness: shape.etcd === true ? witnessOf(shape, nodes) : null,
     neverReset: shape.reset === 'no' ? nodes : undefined,
     digest: digestText(JSON.stringify(shape)),
   });
@@ -314,7 +314,7 @@ function watchdogsOf(
   return new Map(nodes.map((node) => [node, watchdog]));
 }
 
-function arbiterOf(shape: ClusterShape, nodes: readonly NodeName[]): ArbiterConfig {
+function witnessOf(shape: ClusterShape, nodes: readonly NodeName[]): WitnessConfig {
   const {ttlMs} = profiles[shape.profile];
   const files = {ca: null, cert: null, key: null, user: null, password: null};
   return {

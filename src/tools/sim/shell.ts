@@ -1,6 +1,6 @@
 /** Carries out the decisions of the engine in a simulated daemon, and returns their results. */
 
-import type {ArbiterQuestion} from '../../arbitration/arbiter.ts';
+import type {WitnessQuestion} from '../../arbitration/witness.ts';
 import type {ServiceConfig} from '../../config/types.ts';
 import type {ServiceName} from '../../base/common/ids.ts';
 import type {Input} from '../../state/inputs.ts';
@@ -98,7 +98,7 @@ export class SimShell {
       case 'switch-on':
       case 'look-power':
         return this.#callDevice(effect);
-      case 'ask-arbiter':
+      case 'ask-witness':
         return this.#askEtcd(effect.id, effect.question);
       case 'self-fence':
         return this.#ports.onFence();
@@ -144,10 +144,10 @@ export class SimShell {
   }
 
   /** Sends a request to etcd. If the response arrives while the daemon is paused, it is queued. */
-  #askEtcd(id: number, question: ArbiterQuestion): void {
+  #askEtcd(id: number, question: WitnessQuestion): void {
     const {etcd, machine} = this.#ports;
     etcd?.ask(machine.node, {id, question, issuedMs: this.#process.nowMs()}, (answer) => {
-      this.#process.event(() => this.#process.give({type: 'arbiter-answer', answer}));
+      this.#process.event(() => this.#process.give({type: 'witness-answer', answer}));
     });
   }
 
@@ -219,7 +219,7 @@ export class SimShell {
       case 'fence-word':
       case 'switch-on':
       case 'look-power':
-      case 'ask-arbiter':
+      case 'ask-witness':
       case 'probe':
       case 'expect-start':
       case 'check-ready':

@@ -33,7 +33,7 @@ export interface SwarmOptions {
   readonly nodes: number | null;
   /** How many independent sets of faults are combined in one run. Default: 1. */
   readonly density?: number;
-  /** True to give every cluster an etcd arbiter. By default, 20% of the clusters have one. */
+  /** True to give every cluster a witness. By default, 20% of the clusters have one. */
   readonly etcd?: boolean;
   /** True to configure fencing in every cluster. By default, 25% of the clusters have fencing. */
   readonly fence?: boolean;

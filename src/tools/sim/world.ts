@@ -12,7 +12,7 @@ import {Chance} from '../../base/common/chance.ts';
 import {nodeName, serviceName, type NodeName, type ServiceName} from '../../base/common/ids.ts';
 import {VirtualClock} from '../../base/common/virtual-clock.ts';
 import {formatAction, type Action, type Maintenance} from './actions.ts';
-import {SimEtcd} from './arbiter.ts';
+import {SimEtcd} from './witness.ts';
 import type {SimBmc} from './bmc.ts';
 import {Clones} from './clones.ts';
 import type {CopyAction} from './copies/copy.ts';
@@ -103,8 +103,8 @@ export class World {
         ? new BlockDevice(disk, this.clock, this.#chance.fork())
         : SimBucket.of(shape.bucket ?? 'conditional', disk, this.clock, this.#chance.fork()),
     );
-    const {arbiter} = this.config;
-    this.etcd = arbiter === null ? null : new SimEtcd(arbiter, this.clock, this.#chance.fork());
+    const {witness} = this.config;
+    this.etcd = witness === null ? null : new SimEtcd(witness, this.clock, this.#chance.fork());
     const ports: NodePorts = {
       clock: this.clock,
       shape,

@@ -1,10 +1,10 @@
 /** Our client of etcd, and the questions that a node asks, for the tests with a real etcd. */
 
 import {performance} from 'node:perf_hooks';
-import type {ArbiterOutcome, ArbiterQuestion} from '../../../src/arbitration/arbiter.ts';
-import {EtcdArbiter} from '../../../src/arbitration/io/etcd.ts';
+import type {WitnessOutcome, WitnessQuestion} from '../../../src/arbitration/witness.ts';
+import {EtcdWitness} from '../../../src/arbitration/io/etcd.ts';
 import {createSeal} from '../../../src/arbitration/io/seal.ts';
-import type {ArbiterFiles} from '../../../src/config/types.ts';
+import type {WitnessFiles} from '../../../src/config/types.ts';
 import {nodeName} from '../../../src/base/common/ids.ts';
 
 export const node1 = nodeName('node1');
@@ -17,14 +17,14 @@ export interface Change {
   readonly self?: typeof node1;
   readonly cluster?: string;
   readonly timeoutMs?: number;
-  readonly files?: Partial<ArbiterFiles>;
+  readonly files?: Partial<WitnessFiles>;
   readonly keys?: typeof keys;
 }
 
-const open: EtcdArbiter[] = [];
+const open: EtcdWitness[] = [];
 
-export function client(endpoints: readonly string[], change: Change = {}): EtcdArbiter {
-  const arbiter = new EtcdArbiter({
+export function client(endpoints: readonly string[], change: Change = {}): EtcdWitness {
+  const witness = new EtcdWitness({
     config: {endpoints, prefix: '/understudy', timeoutMs: change.timeoutMs ?? 5_000},
     files: {...noFiles, ...change.files},
     cluster: change.cluster ?? 'blue',
@@ -33,26 +33,26 @@ export function client(endpoints: readonly string[], change: Change = {}): EtcdA
     seal: createSeal(() => change.keys ?? keys),
     nowMs: () => performance.now(),
   });
-  open.push(arbiter);
-  return arbiter;
+  open.push(witness);
+  return witness;
 }
 
-export type Good = ArbiterOutcome & {readonly ok: true};
+export type Good = WitnessOutcome & {readonly ok: true};
 
 export async function ask(
-  arbiter: EtcdArbiter,
-  question: ArbiterQuestion,
-): Promise<ArbiterOutcome> {
-  return (await arbiter.ask(1, question)).outcome;
+  witness: EtcdWitness,
+  question: WitnessQuestion,
+): Promise<WitnessOutcome> {
+  return (await witness.ask(1, question)).outcome;
 }
 
-export async function good(arbiter: EtcdArbiter, question: ArbiterQuestion): Promise<Good> {
-  const outcome = await ask(arbiter, question);
+export async function good(witness: EtcdWitness, question: WitnessQuestion): Promise<Good> {
+  const outcome = await ask(witness, question);
   if (!outcome.ok) throw new Error(`${outcome.fault}: ${outcome.detail}`);
   return outcome;
 }
 
-export function acquire(leaseId: string, change: object = {}): ArbiterQuestion {
+export function acquire(leaseId: string, change: object = {}): WitnessQuestion {
   const revisions = {nodeRevision: 0, markRevision: 0};
   return {
     kind: 'acquire',
@@ -65,7 +65,7 @@ export function acquire(leaseId: string, change: object = {}): ArbiterQuestion {
   };
 }
 
-export const mark = (leaseId: string): ArbiterQuestion => ({
+export const mark = (leaseId: string): WitnessQuestion => ({
   kind: 'mark',
   peer: node1,
   leaseId,
@@ -86,5 +86,5 @@ export async function untilTrue(look: () => Promise<boolean>): Promise<void> {
 }
 
 export function closeClients(): void {
-  for (const arbiter of open) arbiter.close();
+  for (const witness of open) witness.close();
 }

@@ -5,7 +5,7 @@ import {createServer} from 'node:http';
 import type {AddressInfo} from 'node:net';
 import {text} from 'node:stream/consumers';
 import {afterAll, beforeAll, describe, expect, it, onTestFinished} from 'vitest';
-import type {ArbiterQuestion} from '../../../src/arbitration/arbiter.ts';
+import type {WitnessQuestion} from '../../../src/arbitration/witness.ts';
 import {acquire, ask, client, closeClients, good, mark, member} from './etcd-client.ts';
 import {node2, rowOf} from './etcd-client.ts';
 import {hasEtcd, startEtcd} from './members.ts';
@@ -58,15 +58,15 @@ describe.skipIf(!hasEtcd)('etcd behind a gateway', {timeout: 30_000}, () => {
     const [leaseId, otherId] = [`${count}01`, `${count}02`];
     await good(own, acquire(leaseId, {ttlMs: 60_000}));
     await good(other, acquire(otherId, {ttlMs: 60_000}));
-    const renew = (entry: typeof member | null = null): ArbiterQuestion => ({
+    const renew = (entry: typeof member | null = null): WitnessQuestion => ({
       kind: 'renew',
       leaseId,
       member: entry,
     });
-    const long: ArbiterQuestion = {kind: 'term', leaseId, entry: {life: 1, isShort: false}};
+    const long: WitnessQuestion = {kind: 'term', leaseId, entry: {life: 1, isShort: false}};
     const direct = client([url], {cluster});
     /** The gateway keeps the question's transaction. Returns a function that delivers it. */
-    const delay = async (from: typeof own, question: ArbiterQuestion) => {
+    const delay = async (from: typeof own, question: WitnessQuestion) => {
       let kept = '';
       gateway.lie = (path, body) => (path === '/v3/kv/txn' ? ((kept = body), null) : undefined);
       await ask(from, question);
@@ -163,7 +163,7 @@ describe.skipIf(!hasEtcd)('etcd behind a gateway', {timeout: 30_000}, () => {
         if (/txn|grant/.test(path)) await deliver(path, body);
       expect(await read()).toEqual(before);
     };
-    const play = async (from: typeof own, question: ArbiterQuestion) => {
+    const play = async (from: typeof own, question: WitnessQuestion) => {
       const outcome = await good(from, question);
       expect(outcome.done, question.kind).toBe(true);
       await repeatAll();
@@ -175,7 +175,7 @@ describe.skipIf(!hasEtcd)('etcd behind a gateway', {timeout: 30_000}, () => {
     const {revision} = (await play(own, long)).term!;
     const row = await play(own, {...long, entry: {life: 1, isShort: true}, revision});
     const short = {termRevision: row.term!.revision, memberRevision: row.member!.revision};
-    const marked = await play(other, {...mark(otherId), short} as ArbiterQuestion);
+    const marked = await play(other, {...mark(otherId), short} as WitnessQuestion);
     await play(own, acquire(`${leaseId}3`, {markRevision: marked.mark!.revision, ttlMs: 60_000}));
     await play(own, {kind: 'release', leaseId: `${leaseId}3`, member: {...member, left: true}});
     const again = await play(other, mark(otherId));

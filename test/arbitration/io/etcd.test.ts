@@ -8,8 +8,8 @@ import {tmpdir} from 'node:os';
 import {join} from 'node:path';
 import type {TLSSocket} from 'node:tls';
 import {afterAll, beforeAll, describe, expect, it} from 'vitest';
-import type {ArbiterQuestion} from '../../../src/arbitration/arbiter.ts';
-import type {EtcdArbiter} from '../../../src/arbitration/io/etcd.ts';
+import type {WitnessQuestion} from '../../../src/arbitration/witness.ts';
+import type {EtcdWitness} from '../../../src/arbitration/io/etcd.ts';
 import {makeAuthority, makeCertificate} from './certificates.ts';
 import {
   acquire,
@@ -33,7 +33,7 @@ describe.skipIf(!hasEtcd)('etcd with one member', () => {
   let members: readonly Member[] = [];
   let close = async (): Promise<void> => undefined;
   let count = 0;
-  const fresh = (change: Change = {}): EtcdArbiter =>
+  const fresh = (change: Change = {}): EtcdWitness =>
     client([members[0]!.url], {cluster: `c${count}`, ...change});
 
   beforeAll(async () => {
@@ -53,7 +53,7 @@ describe.skipIf(!hasEtcd)('etcd with one member', () => {
   });
 
   describe('with a short lease of node1', () => {
-    const term = (isShort: boolean, revision?: number): ArbiterQuestion => ({
+    const term = (isShort: boolean, revision?: number): WitnessQuestion => ({
       kind: 'term',
       leaseId: `${count}01`,
       entry: {life: 1, isShort},
@@ -208,7 +208,7 @@ describe.skipIf(!hasEtcd)('etcd with three members', () => {
     async () => {
       const own = client(members.map(({url}) => url));
       expect((await good(own, acquire('301', {ttlMs: 60_000}))).done).toBe(true);
-      const renew: ArbiterQuestion = {kind: 'renew', leaseId: '301', member: null};
+      const renew: WitnessQuestion = {kind: 'renew', leaseId: '301', member: null};
       // One of the three is the leader.
       for (const lost of members) {
         await lost.halt();
@@ -231,7 +231,7 @@ describe.skipIf(!hasEtcd)('etcd with three members', () => {
       await untilTrue(async () => (await ask(own, acquire('311', {ttlMs: 60_000}))).ok);
       await members[0]!.halt();
       await members[1]!.halt();
-      const renew: ArbiterQuestion = {kind: 'renew', leaseId: '311', member: null};
+      const renew: WitnessQuestion = {kind: 'renew', leaseId: '311', member: null};
       expect(await ask(own, {kind: 'read'})).toMatchObject({ok: false, fault: 'unreachable'});
       expect(await ask(own, renew)).toMatchObject({ok: false, fault: 'unreachable'});
       members[0]!.goOn();
@@ -310,7 +310,7 @@ describe.skipIf(!hasEtcd)('etcd over TLS', () => {
     rmSync(folder, {recursive: true, force: true});
   });
 
-  const with_ = (ca: string, name: string): EtcdArbiter =>
+  const with_ = (ca: string, name: string): EtcdWitness =>
     client([members[0]!.url], {
       files: {ca: at(`${ca}.crt`), cert: at(`${name}.crt`), key: at(`${name}.key`)},
     });

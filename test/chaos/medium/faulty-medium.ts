@@ -27,12 +27,12 @@ const mediumAlarms: readonly string[] = ['DISK_NOT_SHARED', 'ARBITER_FAILED'];
 
 /** Returns what a node reports to be wrong with its bucket or etcd. */
 async function complaintsOf(node: ClusterNode): Promise<readonly string[]> {
-  const {media, arbiter, alarms} = await askView(node);
+  const {media, arbiter: witness, alarms} = await askView(node);
   const faults = media.flatMap(({kind, id, fault, peers}) => {
     if (kind !== 'disk') return [];
     return fault ?? (peers.every(({state}) => state === 'up') ? [] : `${id} is not up`);
   });
-  if (arbiter !== undefined && arbiter.state !== 'held') faults.push(arbiter.detail);
+  if (witness !== undefined && witness.state !== 'held') faults.push(witness.detail);
   faults.push(...alarms.map(({code}) => code).filter((code) => mediumAlarms.includes(code)));
   return faults.map((text) => `${node.name}: ${text}`);
 }

@@ -7,7 +7,7 @@ import {randomInt} from 'node:crypto';
 import {chmodSync, readFileSync, renameSync, writeFileSync} from 'node:fs';
 import {join} from 'node:path';
 import {setTimeout as delay} from 'node:timers/promises';
-import {EtcdArbiter} from '../../../src/arbitration/io/etcd.ts';
+import {EtcdWitness} from '../../../src/arbitration/io/etcd.ts';
 import {createSeal} from '../../../src/arbitration/io/seal.ts';
 import {nodeName} from '../../../src/base/common/ids.ts';
 import {accessText, readCode} from '../../../src/witness/code.ts';
@@ -37,7 +37,7 @@ async function hold(code: string, self: (typeof nodes)[number]): Promise<void> {
   const path = join(folder, `${name}.pem`);
   writeFileSync(path, accessText(grant.value));
   chmodSync(path, 0o600);
-  const arbiter = new EtcdArbiter({
+  const witness = new EtcdWitness({
     config: {
       endpoints: [`https://${address}:${witnessPort}`],
       prefix: prefixOf(name),
@@ -66,7 +66,7 @@ async function hold(code: string, self: (typeof nodes)[number]): Promise<void> {
           nodeRevision: 0,
           markRevision: 0,
         } as const);
-    const {outcome} = await arbiter.ask(1, question);
+    const {outcome} = await witness.ask(1, question);
     slowestMs = Math.max(slowestMs, Math.round(performance.now() - startMs));
     if (!outcome.ok) fail(who, outcome.detail);
     else if (!outcome.done && question.kind === 'renew') lost += 1;

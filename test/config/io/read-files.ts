@@ -35,10 +35,10 @@ export const namedByKeys = {
   '`[alert#N]` proxy_password_file': 'secret',
   '`[alert#N]` ca_file': 'secret',
   '`[alert#N]` template': 'script',
-  '`[arbitrator#1]` ca_file': 'arbiter',
-  '`[arbitrator#1]` cert_file': 'arbiter',
-  '`[arbitrator#1]` key_file': 'arbiter',
-  '`[arbitrator#1]` password_file': 'arbiter',
+  '`[arbitrator#1]` ca_file': 'witness',
+  '`[arbitrator#1]` cert_file': 'witness',
+  '`[arbitrator#1]` key_file': 'witness',
+  '`[arbitrator#1]` password_file': 'witness',
 } as const satisfies Readonly<Record<string, KindName>>;
 type Key = keyof typeof namedByKeys;
 type Program = 'a script' | 'a trigger' | 'an alert program';

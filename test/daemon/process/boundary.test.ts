@@ -44,7 +44,7 @@ let node2: TestDaemon;
 
 const order = (what: PlantOrder): Promise<Told> => orderIn(site, node1, what);
 
-/** A shared disk, a fence device of node2, which is on, and an arbiter that is out of order. */
+/** A shared disk, a fence device of node2, which is on, and a witness that is out of order. */
 function surroundings(): string {
   const disk = join(site.path, 'disk');
   writeFileSync(disk, new Uint8Array(64 * 1_024));
@@ -218,7 +218,7 @@ describe('a daemon at whose ports everything throws', {timeout: 240_000}, () => 
     }
     const isIdle = (name: string): boolean =>
       !elsewhere.includes(name) && ![...thrown].some((one) => one.startsWith(`${name}.`));
-    // The arbiter is asked by its own clock; some files are written when something happens.
+    // The witness is asked by its own clock; some files are written when something happens.
     await eventually(async () => {
       await workOut();
       const told = await order({});

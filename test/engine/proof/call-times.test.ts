@@ -35,7 +35,7 @@ test.each([
   const peerView = {health: () => ({ageMs: 5_000})};
   const engine = {
     nowMs: 10_000,
-    config: {disks, arbiter: null, quorum: null},
+    config: {disks, witness: null, quorum: null},
     media: [{}],
     peerView,
   };

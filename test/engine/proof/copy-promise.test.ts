@@ -7,7 +7,7 @@ import {decodeFrame} from '../../../src/heartbeat/decode-frame.ts';
 import {encodeFrame} from '../../../src/heartbeat/encode-frame.ts';
 import {appResource} from '../../drivers/scripts.ts';
 import {clusterConfig, node1, node2} from '../rig.ts';
-import {arbiter, Site, type Machine} from './copy-site.ts';
+import {siteWitness, Site, type Machine} from './copy-site.ts';
 
 const place = {file: 'cluster.conf', line: 1};
 const device = (node: NodeName): FenceConfig => ({
@@ -32,7 +32,7 @@ const watched = {watchdogs: new Map([node1, node2].map((node) => [node, watchdog
 const fences = [node1, node2].map(device);
 const service = {resources: [appResource({keepsCopy: true})], monitorMs: 1_000};
 const stores = {
-  witness: clusterConfig({serviceClass: 'data', service, change: {arbiter, fences}}),
+  witness: clusterConfig({serviceClass: 'data', service, change: {witness: siteWitness, fences}}),
   disk: clusterConfig({serviceClass: 'data', service, disk: true, change: {fences}}),
 };
 

@@ -9,14 +9,18 @@ import {decodeFrame} from '../../../src/heartbeat/decode-frame.ts';
 import {encodeFrame} from '../../../src/heartbeat/encode-frame.ts';
 import {appResource} from '../../drivers/scripts.ts';
 import {clusterConfig, node1, node2, web} from '../rig.ts';
-import {arbiter, Site, type Machine} from './copy-site.ts';
+import {siteWitness, Site, type Machine} from './copy-site.ts';
 
 const node3 = nodeName('node3');
 const script = appResource({keepsCopy: true});
 const service = {resources: [script], monitorMs: 1_000};
 const stores = {
-  // The arbiter of `Site` grants only the long lease.
-  arbiter: clusterConfig({serviceClass: 'exclusive', service, change: {arbiter, lease: 'long'}}),
+  // The witness of `Site` grants only the long lease.
+  witness: clusterConfig({
+    serviceClass: 'exclusive',
+    service,
+    change: {witness: siteWitness, lease: 'long'},
+  }),
   disk: clusterConfig({serviceClass: 'exclusive', service, disk: true}),
 };
 const bare = clusterConfig({serviceClass: 'data', service});
@@ -326,7 +330,7 @@ describe('a peer that announces no record', () => {
   }
 
   it('is not left behind by a record that it can not read', () => {
-    const [site, one, two] = pair(stores.arbiter);
+    const [site, one, two] = pair(stores.witness);
     beOld(two);
     site.run(3_000);
     cut(two);

@@ -1,13 +1,13 @@
-/** Engines of one service with copies, with links, a shared disk and an arbiter that can fail. */
+/** Engines of one service with copies, with links, a shared disk and a witness that can fail. */
 
-import type {ArbiterQuestion, ArbiterRow} from '../../../src/arbitration/arbiter.ts';
+import type {WitnessQuestion, WitnessRow} from '../../../src/arbitration/witness.ts';
 import type {NodeName} from '../../../src/base/common/ids.ts';
-import type {ArbiterConfig, ClusterConfig} from '../../../src/config/types.ts';
+import type {WitnessConfig, ClusterConfig} from '../../../src/config/types.ts';
 import type {Effect, ServiceFacts} from '../../../src/engine/index.ts';
 import type {ActionPlan, ProbeOutcome} from '../../../src/failover/types.ts';
 import {Desk, web} from '../rig.ts';
 
-export const arbiter: ArbiterConfig = {
+export const siteWitness: WitnessConfig = {
   id: 'arbitrator#1',
   kind: 'etcd',
   endpoints: ['http://192.0.2.1:2379'],
@@ -19,7 +19,7 @@ export const arbiter: ArbiterConfig = {
   place: {file: 'cluster.conf', line: 1},
 };
 
-type Row = {-readonly [Key in keyof ArbiterRow]: ArbiterRow[Key]} & {endMs: number};
+type Row = {-readonly [Key in keyof WitnessRow]: WitnessRow[Key]} & {endMs: number};
 
 export class Machine {
   desk: Desk | null = null;
@@ -27,7 +27,7 @@ export class Machine {
   life = 0;
   isUp = false;
   hasLink = true;
-  /** Whether it reaches the disk and the arbiter. */
+  /** Whether it reaches the disk and the witness. */
   hasStore = true;
   /** What its resource reports while it is up. */
   says: Partial<ProbeOutcome> = {shared: true};
@@ -113,7 +113,7 @@ export class Site {
       desk.give({type: 'disk-state', disk, action: 'write', issuedMs, fault: null, sequence});
       for (const [from, bytes] of this.#slots) desk.give({type: 'slot', disk, node: from, bytes});
       desk.give({type: 'disk-state', disk, action: 'read', issuedMs, fault: null});
-    } else if (effect.type === 'ask-arbiter') {
+    } else if (effect.type === 'ask-witness') {
       const done = machine.hasStore && this.#ask(node, effect.question);
       const rows = structuredClone([...this.#rows.values()]);
       const outcome = machine.hasStore
@@ -126,7 +126,7 @@ export class Site {
             rows,
           } as const)
         : ({ok: false, fault: 'unreachable', detail: 'cut'} as const);
-      desk.give({type: 'arbiter-answer', answer: {id: effect.id, issuedMs, outcome}});
+      desk.give({type: 'witness-answer', answer: {id: effect.id, issuedMs, outcome}});
     }
   }
 
@@ -153,7 +153,7 @@ export class Site {
     machine.desk!.finish('done');
   }
 
-  #ask(node: NodeName, question: ArbiterQuestion): boolean {
+  #ask(node: NodeName, question: WitnessQuestion): boolean {
     const own = this.#rows.get(node)!;
     const revision = ++this.#revision;
     if (question.kind === 'read') return true;
@@ -169,7 +169,7 @@ export class Site {
     }
     if (question.kind === 'term') return false;
     if (question.member) own.member = {...question.member, revision};
-    own.endMs = question.kind === 'release' ? 0 : this.#nowMs + arbiter.ttlMs;
+    own.endMs = question.kind === 'release' ? 0 : this.#nowMs + siteWitness.ttlMs;
     return true;
   }
 }

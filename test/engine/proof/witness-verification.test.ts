@@ -1,15 +1,15 @@
 /** Two nodes verify that they see the same witness, without waiting for a lease renewal. */
 
 import {describe, expect, it} from 'vitest';
-import type {ArbiterQuestion, ArbiterRow} from '../../../src/arbitration/arbiter.ts';
+import type {WitnessQuestion, WitnessRow} from '../../../src/arbitration/witness.ts';
 import type {NodeName} from '../../../src/base/common/ids.ts';
 import type {Effect} from '../../../src/engine/index.ts';
-import {holdsWitnessLease} from '../../../src/ownership/arbiter.ts';
+import {holdsWitnessLease} from '../../../src/ownership/witness.ts';
 import {clusterConfig, Desk, node1, node2} from '../rig.ts';
-import {arbiter as witness} from './copy-site.ts';
+import {siteWitness} from './copy-site.ts';
 
-const arbiter = {...witness, ttlMs: 300_000, renewMs: 100_000};
-const config = clusterConfig({serviceClass: 'exclusive', change: {arbiter}});
+const witness = {...siteWitness, ttlMs: 300_000, renewMs: 100_000};
+const config = clusterConfig({serviceClass: 'exclusive', change: {witness}});
 const {beatMs} = config.timing;
 
 /** Two engines with one link and a witness. As in etcd, only a write advances the revision. */
@@ -23,7 +23,7 @@ class Pair {
   #nowMs = 0;
   #revision = 1;
   #responses: {readonly atMs: number; readonly deliver: () => void}[] = [];
-  #rows: readonly ArbiterRow[] = config.nodes.map((node) => ({
+  #rows: readonly WitnessRow[] = config.nodes.map((node) => ({
     node,
     present: null,
     member: null,
@@ -36,7 +36,7 @@ class Pair {
 
   /** Returns, for each node, the peers with which it has verified the witness. */
   verified(): readonly (readonly NodeName[])[] {
-    return this.desks.map(({engine}) => [...engine.trust.get(arbiter.id)!.verified]);
+    return this.desks.map(({engine}) => [...engine.trust.get(witness.id)!.verified]);
   }
 
   run(ms: number): void {
@@ -54,7 +54,7 @@ class Pair {
   #carry(from: Desk, effect: Effect): void {
     if (effect.type === 'send' && !this.isCut)
       this.desks.find((desk) => desk !== from)!.give({...effect, type: 'packet', from: '::1'});
-    if (effect.type !== 'ask-arbiter') return;
+    if (effect.type !== 'ask-witness') return;
     const {node} = from.engine;
     this.requests += 1;
     this.#write(node, effect.question);
@@ -63,11 +63,11 @@ class Pair {
     const answer = {id: effect.id, issuedMs: this.#nowMs, outcome};
     this.#responses.push({
       atMs: this.#nowMs + (this.latencyMs.get(node) ?? 0),
-      deliver: () => from.give({type: 'arbiter-answer', answer}),
+      deliver: () => from.give({type: 'witness-answer', answer}),
     });
   }
 
-  #write(node: NodeName, question: ArbiterQuestion): void {
+  #write(node: NodeName, question: WitnessQuestion): void {
     if ((question.kind !== 'acquire' && question.kind !== 'renew') || !question.member) return;
     const revision = ++this.#revision;
     const {leaseId, member} = question;

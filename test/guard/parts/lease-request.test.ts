@@ -1,7 +1,7 @@
 /** The guard's request for the long lease, with a helper, disks and an etcd that the test plays. */
 
 import {describe, expect, it} from 'vitest';
-import type {ArbiterAnswer, ArbiterQuestion} from '../../../src/arbitration/arbiter.ts';
+import type {WitnessAnswer, WitnessQuestion} from '../../../src/arbitration/witness.ts';
 import {wait} from '../../../src/base/common/work.ts';
 import {requestOf, LongLeaseRequester, storeRequest} from '../../../src/guard/lease-request.ts';
 import type {ChildListener, FromLeaseWatcher} from '../../../src/guard/messages.ts';
@@ -14,21 +14,21 @@ function helper(disks: number, leaseId: string | null, {canAsk = true} = {}) {
   const {timers, runTo} = machine();
   const said: FromLeaseWatcher[] = [];
   const writes: (() => void)[] = [];
-  const questions: ArbiterQuestion[] = [];
-  let resume: (answer: ArbiterAnswer) => void;
-  const ask = (question: ArbiterQuestion) => {
+  const questions: WitnessQuestion[] = [];
+  let resume: (answer: WitnessAnswer) => void;
+  const ask = (question: WitnessQuestion) => {
     questions.push(question);
-    return wait<ArbiterAnswer>((given) => (resume = given));
+    return wait<WitnessAnswer>((given) => (resume = given));
   };
   const config = configOf({...defaultShape, disks});
-  storeRequest(requestOf({node: node1, config, arbiter: {lease: {id: leaseId}}}), {
+  storeRequest(requestOf({node: node1, config, witness: {lease: {id: leaseId}}}), {
     timers,
     writeRequest: (_disk, done) => void writes.push(done),
     ask: canAsk ? ask : null,
     say: (one) => void said.push(one),
   });
   const answer = (outcome: object): void => {
-    resume({outcome} as ArbiterAnswer);
+    resume({outcome} as WitnessAnswer);
     runTo(0);
   };
   return {said, writes, questions, answer};

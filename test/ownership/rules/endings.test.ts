@@ -163,7 +163,7 @@ const leaseSeen = (ms: number | null): Twist => [
   peer({leaseSeenMs: ms && ago(ms)}),
 ];
 const rowsAfter = (gapMs: number) => (scene: Scene) => [
-  after(({engine}) => endings.noteArbiterRows(engine, gapMs))(scene),
+  after(({engine}) => endings.noteWitnessRows(engine, gapMs))(scene),
   scene.peer.leaseSeenMs,
 ];
 

@@ -2,11 +2,11 @@
 
 import {describe, expect, it} from 'vitest';
 import {
-  arbiterLeaseEndMs,
+  witnessLeaseEndMs,
   outlivesPeerLease,
   peerWitnessLease,
-} from '../../../src/ownership/arbiter.ts';
-import {renewsLease, requestTakeoverClaim} from '../../../src/ownership/arbiter.ts';
+} from '../../../src/ownership/witness.ts';
+import {renewsLease, requestTakeoverClaim} from '../../../src/ownership/witness.ts';
 import {noteJudged, ownEvidence, peerEvidence} from '../../../src/ownership/evidence.ts';
 import {hasQuorum, hearsayOf, majorityOf, quorumLeaseEndMs} from '../../../src/ownership/quorum.ts';
 import {cases, having, db, node2, node3, node4, now, sceneOf, web} from './scene.ts';
@@ -156,17 +156,17 @@ cases('a peer renews its lease', (s) => renewsLease(s.engine, node2), [witness, 
   'if that is still there': [true],
   'not if it is gone': [false, row({present: null})],
   'not without a row': [false, etcd({rows: new Map()})],
-  'not in an etcd that was taken out': [false, cluster({arbiter: null})],
+  'not in an etcd that was taken out': [false, cluster({witness: null})],
 });
 
-cases('the lease in etcd ends', ({engine}) => arbiterLeaseEndMs(engine), [], {
+cases('the lease in etcd ends', ({engine}) => witnessLeaseEndMs(engine), [], {
   'as granted': [now + 8_000, witness],
   'before all time without etcd': [-Infinity],
 });
 
 const wanted = ({engine, peer: other}: Scene) => {
   requestTakeoverClaim(engine, other);
-  return [...engine.arbiter.wanted];
+  return [...engine.witness.wanted];
 };
 
 cases('a mark is wanted', wanted, [], {
@@ -195,8 +195,8 @@ cases(
       three,
       member({held: [web]}),
       (s) => {
-        const {rows} = s.engine.arbiter;
-        s.engine.arbiter.rows = new Map([[node3, rows.get(node2)!]]);
+        const {rows} = s.engine.witness;
+        s.engine.witness.rows = new Map([[node3, rows.get(node2)!]]);
       },
     ],
   },

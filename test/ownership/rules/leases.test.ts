@@ -8,7 +8,7 @@ import {contenders, isLeased, mayAttestP3} from '../../../src/ownership/needs-le
 import {captureLeaseExpiries} from '../../../src/ownership/lease-expiries.ts';
 import {NodeLease} from '../../../src/ownership/node-lease.ts';
 import type {LeaseBasis} from '../../../src/ownership/lease-expiries.ts';
-import {ArbiterLease} from '../../../src/state/arbiter-lease.ts';
+import {WitnessLease} from '../../../src/state/witness-lease.ts';
 import type {LeasesLeft} from '../../../src/state/own-leases.ts';
 import {cases, node1, node2, node3, now, web, type Scene, type Twist} from './scene.ts';
 import {ago, broken, cluster, confirmed, disk, diskless, etcd, etcdFault} from './twists.ts';
@@ -35,7 +35,7 @@ const written = (...agesMs: readonly number[]): Twist => [
   agesMs.map((ms, index) => disk({writeMs: ago(ms)}, index)),
 ];
 const long = (change: object): Twist =>
-  own({lastLease: {disksMs: new Map(), arbiterMs: -Infinity, ...change}});
+  own({lastLease: {disksMs: new Map(), witnessMs: -Infinity, ...change}});
 const trusted = (ms: number): Twist =>
   guard({stallGraceUntilMs: now + ms, deadlines: new Map([[web, 0]])});
 /** The daemon has started a second ago, and has obtained nothing yet. */
@@ -44,7 +44,7 @@ const newDaemon: Twist = [
   ({engine, hearings}) => {
     for (const one of engine.media) Object.assign(one, {writeMs: null, bornMs: ago(1_000)});
     for (const one of hearings.values()) one.echoMs = null;
-    Object.assign(engine.arbiter, {lease: new ArbiterLease(), bornMs: ago(1_000)});
+    Object.assign(engine.witness, {lease: new WitnessLease(), bornMs: ago(1_000)});
   },
 ];
 const reloaded = (change: Partial<LeasesLeft>): Twist =>
@@ -56,7 +56,7 @@ const reloaded = (change: Partial<LeasesLeft>): Twist =>
       promisedMs: 5_000,
       leases: [],
       quorumMs: -Infinity,
-      arbiterMs: null,
+      witnessMs: null,
       ...change,
     },
   });
@@ -77,7 +77,7 @@ cases('a node may run a service', times(), [], {
     long({disksMs: new Map([[hb2, now + 60_000]])}),
   ],
   'by etcd, with time for the last steps': [[8_000, 5_000, 7_250], witness, silent()],
-  'by a long lease in etcd': [[9_000, 6_000, 8_250], witness, silent(), long({arbiterMs: 109_000})],
+  'by a long lease in etcd': [[9_000, 6_000, 8_250], witness, silent(), long({witnessMs: 109_000})],
   'by a majority': [[9_800, 6_800, 9_800], majority],
   'by no promise beside a majority': [
     [1_800, 800, 1_800],
@@ -111,7 +111,7 @@ cases('a new daemon presumes', times(), newDaemon, {
   'no more in etcd than before a reload': [
     [6_000, 3_000, 8_250],
     witness,
-    reloaded({arbiterMs: 106_000}),
+    reloaded({witnessMs: 106_000}),
   ],
   'all of a new etcd': [[9_000, 6_000, 8_250], witness, reloaded({})],
 });
@@ -122,7 +122,7 @@ cases('a new daemon has proven', times('proven'), newDaemon, {
   'no majority': [never, majority],
   'no lease on a disk that a reload has added': [never, reloaded({})],
   'what was left of a disk': [[5_000, 2_000, 5_000], oldDisk],
-  'what was left of etcd': [[6_000, 3_000, 5_250], witness, reloaded({arbiterMs: 106_000})],
+  'what was left of etcd': [[6_000, 3_000, 5_250], witness, reloaded({witnessMs: 106_000})],
   'what was left of a majority': [[6_000, 3_000, 6_000], majority, reloaded({quorumMs: 106_000})],
   'what was left of a promise': [
     [2_000, 1_000, 5_250],
@@ -138,7 +138,7 @@ cases('after a reload a lease lasts', times(), silent(), {
     written(50),
   ],
   'as long as the new one once it is written': [[7_990, 4_990, 7_990], oldDisk, written(10)],
-  'as long as etcd has granted': [[8_000, 5_000, 7_250], witness, reloaded({arbiterMs: 101_000})],
+  'as long as etcd has granted': [[8_000, 5_000, 7_250], witness, reloaded({witnessMs: 101_000})],
   'with the short reserve of the old one': [[7_900, 7_650, 7_900], shortBefore(1_999)],
   'with the new reserve when the old one is over': [[7_900, 4_900, 7_900], shortBefore(2_000)],
   'with the short reserve of an old promise': [
@@ -156,10 +156,10 @@ cases('a reload keeps', ({engine}) => captureLeaseExpiries(engine), [], {
       promisedMs: 5_000,
       leases: [expect.objectContaining({leaseMs: 8_000})],
       quorumMs: -Infinity,
-      arbiterMs: null,
+      witnessMs: null,
     },
   ],
-  'the time of etcd': [expect.objectContaining({arbiterMs: now + 8_000}), witness],
+  'the time of etcd': [expect.objectContaining({witnessMs: now + 8_000}), witness],
 });
 
 cases('the stamp of the leases', ({reading}) => reading.nodeLease.sumOfExpiries, [], {

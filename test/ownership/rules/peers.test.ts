@@ -108,7 +108,7 @@ cases('a silent peer', passed, silent(), {
 
 cases(
   'a node marks a silent peer in etcd',
-  (s) => (checkPeersAllowStart(s), [...s.engine.arbiter.wanted]),
+  (s) => (checkPeersAllowStart(s), [...s.engine.witness.wanted]),
   {etcd: true},
   {
     'when it waits for that': [[node2], silent()],

@@ -72,7 +72,7 @@ export function sceneOf(...twists: readonly Twist[]): Scene {
     service.announcement.noteSent(100);
     service.replica.hearWriter();
   }
-  if (engine.config.arbiter !== null) joinArbiter(engine);
+  if (engine.config.witness !== null) joinWitness(engine);
   const [service, peer] = [engine.services[0]!, [...engine.peers.values()][0]!];
   const scene = {engine, service, peer, reading: new TurnEvidence(engine), hearings};
   for (const twist of all) if (typeof twist === 'function') twist(scene);
@@ -144,7 +144,7 @@ function meet({config, services, trust}: Engine, peer: PeerRuntime): void {
   for (const service of services) peer.claims.set(service.config.name, {...stopped, sinceMs: 0});
 }
 
-function joinArbiter({arbiter, peers}: Engine): void {
+function joinWitness({witness, peers}: Engine): void {
   const present = {life: 1, nonce: 2, revision: 1, leaseId: '2'};
   const member = {life: 1, ttlMs: 10_000, watchdogMs: 0, keeping: false, held: [], revision: 1};
   const rowOf = (node: NodeName) => ({
@@ -153,10 +153,10 @@ function joinArbiter({arbiter, peers}: Engine): void {
     member: {...member, config: 'ours'},
     mark: null,
   });
-  arbiter.lease.acquire('1', now + 8_000);
-  arbiter.answeredMs = now - 100;
-  arbiter.rows = new Map([...peers.keys()].map((node) => [node, rowOf(node)]));
-  for (const node of peers.keys()) arbiter.lastSignMs.set(node, now - 100);
+  witness.lease.acquire('1', now + 8_000);
+  witness.answeredMs = now - 100;
+  witness.rows = new Map([...peers.keys()].map((node) => [node, rowOf(node)]));
+  for (const node of peers.keys()) witness.lastSignMs.set(node, now - 100);
 }
 
 /**

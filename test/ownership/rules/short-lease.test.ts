@@ -26,7 +26,7 @@ const ownLease =
     Object.assign(engine.ownLease, change);
 /** These nodes and media may take our lease for short. */
 const unaware = (...names: readonly string[]): Twist => ownLease({unaware: new Set(names)});
-const unawareEtcd: Twist = ({engine}) => engine.ownLease.unaware.add(engine.config.arbiter!.id);
+const unawareEtcd: Twist = ({engine}) => engine.ownLease.unaware.add(engine.config.witness!.id);
 /** What a third node has last heard of node2. We have its heartbeat 100. */
 const report = (change: Partial<ThirdNodeReport> = {}, node = node3): Twist => [
   peer({reportedMs: ago(100), daemonSinceMs: 0}, node),
@@ -122,7 +122,7 @@ cases('a claim in etcd may end its lease', inEtcd, [witness, gone, term()], {
   'not after a request': [null, term({isShort: false})],
   'not without a term': [null, row({term: undefined})],
   'not without a member': [null, row({member: null})],
-  'not without any entry': [null, ({engine}) => (engine.arbiter.rows = new Map())],
+  'not without any entry': [null, ({engine}) => (engine.witness.rows = new Map())],
   'not by the term of another daemon': [null, term({life: 2})],
   'not if both are of another daemon': [null, term({life: 2}), member({life: 2})],
 });

@@ -27,7 +27,7 @@ cases('the promise to store the record', uses, [], {
 
 const canStore = ({engine}: Scene) => canStoreRecord(engine);
 const unwritableWitness: Twist = ({engine}) =>
-  Object.assign(engine.arbiter.write, {fault: 'the database is full'});
+  Object.assign(engine.witness.write, {fault: 'the database is full'});
 
 cases('a node can store its record', canStore, [], {
   'on a working disk': [true],

@@ -32,8 +32,8 @@ export const guard = (change: Some<Engine['guard']>): Twist =>
   set(({engine}) => engine.guard, change);
 export const watchdog = (change: Some<Engine['watchdog']>): Twist =>
   set(({engine}) => engine.watchdog, change);
-export const etcd = (change: Some<Engine['arbiter']>): Twist =>
-  set(({engine}) => engine.arbiter, change);
+export const etcd = (change: Some<Engine['witness']>): Twist =>
+  set(({engine}) => engine.witness, change);
 export const link = (change: Some<MediumRuntime>, index = 0): Twist =>
   set(({engine}) => engine.media[index]!, change);
 export const disk = (change: Some<MediumRuntime>, index = 0): Twist =>
@@ -63,11 +63,11 @@ export const heard = (change: Some<Hearing>, node = node2): Twist =>
 export const on = (medium: string, change: object, node = node2): Twist =>
   set(({hearings}) => hearings.get(node)!.media.get(medium)!, change);
 
-type Row = NonNullable<ReturnType<Engine['arbiter']['rows']['get']>>;
+type Row = NonNullable<ReturnType<Engine['witness']['rows']['get']>>;
 export const row = (change: Some<Row>, node = node2): Twist =>
-  set(({engine}) => engine.arbiter.rows.get(node) ?? {}, change);
+  set(({engine}) => engine.witness.rows.get(node) ?? {}, change);
 export const member = (change: Some<NonNullable<Row['member']>>): Twist =>
-  set(({engine}) => engine.arbiter.rows.get(node2)!.member!, change);
+  set(({engine}) => engine.witness.rows.get(node2)!.member!, change);
 
 /** After the default time each of its leases is over. */
 export const silent = (node: NodeName = node2, ms = 60_000): Twist => [
@@ -91,7 +91,7 @@ export const fenced: Twist = [silent(), peer({state: 'dead'}), fence({state: 'co
 export const marked =
   (revision = 7, node = node2): Twist =>
   ({engine}) =>
-    engine.arbiter.lease.mark(node, {revision, atMs: ago(1_000)});
+    engine.witness.lease.mark(node, {revision, atMs: ago(1_000)});
 
 export const three = {nodes: 3} as const;
 export const diskless = {disks: 0} as const;
@@ -102,7 +102,7 @@ export const majority: Twist = [
 ];
 export const broken = (index = 0): Twist =>
   disk({fault: 'EIO', readMs: ago(60_000), writeMs: ago(60_000)}, index);
-export const noLease: Twist = ({engine}) => engine.arbiter.lease.lose();
+export const noLease: Twist = ({engine}) => engine.witness.lease.lose();
 export const etcdFault = (kind: 'foreign' | 'unreachable'): Twist =>
   etcd({fault: {kind, detail: 'as told'}});
 export const stillSlot: Twist = (scene) =>

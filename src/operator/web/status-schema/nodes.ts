@@ -2,7 +2,7 @@
 
 import {z} from 'zod';
 import type {
-  ArbiterView,
+  WitnessView,
   GuardView,
   PingView,
   WatchdogView,
@@ -241,7 +241,7 @@ export const ping = of<PingView>()(
   }),
 ).meta({id: 'Ping'});
 
-export const arbiter = of<ArbiterView>()(
+export const witness = of<WitnessView>()(
   keys({
     id: [text, "The name of the witness's section."],
     state: [

@@ -12,7 +12,7 @@ import {levels} from '../../status/headline.ts';
 import type {StatusJson} from '../../status/json.ts';
 import {count, flag, instant, keys, ms, of, text, texts, withKeysOf} from '../schema-of.ts';
 import {freeze, ordered} from './instance.ts';
-import {arbiter, guard, link, node, ping, watchdog} from './nodes.ts';
+import {witness, guard, link, node, ping, watchdog} from './nodes.ts';
 import {copy, processes, service} from './service.ts';
 
 const standingOrder = of<OrderView>()(
@@ -138,7 +138,7 @@ export const status = withKeysOf<StatusJson>()(
     guard: [guard.nullable(), "This node's guard, or null if no service needs one."],
     ping: [ping.nullable(), "This node's ping targets, or null if it has none."],
     arbiter: [
-      arbiter.nullable(),
+      witness.nullable(),
       'The witness or etcd cluster as this node sees it, or null if there is none.',
     ],
     joining: [flag, 'True if the daemon has just started.'],

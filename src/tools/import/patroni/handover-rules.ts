@@ -52,11 +52,11 @@ export function whyNotReady(
     if (node.frozen || node.drained) return `${node.name} is frozen or drained.`;
     if (node.configSkew) return `${node.name} has a different configuration.`;
   }
-  const {arbiter} = view;
-  if (arbiter === undefined) return null;
-  const fault = arbiter.state === 'held' ? arbiter.writeFault : arbiter.detail;
+  const {arbiter: witness} = view;
+  if (witness === undefined) return null;
+  const fault = witness.state === 'held' ? witness.writeFault : witness.detail;
   if (fault !== undefined) return `ha cannot use etcd, so ${name} would not fail over (${fault}).`;
-  const without = arbiter.nodes.find(
+  const without = witness.nodes.find(
     ({node, lease}) => service.nodes.includes(node) && lease !== 'held',
   );
   return without === undefined ? null : `${without.node} has no lease in etcd.`;

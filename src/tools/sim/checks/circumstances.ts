@@ -178,7 +178,7 @@ export class Circumstances implements Observer {
   }
 
   onTurn({node, input, atMs}: Turn): void {
-    if (input.type !== 'arbiter-answer' || !input.answer.outcome.ok) return;
+    if (input.type !== 'witness-answer' || !input.answer.outcome.ok) return;
     for (const row of input.answer.outcome.rows) {
       this.#known.of(node, row.node).leasedMs = row.present === null ? -Infinity : atMs;
     }
@@ -248,7 +248,7 @@ export class Circumstances implements Observer {
     const heardMs = Math.max(known.heardMs, slotMs);
     const renews =
       world.daemon(other.node)?.paused === false &&
-      nowMs - known.leasedMs < (mine.config.arbiter?.renewMs ?? 0);
+      nowMs - known.leasedMs < (mine.config.witness?.renewMs ?? 0);
     return {
       isHeard: nowMs - heardMs < mine.config.timing.deadMs,
       isCloned,

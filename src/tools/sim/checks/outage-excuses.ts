@@ -62,8 +62,8 @@ function natures({world, owner, service}: Hiccup): readonly string[] {
     .map(({behaviour}) => behaviour.nature);
 }
 
-function renewalMs({disks, arbiter, timing}: ClusterConfig): number {
-  return Math.max(timing.beatMs, arbiter?.renewMs ?? 0, ...disks.map((one) => one.renewMs));
+function renewalMs({disks, witness, timing}: ClusterConfig): number {
+  return Math.max(timing.beatMs, witness?.renewMs ?? 0, ...disks.map((one) => one.renewMs));
 }
 
 /** True if the fault may have left no more of the lease than the reserve for the stop. */

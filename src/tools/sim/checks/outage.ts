@@ -63,8 +63,8 @@ export const unjudged: readonly Excuse<
 ];
 
 /** One renewal of each lease, or a heartbeat and its answer, and the way there and back. */
-export function resumeMs({timing, disks, arbiter}: ClusterConfig): number {
-  const renewalsMs = [...disks.map(({renewMs}) => renewMs), arbiter?.renewMs ?? 0];
+export function resumeMs({timing, disks, witness}: ClusterConfig): number {
+  const renewalsMs = [...disks.map(({renewMs}) => renewMs), witness?.renewMs ?? 0];
   return Math.max(2 * timing.beatMs, ...renewalsMs) + 2 * timing.delayMs;
 }
 

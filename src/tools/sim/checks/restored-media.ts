@@ -72,11 +72,11 @@ export class RestoredMedia implements Observer {
   }
 
   #restoredBy(action: Action): readonly string[] {
-    const {disks, arbiter} = this.#world.config;
-    const witness = arbiter === null ? [] : [arbiter.id];
-    if (action.verb === 'etcd-members') return action.state === 'empty' ? witness : [];
+    const {disks, witness} = this.#world.config;
+    const witnessIds = witness === null ? [] : [witness.id];
+    if (action.verb === 'etcd-members') return action.state === 'empty' ? witnessIds : [];
     if (action.verb !== 'rollback') return [];
-    if (action.disk === 'etcd') return witness;
+    if (action.disk === 'etcd') return witnessIds;
     return disks.map(({id}) => id).filter((id) => action.disk === '*' || id === action.disk);
   }
 
@@ -84,7 +84,7 @@ export class RestoredMedia implements Observer {
   #showsUse({medium, restoredMs}: Wait, heard: Heard): boolean {
     const {etcd, config} = this.#world;
     if (heard.sentMs <= restoredMs) return false;
-    if (etcd === null || medium !== config.arbiter?.id) return heard.medium === medium;
+    if (etcd === null || medium !== config.witness?.id) return heard.medium === medium;
     return etcd.serves(heard.from) && etcd.serves(heard.to);
   }
 

@@ -19,7 +19,7 @@ import {sharedSize, type SharedMemory} from '../../../guard/renewals.ts';
 import {serveStops, type StopInstructions} from '../../../guard/stop-helper.ts';
 import type {GuardConnection} from '../../../guard/supervisor-ports.ts';
 import type {GuardConnectionListener} from '../../../guard/supervisor.ts';
-import type {SimEtcd} from '../arbiter.ts';
+import type {SimEtcd} from '../witness.ts';
 import type {SharedDisk} from '../disk.ts';
 import type {Life} from '../life.ts';
 import type {Machine} from '../machine.ts';

@@ -1,9 +1,8 @@
 /**
- * Sends this node's requests to the witness, an etcd that the code calls the *arbiter*, and handles
- * the responses (docs/reference/rules.md). Only one request is pending at a time, and a timeout is
- * never taken as proof of anything.
+ * Sends this node's requests to the witness, and handles the responses (docs/reference/rules.md).
+ * Only one request is pending at a time, and a timeout is never taken as proof of anything.
  *
- * `arbiter.rows` is our copy of the witness's entries. A node can have four:
+ * `witness.rows` is our copy of the witness's entries. A node can have four:
  * - `present` exists while the node holds its lease in etcd. The node creates it with the request
  *   `acquire`, keeps it with `renew`, and gives it up with `release`.
  * - `member` is permanent. It says what the others must know before a takeover, such as which
@@ -14,7 +13,7 @@
  * - `mark` is a *takeover claim* that another node has written against this one.
  *
  * For example, node1 is unreachable, and node2 wants to take over:
- * 1. node2 adds node1 to `arbiter.wanted`, and so sends the request `mark`.
+ * 1. node2 adds node1 to `witness.wanted`, and so sends the request `mark`.
  * 2. The witness accepts the claim only if node1 has no lease in etcd, or if node2 has found that
  *    node1's short lease has expired. The accepted claim is node2's proof that the lease has ended,
  *    until node1 shows a sign of life (`discardTakeoverClaim`).
@@ -23,26 +22,26 @@
  */
 
 import type {
-  ArbiterAnswer,
-  ArbiterOutcome,
-  ArbiterQuestion,
+  WitnessAnswer,
+  WitnessOutcome,
+  WitnessQuestion,
   WriteFault,
-} from '../../arbitration/arbiter.ts';
+} from '../../arbitration/witness.ts';
 import {heldMs, markEveryMs} from '../../config/times/inequalities.ts';
-import type {ArbiterConfig} from '../../config/types.ts';
+import type {WitnessConfig} from '../../config/types.ts';
 import type {NodeName} from '../../base/common/ids.ts';
-import {isMemberWritten, memberOf, memberToWrite} from './arbiter-member.ts';
+import {isMemberWritten, memberOf, memberToWrite} from './witness-member.ts';
 import {noteLeaseHeld} from './last-node.ts';
 import {noteRequestStored, leaseLengthRequest} from './lease-request.ts';
 import {revisionsForEarlyClaim} from '../../ownership/short-lease.ts';
-import {holdsWitnessLease} from '../../ownership/arbiter.ts';
+import {holdsWitnessLease} from '../../ownership/witness.ts';
 import {cause, notice, record} from '../../state/emit.ts';
-import type {ArbiterRuntime} from '../../state/own-leases.ts';
+import type {WitnessRuntime} from '../../state/own-leases.ts';
 import type {Engine} from '../../state/state.ts';
 import {mayRunAndBeTakenOver} from './takeover-risk.ts';
-import {noteArbiterRows} from '../../ownership/endings.ts';
+import {noteWitnessRows} from '../../ownership/endings.ts';
 import {needsNoProof} from '../../state/instances.ts';
-import {ArbiterLease} from '../../state/arbiter-lease.ts';
+import {WitnessLease} from '../../state/witness-lease.ts';
 import {NodeLease} from '../../ownership/node-lease.ts';
 import {whyNoLease} from '../../ownership/medium-trust.ts';
 import {
@@ -60,10 +59,10 @@ const idsPerNonce = 2n ** 31n;
 /**
  * Returns the initial state, in which this node has no lease and its first request is due at once.
  */
-export function createArbiter(nowMs: number): ArbiterRuntime {
+export function createWitness(nowMs: number): WitnessRuntime {
   return {
     bornMs: nowMs,
-    lease: new ArbiterLease(),
+    lease: new WitnessLease(),
     fault: null,
     write: {atMs: nowMs, fault: null, lostCount: 0},
     warnings: {},
@@ -84,29 +83,29 @@ export function createArbiter(nowMs: number): ArbiterRuntime {
 }
 
 /** Returns the next time at which `sendDueWitnessRequest` has something to do. */
-export function arbiterDueMs(engine: Engine): number {
-  const {arbiter, config, leaving, ownLease} = engine;
-  if (config.arbiter === null || leaving === 'gone') return Infinity;
-  if (arbiter.asked !== null) return arbiter.asked.untilMs;
+export function witnessDueMs(engine: Engine): number {
+  const {witness, config, leaving, ownLease} = engine;
+  if (config.witness === null || leaving === 'gone') return Infinity;
+  if (witness.asked !== null) return witness.asked.untilMs;
   // The release of our lease is either due (`asked`), or finished (`over`), after which nothing
   // more is sent.
-  if (arbiter.releasing !== 'no') return arbiter.releasing === 'asked' ? -Infinity : Infinity;
-  const hasClaimToWrite = arbiter.wanted.size > 0 && arbiter.lease.id !== null;
+  if (witness.releasing !== 'no') return witness.releasing === 'asked' ? -Infinity : Infinity;
+  const hasClaimToWrite = witness.wanted.size > 0 && witness.lease.id !== null;
   const leaseLengthDueMs = leaseLengthRequest(engine) === null ? Infinity : ownLease.nextWriteMs;
   return Math.min(
-    arbiter.nextMs,
+    witness.nextMs,
     leaseLengthDueMs,
-    hasClaimToWrite ? arbiter.nextMarkMs : Infinity,
+    hasClaimToWrite ? witness.nextMarkMs : Infinity,
   );
 }
 
 /**
  * Records a sign of life from a peer, and discards any takeover claim of ours against that peer.
  */
-export function discardTakeoverClaim({arbiter, nowMs}: Engine, peer: NodeName): void {
-  arbiter.lastSignMs.set(peer, nowMs);
-  arbiter.lease.unmark(peer);
-  arbiter.wanted.delete(peer);
+export function discardTakeoverClaim({witness, nowMs}: Engine, peer: NodeName): void {
+  witness.lastSignMs.set(peer, nowMs);
+  witness.lease.unmark(peer);
+  witness.wanted.delete(peer);
 }
 
 /**
@@ -114,46 +113,46 @@ export function discardTakeoverClaim({arbiter, nowMs}: Engine, peer: NodeName): 
  * true if a regular heartbeat is due in that step.
  */
 export function sendDueWitnessRequest(engine: Engine, beat: boolean): void {
-  const {arbiter, config, nowMs} = engine;
-  if (config.arbiter === null || engine.leaving === 'gone') return;
-  if (arbiter.asked !== null && nowMs < arbiter.asked.untilMs) return;
+  const {witness, config, nowMs} = engine;
+  if (config.witness === null || engine.leaving === 'gone') return;
+  if (witness.asked !== null && nowMs < witness.asked.untilMs) return;
   // A request that is still pending here has timed out. Forget it, so that a late response is
   // ignored. If the request was to release our lease, treat the release as finished and do not
   // retry it.
-  if (arbiter.asked?.question.kind === 'release') arbiter.releasing = 'over';
-  arbiter.asked = null;
+  if (witness.asked?.question.kind === 'release') witness.releasing = 'over';
+  witness.asked = null;
   // Send the most urgent request. The order is:
   // - The release of our lease.
   // - A change between the short and the long lease (own-lease.ts).
   // - The regular request. It is sent early if what we publish about this node (its `member`
   //   record) has changed, or if a receipt test (media/receipts.ts) is unfinished.
   // - A takeover claim.
-  if (arbiter.releasing !== 'no') return sendRelease(engine, config.arbiter);
+  if (witness.releasing !== 'no') return sendRelease(engine, config.witness);
   const leaseLengthWrite = nowMs < engine.ownLease.nextWriteMs ? null : leaseLengthRequest(engine);
   if (leaseLengthWrite !== null) {
     // Pause between attempts, so that a write that keeps failing leaves time for lease renewals.
-    engine.ownLease.nextWriteMs = nowMs + 2 * config.arbiter.timeoutMs;
-    return sendRequest(engine, config.arbiter, leaseLengthWrite);
+    engine.ownLease.nextWriteMs = nowMs + 2 * config.witness.timeoutMs;
+    return sendRequest(engine, config.witness, leaseLengthWrite);
   }
-  const hasMemberChanged = beat && arbiter.lease.id !== null && memberToWrite(engine) !== null;
-  if (nowMs >= arbiter.nextMs || hasMemberChanged || (beat && isWitnessTestUnfinished(engine))) {
-    arbiter.nextMs = nowMs + config.arbiter.renewMs;
-    sendRequest(engine, config.arbiter, regularRequest(engine, config.arbiter));
+  const hasMemberChanged = beat && witness.lease.id !== null && memberToWrite(engine) !== null;
+  if (nowMs >= witness.nextMs || hasMemberChanged || (beat && isWitnessTestUnfinished(engine))) {
+    witness.nextMs = nowMs + config.witness.renewMs;
+    sendRequest(engine, config.witness, regularRequest(engine, config.witness));
     return;
   }
-  if (nowMs >= arbiter.nextMarkMs) sendNextTakeoverClaim(engine, config.arbiter);
+  if (nowMs >= witness.nextMarkMs) sendNextTakeoverClaim(engine, config.witness);
 }
 
 /** Sends a takeover claim against the next peer for which one is `wanted`, if there is one. */
-function sendNextTakeoverClaim(engine: Engine, config: ArbiterConfig): void {
-  const {arbiter, nowMs} = engine;
-  const [peer] = arbiter.wanted;
-  const leaseId = arbiter.lease.id;
+function sendNextTakeoverClaim(engine: Engine, config: WitnessConfig): void {
+  const {witness, nowMs} = engine;
+  const [peer] = witness.wanted;
+  const leaseId = witness.lease.id;
   if (peer === undefined || leaseId === null) return;
-  arbiter.wanted.delete(peer);
+  witness.wanted.delete(peer);
   // Each call sends the claim against one peer. Start the pause between claims only when no peer is
   // left in `wanted`, because the remaining claims would otherwise be delayed.
-  if (arbiter.wanted.size === 0) arbiter.nextMarkMs = nowMs + markEveryMs(config.ttlMs);
+  if (witness.wanted.size === 0) witness.nextMarkMs = nowMs + markEveryMs(config.ttlMs);
   // In the witness's entries, `life` is the incarnation of the daemon that wrote them.
   const entry = {by: engine.node, life: engine.incarnation};
   const known = engine.peers.get(peer);
@@ -167,10 +166,10 @@ function sendNextTakeoverClaim(engine: Engine, config: ArbiterConfig): void {
  * service runs here and none will start, and repeat the call until it returns true. It returns
  * false while the release request is pending.
  */
-export function releaseWitnessLease({arbiter, config}: Engine): boolean {
-  if (config.arbiter === null || arbiter.releasing === 'over') return true;
-  if (arbiter.lease.id === null && arbiter.releasing === 'no') return true;
-  if (arbiter.releasing === 'no') arbiter.releasing = 'asked';
+export function releaseWitnessLease({witness, config}: Engine): boolean {
+  if (config.witness === null || witness.releasing === 'over') return true;
+  if (witness.lease.id === null && witness.releasing === 'no') return true;
+  if (witness.releasing === 'no') witness.releasing = 'asked';
   return false;
 }
 
@@ -178,11 +177,11 @@ export function releaseWitnessLease({arbiter, config}: Engine): boolean {
  * Asks the witness to end our lease. The request is sent only once, because if it fails, the lease
  * expires by itself.
  */
-function sendRelease(engine: Engine, config: ArbiterConfig): void {
-  const {arbiter} = engine;
-  const leaseId = arbiter.lease.id;
-  if (leaseId === null) arbiter.releasing = 'over';
-  if (arbiter.releasing === 'over' || leaseId === null) return;
+function sendRelease(engine: Engine, config: WitnessConfig): void {
+  const {witness} = engine;
+  const leaseId = witness.lease.id;
+  if (leaseId === null) witness.releasing = 'over';
+  if (witness.releasing === 'over' || leaseId === null) return;
   sendRequest(engine, config, {
     kind: 'release',
     leaseId,
@@ -192,41 +191,41 @@ function sendRelease(engine: Engine, config: ArbiterConfig): void {
 }
 
 /** Sends a request to the witness, and remembers it as the pending one. */
-function sendRequest(engine: Engine, config: ArbiterConfig, question: ArbiterQuestion): void {
-  const {arbiter, nowMs} = engine;
+function sendRequest(engine: Engine, config: WitnessConfig, question: WitnessQuestion): void {
+  const {witness, nowMs} = engine;
   // The stored `member` record is unknown from now on, because the write may succeed even if no
   // response arrives. That does not matter if the write changes only the confirmed positions.
   if (question.kind === 'renew' && question.member !== null && !isMemberWritten(engine))
-    arbiter.written = null;
+    witness.written = null;
   if ('member' in question && question.member)
-    arbiter.positionsSent = {atMs: nowMs, positions: question.member.confirmed};
-  arbiter.questions += 1;
-  const id = arbiter.questions;
-  arbiter.asked = {id, question, untilMs: nowMs + config.timeoutMs + lateMs};
-  engine.out.push({type: 'ask-arbiter', id, question});
+    witness.positionsSent = {atMs: nowMs, positions: question.member.confirmed};
+  witness.questions += 1;
+  const id = witness.questions;
+  witness.asked = {id, question, untilMs: nowMs + config.timeoutMs + lateMs};
+  engine.out.push({type: 'ask-witness', id, question});
 }
 
 /**
  * Returns the regular request: a renewal if this node holds a lease, an acquisition if it may
  * acquire one, and otherwise a plain read.
  */
-function regularRequest(engine: Engine, config: ArbiterConfig): ArbiterQuestion {
-  const {arbiter, node, incarnation: life, nonce} = engine;
-  if (arbiter.lease.id !== null) {
+function regularRequest(engine: Engine, config: WitnessConfig): WitnessQuestion {
+  const {witness, node, incarnation: life, nonce} = engine;
+  if (witness.lease.id !== null) {
     const test = isTestWriteDue(engine, config) && {testsWrite: true as const};
     return {
       kind: 'renew',
-      leaseId: arbiter.lease.id,
+      leaseId: witness.lease.id,
       member: memberToWrite(engine),
       ...test,
     };
   }
-  // `rows` is our copy of each node's entries in the witness.
-  const own = arbiter.rows.get(node);
+  // `rows` is our copy of each node's entries on the witness.
+  const own = witness.rows.get(node);
   if (own === undefined || !mayAcquire(engine)) return {kind: 'read'};
   // The acquisition is a compare-and-swap on the revisions of our lease entry (`present`) and of
   // any claim against us, as we last read them.
-  const count = BigInt((engine.hash + arbiter.questions) % Number(idsPerNonce));
+  const count = BigInt((engine.hash + witness.questions) % Number(idsPerNonce));
   return {
     kind: 'acquire',
     leaseId: String(BigInt(nonce) * idsPerNonce + count + 1n),
@@ -247,9 +246,9 @@ function regularRequest(engine: Engine, config: ArbiterConfig): ArbiterQuestion 
  *   heartbeat has made the peer discard its claim.
  */
 function mayAcquire(engine: Engine): boolean {
-  const {arbiter, peers, peerView, services} = engine;
+  const {witness, peers, peerView, services} = engine;
   // `markedUs` is set while the witness has a takeover claim against this node.
-  const {markedUs} = arbiter;
+  const {markedUs} = witness;
   if (isNameInUseElsewhere(engine)) return false;
   if (markedUs === null) return true;
   // A service is harmless if it has no other node, if it may start elsewhere without a proof
@@ -271,27 +270,27 @@ function mayAcquire(engine: Engine): boolean {
  * own previous daemon does not count. It is recognized by a lower `life` (incarnation), the number
  * that grows with each start of a node's daemon.
  */
-function isNameInUseElsewhere({arbiter, node, incarnation, nonce}: Engine): boolean {
-  const present = arbiter.rows.get(node)?.present ?? null;
+function isNameInUseElsewhere({witness, node, incarnation, nonce}: Engine): boolean {
+  const present = witness.rows.get(node)?.present ?? null;
   if (present === null || present.life < incarnation) return false;
   return present.life > incarnation || present.nonce !== nonce;
 }
 
 /** Handles the response to the pending request. A response to any other request is ignored. */
-export function onArbiterAnswer(engine: Engine, answer: ArbiterAnswer): void {
-  const {arbiter, config} = engine;
-  const {asked} = arbiter;
-  if (asked === null || asked.id !== answer.id || config.arbiter === null) return;
-  arbiter.asked = null;
+export function onWitnessAnswer(engine: Engine, answer: WitnessAnswer): void {
+  const {witness, config} = engine;
+  const {asked} = witness;
+  if (asked === null || asked.id !== answer.id || config.witness === null) return;
+  witness.asked = null;
   const {outcome, issuedMs} = answer;
   if (asked.question.kind === 'release') {
-    arbiter.releasing = 'over';
+    witness.releasing = 'over';
     return;
   }
   if (!outcome.ok) return onRequestFailed(engine, outcome);
   checkWitnessAnswer(engine, outcome, issuedMs);
   // Treat the response as a failure if this witness is no longer trusted to grant leases.
-  const distrust = whyNoLease(engine, config.arbiter.id);
+  const distrust = whyNoLease(engine, config.witness.id);
   if (distrust !== null)
     return onRequestFailed(engine, {ok: false, fault: 'foreign', detail: distrust});
   adoptEntries(engine, outcome, issuedMs);
@@ -299,10 +298,10 @@ export function onArbiterAnswer(engine: Engine, answer: ArbiterAnswer): void {
     const detail = `another machine holds a lease under this node's name (${engine.node})`;
     return onRequestFailed(engine, {ok: false, fault: 'foreign', detail});
   }
-  if (arbiter.fault?.kind === 'unreachable') rescheduleAfterOutage(engine);
-  arbiter.fault = null;
+  if (witness.fault?.kind === 'unreachable') rescheduleAfterOutage(engine);
+  witness.fault = null;
   const wasHeld = holdsWitnessLease(engine);
-  applyResponse(engine, config.arbiter, {question: asked.question, issuedMs, outcome});
+  applyResponse(engine, config.witness, {question: asked.question, issuedMs, outcome});
   refreshWitnessReceipt(engine, {isAnswered: true});
   logLeaseChange(engine, wasHeld);
 }
@@ -313,36 +312,36 @@ function adoptEntries(
   outcome: CompletedRequest['outcome'],
   issuedMs: number,
 ): void {
-  const {arbiter} = engine;
-  arbiter.revision = outcome.revision;
-  arbiter.warnings = outcome.warnings ?? {};
-  const gapMs = issuedMs - (arbiter.answeredMs ?? -Infinity);
-  arbiter.answeredMs = issuedMs;
-  arbiter.rows = new Map(outcome.rows.map((row) => [row.node, row]));
-  noteArbiterRows(engine, gapMs);
+  const {witness} = engine;
+  witness.revision = outcome.revision;
+  witness.warnings = outcome.warnings ?? {};
+  const gapMs = issuedMs - (witness.answeredMs ?? -Infinity);
+  witness.answeredMs = issuedMs;
+  witness.rows = new Map(outcome.rows.map((row) => [row.node, row]));
+  noteWitnessRows(engine, gapMs);
   noteClaimAgainstUs(engine);
   adoptWitnessRecords(engine);
 }
 
 /** Reschedules the waiting writes when the witness has become reachable again. */
-function rescheduleAfterOutage({arbiter, ownLease, config, nowMs}: Engine): void {
+function rescheduleAfterOutage({witness, ownLease, config, nowMs}: Engine): void {
   // The same outage may have cut off the other nodes, so give them two heartbeat intervals to
   // reconnect before writing a takeover claim.
-  arbiter.nextMarkMs = Math.max(arbiter.nextMarkMs, nowMs + 2 * config.timing.beatMs);
+  witness.nextMarkMs = Math.max(witness.nextMarkMs, nowMs + 2 * config.timing.beatMs);
   // A change between the short and the long lease is written at once, unless writes are failing.
-  if (arbiter.write.fault === null) ownLease.nextWriteMs = nowMs;
+  if (witness.write.fault === null) ownLease.nextWriteMs = nowMs;
 }
 
 /** A request, the time when it was sent, and its successful response. */
 interface CompletedRequest {
-  readonly question: ArbiterQuestion;
+  readonly question: WitnessQuestion;
   readonly issuedMs: number;
-  readonly outcome: ArbiterOutcome & {readonly ok: true};
+  readonly outcome: WitnessOutcome & {readonly ok: true};
 }
 
 /** Applies a valid response, according to the kind of request that it answers. */
-function applyResponse(engine: Engine, config: ArbiterConfig, answered: CompletedRequest): void {
-  const {arbiter, nowMs} = engine;
+function applyResponse(engine: Engine, config: WitnessConfig, answered: CompletedRequest): void {
+  const {witness, nowMs} = engine;
   const {question, issuedMs, outcome} = answered;
   // `outcome.done` is false if the witness has answered but has not carried out the request.
   switch (question.kind) {
@@ -351,11 +350,11 @@ function applyResponse(engine: Engine, config: ArbiterConfig, answered: Complete
     case 'read':
       // The response has updated our copy of the witness's entries. If this node is now allowed to
       // acquire a lease, request it at once. Otherwise try again later.
-      arbiter.nextMs = mayAcquire(engine) ? nowMs : nowMs + config.timeoutMs;
+      witness.nextMs = mayAcquire(engine) ? nowMs : nowMs + config.timeoutMs;
       return;
     case 'acquire':
       if (outcome.done) noteLeaseGranted(engine, config, answered);
-      else arbiter.nextMs = nowMs + config.timeoutMs;
+      else witness.nextMs = nowMs + config.timeoutMs;
       return;
     case 'renew':
       if (outcome.done) noteLeaseGranted(engine, config, answered);
@@ -371,10 +370,10 @@ function applyResponse(engine: Engine, config: ArbiterConfig, answered: Complete
       // The claim is void if the peer has shown a sign of life since it was sent, or if our own
       // lease has changed.
       const isLate =
-        issuedMs <= (arbiter.lastSignMs.get(peer) ?? -1) || leaseId !== arbiter.lease.id;
+        issuedMs <= (witness.lastSignMs.get(peer) ?? -1) || leaseId !== witness.lease.id;
       if (!outcome.done || isLate) return;
       const revision = outcome.revision;
-      arbiter.lease.mark(peer, {revision, atMs: nowMs});
+      witness.lease.mark(peer, {revision, atMs: nowMs});
       const why = cause(
         'arbiter-granted',
         `the witness confirms that the lease of ${peer} has ended (revision ${revision})`,
@@ -390,21 +389,21 @@ function applyResponse(engine: Engine, config: ArbiterConfig, answered: Complete
  */
 function noteLeaseGranted(
   engine: Engine,
-  config: ArbiterConfig,
+  config: WitnessConfig,
   {question, issuedMs, outcome}: CompletedRequest,
 ): void {
-  const {arbiter} = engine;
+  const {witness} = engine;
   if (question.kind !== 'acquire' && question.kind !== 'renew') return;
   const ttlMs = Math.min(config.ttlMs, outcome.grantedMs ?? config.ttlMs);
   const untilMs = issuedMs + heldMs(ttlMs, engine.config.timing.clockErrorRatio);
-  if (question.kind === 'acquire') arbiter.lease.acquire(question.leaseId, untilMs);
-  else arbiter.lease.renew(untilMs);
-  if (question.member !== null) arbiter.written = question.member;
+  if (question.kind === 'acquire') witness.lease.acquire(question.leaseId, untilMs);
+  else witness.lease.renew(untilMs);
+  if (question.member !== null) witness.written = question.member;
   noteLeaseHeld(engine);
   if (question.kind === 'acquire' || question.testsWrite === true) {
-    noteWriteResult(arbiter, outcome.writeFault ?? null, issuedMs);
+    noteWriteResult(witness, outcome.writeFault ?? null, issuedMs);
   }
-  if (question.kind === 'acquire') arbiter.nextMs = engine.nowMs + config.renewMs;
+  if (question.kind === 'acquire') witness.nextMs = engine.nowMs + config.renewMs;
 }
 
 /**
@@ -412,18 +411,18 @@ function noteLeaseGranted(
  * need the lease must stop now, even if it has not yet expired by our own clock.
  */
 function dropLease(engine: Engine): void {
-  const {arbiter} = engine;
-  arbiter.lease.lose();
-  arbiter.nextMs = engine.nowMs;
+  const {witness} = engine;
+  witness.lease.lose();
+  witness.nextMs = engine.nowMs;
 }
 
 /** Notes whether the witness holds a takeover claim against this node. */
 function noteClaimAgainstUs(engine: Engine): void {
-  const {arbiter, node, nowMs} = engine;
-  const revision = arbiter.rows.get(node)?.mark?.revision;
-  if (revision === undefined) arbiter.markedUs = null;
-  else if (arbiter.markedUs?.revision !== revision) {
-    arbiter.markedUs = {revision, seenMs: nowMs};
+  const {witness, node, nowMs} = engine;
+  const revision = witness.rows.get(node)?.mark?.revision;
+  if (revision === undefined) witness.markedUs = null;
+  else if (witness.markedUs?.revision !== revision) {
+    witness.markedUs = {revision, seenMs: nowMs};
     doubtRecordsIfLeaseLost(engine, new NodeLease(engine));
     // A peer has written a new claim against this node. If services run here, we can request a new
     // lease only after every peer has acknowledged a heartbeat that was sent from now on (see
@@ -439,40 +438,40 @@ function noteClaimAgainstUs(engine: Engine): void {
  * lease at once.
  */
 function onRequestFailed(engine: Engine, {fault: kind, detail}: Fault): void {
-  const {arbiter, config, nowMs} = engine;
+  const {witness, config, nowMs} = engine;
   const wasHeld = holdsWitnessLease(engine);
-  arbiter.fault = {kind, detail};
+  witness.fault = {kind, detail};
   if (kind === 'foreign') {
     dropLease(engine);
-    arbiter.lease.distrust();
-    if (engine.lastLease !== null) engine.lastLease.arbiterMs = -Infinity;
+    witness.lease.distrust();
+    if (engine.lastLease !== null) engine.lastLease.witnessMs = -Infinity;
   }
-  const {timeoutMs = 0} = config.arbiter ?? {};
+  const {timeoutMs = 0} = config.witness ?? {};
   const pauseMs = kind === 'unreachable' ? timeoutMs / 4 : timeoutMs;
-  arbiter.nextMs = nowMs + pauseMs;
+  witness.nextMs = nowMs + pauseMs;
   logLeaseChange(engine, wasHeld);
 }
 
-type Fault = ArbiterOutcome & {readonly ok: false};
+type Fault = WitnessOutcome & {readonly ok: false};
 
 /** Records in the journal and the log that the lease was gained or lost. */
 function logLeaseChange(engine: Engine, wasHeld: boolean): void {
-  const {arbiter, config} = engine;
+  const {witness, config} = engine;
   const holds = holdsWitnessLease(engine);
   if (holds === wasHeld) return;
-  const id = config.arbiter?.id ?? '';
-  const detail = arbiter.fault?.detail ?? 'this node has lost its lease';
+  const id = config.witness?.id ?? '';
+  const detail = witness.fault?.detail ?? 'this node has lost its lease';
   const why = holds
     ? cause(
         'arbiter-back',
-        `the witness: lease ${arbiter.lease.id ?? ''} at revision ${arbiter.revision}`,
+        `the witness: lease ${witness.lease.id ?? ''} at revision ${witness.revision}`,
       )
     : cause('arbiter-lost', `the witness: ${detail}`);
   record(engine, {
     kind: 'link',
     service: null,
     cause: why,
-    data: {arbiter: id, holds, revision: arbiter.revision},
+    data: {arbiter: id, holds, revision: witness.revision},
   });
   notice(engine, holds ? 'info' : 'warning', null, why);
 }
@@ -488,15 +487,15 @@ const writeTimeoutsMin = 3;
  * renews leases, but refuses the claim that a takeover needs. So writing is tested once per `ttl`,
  * and with each renewal after a failed test. A failed test never causes the loss of the lease.
  */
-function isTestWriteDue({arbiter, nowMs}: Engine, {ttlMs, renewMs}: ArbiterConfig): boolean {
-  return arbiter.write.fault !== null || nowMs - arbiter.write.atMs > ttlMs - renewMs / 2;
+function isTestWriteDue({witness, nowMs}: Engine, {ttlMs, renewMs}: WitnessConfig): boolean {
+  return witness.write.fault !== null || nowMs - witness.write.atMs > ttlMs - renewMs / 2;
 }
 
 /**
  * Records the result of a write. A refusal counts at once, but a timeout only if it is repeated.
  */
-function noteWriteResult(arbiter: ArbiterRuntime, fault: WriteFault | null, atMs: number): void {
-  const lostCount = fault?.isRefused === false ? arbiter.write.lostCount + 1 : 0;
+function noteWriteResult(witness: WitnessRuntime, fault: WriteFault | null, atMs: number): void {
+  const lostCount = fault?.isRefused === false ? witness.write.lostCount + 1 : 0;
   const counts = lostCount === 0 || lostCount >= writeTimeoutsMin;
-  arbiter.write = counts ? {atMs, fault, lostCount} : {...arbiter.write, lostCount};
+  witness.write = counts ? {atMs, fault, lostCount} : {...witness.write, lostCount};
 }

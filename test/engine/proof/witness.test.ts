@@ -1,18 +1,18 @@
-/** What the engine believes of an arbiter, and when it stops to. */
+/** What the engine believes of a witness, and when it stops to. */
 
 import {beforeEach, describe, expect, it} from 'vitest';
-import type {ArbiterOutcome, ArbiterRow} from '../../../src/arbitration/arbiter.ts';
-import type {ArbiterConfig} from '../../../src/config/types.ts';
-import {arbiterChecks} from '../../../src/engine/readiness/proofs.ts';
+import type {WitnessOutcome, WitnessRow} from '../../../src/arbitration/witness.ts';
+import type {WitnessConfig} from '../../../src/config/types.ts';
+import {witnessChecks} from '../../../src/engine/readiness/proofs.ts';
 import {
   holdsWitnessLease,
   takeoverClaimAgainst,
   requestTakeoverClaim,
-} from '../../../src/ownership/arbiter.ts';
+} from '../../../src/ownership/witness.ts';
 import {Desk, clusterConfig, exchange, node1, node2} from '../rig.ts';
 import {naming} from '../../naming.ts';
 
-const arbiter: ArbiterConfig = {
+const witness: WitnessConfig = {
   id: 'arbitrator#1',
   kind: 'etcd',
   endpoints: ['http://192.0.2.1:2379'],
@@ -23,8 +23,8 @@ const arbiter: ArbiterConfig = {
   files: new Map(),
   place: {file: 'cluster.conf', line: 1},
 };
-const config = clusterConfig({serviceClass: 'exclusive', change: {arbiter}});
-const rows: readonly ArbiterRow[] = [node1, node2].map((node) => ({
+const config = clusterConfig({serviceClass: 'exclusive', change: {witness}});
+const rows: readonly WitnessRow[] = [node1, node2].map((node) => ({
   node,
   present: null,
   member: null,
@@ -39,11 +39,11 @@ beforeEach(() => {
   peer = new Desk(config, {node: node1});
 });
 
-type Said = Partial<ArbiterOutcome & {readonly ok: true}>;
+type Said = Partial<WitnessOutcome & {readonly ok: true}>;
 
 /** Answers the question that is under way. `issuedMs`: when it was asked. */
 function answer(said: Said = {}, issuedMs = desk.nowMs): void {
-  const {asked} = desk.engine.arbiter;
+  const {asked} = desk.engine.witness;
   if (asked === null) throw new Error('nothing is asked');
   const good = {
     ok: true,
@@ -54,7 +54,7 @@ function answer(said: Said = {}, issuedMs = desk.nowMs): void {
     rows,
   } as const;
   desk.give({
-    type: 'arbiter-answer',
+    type: 'witness-answer',
     answer: {id: asked.id, issuedMs, outcome: {...good, ...said}},
   });
 }
@@ -78,12 +78,12 @@ function holding(): void {
 function asksForMark(): void {
   desk.runUntil(desk.nowMs + 10);
   requestTakeoverClaim(desk.engine, desk.engine.peers.get(node1)!);
-  for (let turn = 0; turn < 400 && desk.engine.arbiter.asked?.question.kind !== 'mark'; turn += 1) {
-    if (desk.engine.arbiter.asked !== null) answer();
+  for (let turn = 0; turn < 400 && desk.engine.witness.asked?.question.kind !== 'mark'; turn += 1) {
+    if (desk.engine.witness.asked !== null) answer();
     desk.runUntil(desk.nowMs + 50);
     requestTakeoverClaim(desk.engine, desk.engine.peers.get(node1)!);
   }
-  expect(desk.engine.arbiter.asked?.question.kind).toBe('mark');
+  expect(desk.engine.witness.asked?.question.kind).toBe('mark');
 }
 
 const mark = (): unknown => takeoverClaimAgainst(desk.engine, node1);
@@ -98,7 +98,7 @@ describe('an arbiter', () => {
     answer({clusterId: '8'});
     expect(holdsWitnessLease(desk.engine)).toBe(false);
     expect(mark()).toBeNull();
-    expect(desk.engine.arbiter.fault?.kind).toBe('foreign');
+    expect(desk.engine.witness.fault?.kind).toBe('foreign');
   });
 
   it('that has forgotten what it knew is not believed either', () => {
@@ -106,7 +106,7 @@ describe('an arbiter', () => {
     desk.runUntil(desk.nowMs + 3_000);
     answer({revision: 4});
     expect(holdsWitnessLease(desk.engine)).toBe(false);
-    expect(desk.engine.arbiter.fault).toEqual({kind: 'foreign', detail: naming('revision', 5, 4)});
+    expect(desk.engine.witness.fault).toEqual({kind: 'foreign', detail: naming('revision', 5, 4)});
   });
 
   it('that does not answer leaves the lease to run out by our own clock', () => {
@@ -131,13 +131,13 @@ describe('the test of a write', () => {
   /** Answers so many renewals, and returns for each whether it had the test. */
   function renewals(count: number, said: Said = {}): readonly boolean[] {
     return Array.from({length: count}, () => {
-      desk.runUntil(desk.engine.arbiter.nextMs);
-      const {question} = desk.engine.arbiter.asked!;
+      desk.runUntil(desk.engine.witness.nextMs);
+      const {question} = desk.engine.witness.asked!;
       answer('testsWrite' in question ? said : {});
       return 'testsWrite' in question;
     });
   }
-  const words = () => arbiterChecks(desk.engine).map(({word}) => word);
+  const words = () => witnessChecks(desk.engine).map(({word}) => word);
 
   it('is made once in each ttl', () => {
     holding();
@@ -169,13 +169,13 @@ describe('a warning of the witness', () => {
   it('is an alarm for as long as the answers have it, and costs no takeover', () => {
     const renew = (said: Said): void => {
       answer(said);
-      desk.runUntil(desk.engine.arbiter.nextMs);
+      desk.runUntil(desk.engine.witness.nextMs);
     };
     holding();
-    desk.runUntil(desk.engine.arbiter.nextMs);
+    desk.runUntil(desk.engine.witness.nextMs);
     renew({warnings: {space: 'little', version: 'old'}});
     expect(desk.alarms()).toContain('WITNESS_SPACE');
-    expect(arbiterChecks(desk.engine).map(({word}) => word)).toEqual(['ready']);
+    expect(witnessChecks(desk.engine).map(({word}) => word)).toEqual(['ready']);
     renew({warnings: {version: 'old'}});
     expect(desk.alarms()).toContain('WITNESS_VERSION');
     expect(desk.alarms()).not.toContain('WITNESS_SPACE');
@@ -183,12 +183,12 @@ describe('a warning of the witness', () => {
 });
 
 describe('a reload that changes the arbiter', () => {
-  const longer = {...config, arbiter: {...arbiter, ttlMs: 60_000}};
-  const asked = () => desk.engine.arbiter.asked!;
+  const longer = {...config, witness: {...witness, ttlMs: 60_000}};
+  const asked = () => desk.engine.witness.asked!;
 
   it('asks for a lease of its own: the former one ends by its former time', () => {
     holding();
-    const leaseId = desk.engine.arbiter.lease.id;
+    const leaseId = desk.engine.witness.lease.id;
     desk.give({type: 'reload', config: longer});
     desk.runUntil(desk.nowMs + 10);
     answer();
@@ -208,7 +208,7 @@ describe('a reload that changes the arbiter', () => {
 
 describe('a node that leaves', () => {
   const shutdown = {verb: 'shutdown', keep: false, keepMs: 0} as const;
-  const asked = (): string | undefined => desk.engine.arbiter.asked?.question.kind;
+  const asked = (): string | undefined => desk.engine.witness.asked?.question.kind;
 
   function leaves(change: Partial<typeof shutdown> | {keep: true} = {}): void {
     desk.probe('down');

@@ -10,12 +10,12 @@ const leaseWords = {
   'never-seen': 'never had a lease',
 } as const;
 
-function isWitnessWell({arbiter}: DaemonView): boolean {
+function isWitnessWell({arbiter: witness}: DaemonView): boolean {
   return (
-    arbiter === undefined ||
-    (arbiter.state === 'held' &&
-      arbiter.writeFault === undefined &&
-      arbiter.nodes.every(({lease}) => lease === 'held'))
+    witness === undefined ||
+    (witness.state === 'held' &&
+      witness.writeFault === undefined &&
+      witness.nodes.every(({lease}) => lease === 'held'))
   );
 }
 
@@ -26,7 +26,7 @@ export function leasesMatter(view: DaemonView): boolean {
 }
 
 /** What follows the word "witness". Null if the cluster has none. */
-export function arbiterText(view: DaemonView, all = false): string | null {
+export function witnessText(view: DaemonView, all = false): string | null {
   if (view.arbiter === undefined) return null;
   if (!all && !leasesMatter(view)) return 'answers';
   const {state, detail, leftMs, nodes, writeFault, answeredAgeMs} = view.arbiter;

@@ -1,14 +1,14 @@
 /**
- * Builds `member`, the record that this node keeps about itself in the witness (the etcd that the
- * code calls the arbiter). Other nodes read this record before they take over from this node, so it
- * reaches even nodes that have never received one of our heartbeats.
+ * Builds `member`, the record that this node keeps about itself in the witness. Other nodes read
+ * this record before they take over from this node, so it reaches even nodes that have never
+ * received one of our heartbeats.
  */
 
-import type {MemberEntry} from '../../arbitration/arbiter.ts';
-import type {ArbiterConfig} from '../../config/types.ts';
+import type {MemberEntry} from '../../arbitration/witness.ts';
+import type {WitnessConfig} from '../../config/types.ts';
 import {isDown} from '../../state/claims.ts';
 import type {Engine} from '../../state/state.ts';
-import {arbiterExtraMs} from './last-node.ts';
+import {witnessExtraMs} from './last-node.ts';
 import {announcedWatchdogMs} from './watchdog.ts';
 import {isPositionWriteDue, storedPositions} from './stored-positions.ts';
 import {storedCopies} from './stored-records.ts';
@@ -24,7 +24,7 @@ const heldMax = 64;
  * Returns this node's current `member` record. Its field `life` is the incarnation, the number of
  * this run of the daemon.
  */
-export function memberOf(engine: Engine, {ttlMs}: ArbiterConfig): MemberEntry {
+export function memberOf(engine: Engine, {ttlMs}: WitnessConfig): MemberEntry {
   // List the services that could fail over but would outlive our lease: those that are frozen
   // (alone, or with this node or the cluster), have failed to stop, or cannot be ended by the
   // guard, the process that enforces the lease.
@@ -38,11 +38,11 @@ export function memberOf(engine: Engine, {ttlMs}: ArbiterConfig): MemberEntry {
     .map(({config}) => config.name)
     .sort();
   // If all other nodes have shut down, our services may run for `extraMs` beyond the lease.
-  const extraMs = arbiterExtraMs(engine);
+  const extraMs = witnessExtraMs(engine);
   // `copies` holds the replication records, which say which replicas are up to date. An etcd that
   // is out of space still renews a lease, but refuses a renewal that also writes a changed
   // `member`. In that case, keep the replication records that it already has.
-  const {write, rows} = engine.arbiter;
+  const {write, rows} = engine.witness;
   const isFull = write.fault?.isRefused === true;
   const {copies = {}, confirmed = {}} = isFull
     ? (rows.get(engine.node)?.member ?? {})
@@ -82,15 +82,15 @@ function isSameMember(left: MemberEntry, right: MemberEntry): boolean {
 
 /** Returns true if the witness has everything that other nodes must know about this node. */
 export function isMemberWritten(engine: Engine): boolean {
-  const {config, arbiter} = engine;
-  if (config.arbiter === null) return true;
+  const {config, witness} = engine;
+  if (config.witness === null) return true;
   return (
-    arbiter.written !== null && isSameMember(memberOf(engine, config.arbiter), arbiter.written)
+    witness.written !== null && isSameMember(memberOf(engine, config.witness), witness.written)
   );
 }
 
 /** Returns this node's `member` record if it must be written now, and otherwise null. */
 export function memberToWrite(engine: Engine): MemberEntry | null {
   const isDue = !isMemberWritten(engine) || isPositionWriteDue(engine);
-  return isDue ? memberOf(engine, engine.config.arbiter!) : null;
+  return isDue ? memberOf(engine, engine.config.witness!) : null;
 }

@@ -3,23 +3,23 @@
  * computes how long this node's lease allows it to run services, and whether a peer still holds a
  * lease.
  *
- * The code calls the witness `arbiter`. A `mark` is a takeover claim: an entry that a node writes
- * to the witness before it takes over from a peer, and that keeps the peer from getting a new lease
- * until the peer has stopped its services.
+ * A `mark` is a takeover claim: an entry that a node writes to the witness before it takes over
+ * from a peer, and that keeps the peer from getting a new lease until the peer has stopped its
+ * services.
  *
- * `arbiter.rows` holds each node's entries from the last read of the witness: `present` exists
- * while the node holds its lease, and `member` is its permanent entry. `arbiter.markedUs` is a
+ * `witness.rows` holds each node's entries from the last read of the witness: `present` exists
+ * while the node holds its lease, and `member` is its permanent entry. `witness.markedUs` is a
  * peer's takeover claim against this node.
  */
 
 import type {Engine} from '../state/state.ts';
 import type {NodeName, ServiceName} from '../base/common/ids.ts';
 import type {PeerRuntime} from '../state/peer.ts';
-import type {Mark} from '../state/arbiter-lease.ts';
+import type {Mark} from '../state/witness-lease.ts';
 
 /** Returns true if this node's lease on the witness is still valid, by this node's own clock. */
-export function holdsWitnessLease({arbiter, nowMs}: Engine): boolean {
-  return arbiter.lease.isHeld(nowMs);
+export function holdsWitnessLease({witness, nowMs}: Engine): boolean {
+  return witness.lease.isHeld(nowMs);
 }
 
 /**
@@ -31,14 +31,14 @@ export function holdsWitnessLease({arbiter, nowMs}: Engine): boolean {
  * - The witness is a different etcd than before, or has conflicting entries (fault `foreign`).
  * - The caller counts only a lease that was really obtained (`basis` is `proven`).
  */
-export function arbiterLeaseEndMs(
-  {arbiter, config}: Engine,
+export function witnessLeaseEndMs(
+  {witness, config}: Engine,
   basis: 'presumed' | 'proven' = 'presumed',
 ): number {
-  if (!arbiter.lease.isPresumed || config.arbiter === null) return arbiter.lease.untilMs;
+  if (!witness.lease.isPresumed || config.witness === null) return witness.lease.untilMs;
   const isRefused =
-    basis === 'proven' || arbiter.markedUs !== null || arbiter.fault?.kind === 'foreign';
-  return isRefused ? -Infinity : arbiter.bornMs + config.arbiter.ttlMs;
+    basis === 'proven' || witness.markedUs !== null || witness.fault?.kind === 'foreign';
+  return isRefused ? -Infinity : witness.bornMs + config.witness.ttlMs;
 }
 
 /**
@@ -46,7 +46,7 @@ export function arbiterLeaseEndMs(
  * only while this node holds the same lease as when it wrote the claim.
  */
 export function takeoverClaimAgainst(engine: Engine, peer: NodeName): Mark | null {
-  return engine.arbiter.lease.markOf(peer, engine.nowMs);
+  return engine.witness.lease.markOf(peer, engine.nowMs);
 }
 
 /**
@@ -54,8 +54,8 @@ export function takeoverClaimAgainst(engine: Engine, peer: NodeName): Mark | nul
  * the claim before it can take a service over from `peer`.
  */
 export function requestTakeoverClaim(engine: Engine, peer: PeerRuntime): void {
-  if (engine.config.arbiter !== null && takeoverClaimAgainst(engine, peer.name) === null) {
-    engine.arbiter.wanted.add(peer.name);
+  if (engine.config.witness !== null && takeoverClaimAgainst(engine, peer.name) === null) {
+    engine.witness.wanted.add(peer.name);
   }
 }
 
@@ -66,7 +66,7 @@ export function requestTakeoverClaim(engine: Engine, peer: PeerRuntime): void {
 export function outlivesPeerLease(engine: Engine, peer: string, service: ServiceName): boolean {
   const namesService = (name: string): boolean =>
     name === service || engine.byOldName.get(name as ServiceName)?.config.name === service;
-  for (const [node, {member}] of engine.arbiter.rows) {
+  for (const [node, {member}] of engine.witness.rows) {
     if (node === peer) return member?.held.some(namesService) === true;
   }
   return false;
@@ -83,10 +83,10 @@ export const leaseTtlsMax = 2;
  * witness. That is the case if the lease still exists, although the peer has been unreachable for
  * longer than a lease can last without a renewal.
  */
-export function renewsLease({arbiter, config, nowMs}: Engine, peer: NodeName): boolean {
-  if (config.arbiter === null || arbiter.rows.get(peer)?.present == null) return false;
-  const lastSignMs = arbiter.lastSignMs.get(peer) ?? arbiter.bornMs;
-  return nowMs - lastSignMs > leaseTtlsMax * config.arbiter.ttlMs;
+export function renewsLease({witness, config, nowMs}: Engine, peer: NodeName): boolean {
+  if (config.witness === null || witness.rows.get(peer)?.present == null) return false;
+  const lastSignMs = witness.lastSignMs.get(peer) ?? witness.bornMs;
+  return nowMs - lastSignMs > leaseTtlsMax * config.witness.ttlMs;
 }
 
 /**
@@ -96,10 +96,10 @@ export function renewsLease({arbiter, config, nowMs}: Engine, peer: NodeName): b
  * - null: no recent response from the witness has shown a lease.
  */
 export function peerWitnessLease(engine: Engine, peer: PeerRuntime): 'held' | 'renewed' | null {
-  const {arbiter, config, nowMs} = engine;
-  const present = arbiter.rows.get(peer.name)?.present ?? null;
-  const isRecent = nowMs - (arbiter.answeredMs ?? -Infinity) < (config.arbiter?.ttlMs ?? 0);
-  if (present === null || !isRecent || arbiter.fault !== null) return null;
+  const {witness, config, nowMs} = engine;
+  const present = witness.rows.get(peer.name)?.present ?? null;
+  const isRecent = nowMs - (witness.answeredMs ?? -Infinity) < (config.witness?.ttlMs ?? 0);
+  if (present === null || !isRecent || witness.fault !== null) return null;
   // A daemon releases its lease before it announces a clean shutdown. If the lease belongs to the
   // same run of the daemon (`life`) as that announcement, our last read is simply out of date.
   if (peer.left && present.life === peer.incarnation) return null;

@@ -1,7 +1,7 @@
 /**
- * Holds this node's lease on the witness, an etcd server that the code calls `arbiter`, and the
- * takeover claims that this node has written under that lease. A takeover claim (`Mark`) keeps an
- * unreachable peer from getting a new lease until it has stopped its services.
+ * Holds this node's lease on the witness, and the takeover claims that this node has written under
+ * that lease. A takeover claim (`Mark`) keeps an unreachable peer from getting a new lease until it
+ * has stopped its services.
  */
 
 import {assert} from '../base/common/assert.ts';
@@ -19,7 +19,7 @@ export interface Mark {
 }
 
 /** This node's lease on the witness, with its takeover claims. */
-export class ArbiterLease {
+export class WitnessLease {
   #id: string | null = null;
   /** -Infinity if there is no lease. */
   #untilMs = -Infinity;
@@ -106,8 +106,8 @@ export class ArbiterLease {
   }
 
   /** Returns an independent copy of this object. */
-  copy(): ArbiterLease {
-    const copy = new ArbiterLease();
+  copy(): WitnessLease {
+    const copy = new WitnessLease();
     copy.#id = this.#id;
     copy.#untilMs = this.#untilMs;
     copy.#isPresumed = this.#isPresumed;

@@ -1,8 +1,8 @@
 /**
- * Types for the requests to the arbiter (etcd), and for its responses. The arbiter holds up to
- * four entries per node:
+ * Types for the requests to the witness (etcd), and for its responses. The witness holds up to four
+ * entries per node:
  * - `node` exists while the node holds its lease.
- * - `member` records that the node uses the arbiter, and with which settings.
+ * - `member` records that the node uses the witness, and with which settings.
  * - `term` says whether the node has the short lease, which a `mark` may end at once.
  * - `mark` is written by another node that wants to take over. A marked node must stop its services
  *   before it gets a new lease.
@@ -17,7 +17,7 @@ import type {CopyRecord} from '../base/common/copy-record.ts';
 import type {NodeName, ServiceName} from '../base/common/ids.ts';
 
 /**
- * The arbiter entry named `node`, which shows that a node holds its lease. etcd deletes the entry
+ * The witness entry named `node`, which shows that a node holds its lease. etcd deletes the entry
  * when the node stops renewing the lease.
  */
 export interface NodeEntry {
@@ -27,7 +27,7 @@ export interface NodeEntry {
 }
 
 /**
- * The entry `member`. It records that the node uses this arbiter, and with which settings. It does
+ * The entry `member`. It records that the node uses this witness, and with which settings. It does
  * not expire.
  */
 export interface MemberEntry {
@@ -90,8 +90,8 @@ export interface TermEntry {
 /** An entry as it was read. `revision` is the etcd revision of its last change. */
 export type Read<Entry> = Entry & {readonly revision: number};
 
-/** All entries of one node in the arbiter. */
-export interface ArbiterRow {
+/** All entries of one node in the witness. */
+export interface WitnessRow {
   readonly node: NodeName;
   /** The lease of the node. Null if it holds none. */
   readonly present: (Read<NodeEntry> & {readonly leaseId: string}) | null;
@@ -100,7 +100,7 @@ export interface ArbiterRow {
   readonly term?: Read<TermEntry>;
 }
 
-export type ArbiterQuestion =
+export type WitnessQuestion =
   | {readonly kind: 'read'}
   /**
    * Acquires a new lease for this node. This is a compare-and-swap: it succeeds only if the node's
@@ -160,7 +160,7 @@ export type ArbiterQuestion =
  * - `foreign`: this etcd is not the one that the node used before, or an entry comes from another
  * cluster.
  */
-export type ArbiterFault = 'unreachable' | 'credentials' | 'tls' | 'foreign';
+export type WitnessFault = 'unreachable' | 'credentials' | 'tls' | 'foreign';
 
 /** Why etcd did not take a write. `isRefused` is false if it only gave no answer in time. */
 export interface WriteFault {
@@ -173,7 +173,7 @@ export type WitnessTopic = (typeof witnessTopics)[number];
 /** What a witness reports about itself: troubles that will keep it from working. */
 export type WitnessWarnings = Readonly<Partial<Record<WitnessTopic, string>>>;
 
-export type ArbiterOutcome =
+export type WitnessOutcome =
   | {
       readonly ok: true;
       /** True if the requested change was made, or if no change was requested. */
@@ -181,23 +181,23 @@ export type ArbiterOutcome =
       readonly clusterId: string;
       readonly revision: number;
       /**
-       * The TTL that the arbiter reported when granting or renewing the lease. Null for other
+       * The TTL that the witness reported when granting or renewing the lease. Null for other
        * requests.
        */
       readonly grantedMs: number | null;
-      readonly rows: readonly ArbiterRow[];
+      readonly rows: readonly WitnessRow[];
       /** Set if a write was tested, and failed. The renewal counts all the same. */
       readonly writeFault?: WriteFault;
       readonly warnings?: WitnessWarnings;
     }
-  | {readonly ok: false; readonly fault: ArbiterFault; readonly detail: string};
+  | {readonly ok: false; readonly fault: WitnessFault; readonly detail: string};
 
 /**
  * The response to one request. `issuedMs` is the time just before the request was sent, by this
  * node's clock.
  */
-export interface ArbiterAnswer {
+export interface WitnessAnswer {
   readonly id: number;
   readonly issuedMs: number;
-  readonly outcome: ArbiterOutcome;
+  readonly outcome: WitnessOutcome;
 }

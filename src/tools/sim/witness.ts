@@ -7,8 +7,8 @@
  * - It can have the faults of medium-faults.ts.
  */
 
-import type {ArbiterAnswer, ArbiterOutcome, ArbiterQuestion} from '../../arbitration/arbiter.ts';
-import type {ArbiterConfig} from '../../config/types.ts';
+import type {WitnessAnswer, WitnessOutcome, WitnessQuestion} from '../../arbitration/witness.ts';
+import type {WitnessConfig} from '../../config/types.ts';
 import type {Chance} from '../../base/common/chance.ts';
 import type {NodeName} from '../../base/common/ids.ts';
 import type {VirtualClock} from '../../base/common/virtual-clock.ts';
@@ -16,8 +16,8 @@ import {EtcdStore, type Change, type StorePorts} from './etcd-store.ts';
 import {MediumFaults, type MediumMode} from './medium-faults.ts';
 
 /** `lossy`: half of the requests and half of the answers are lost. */
-export const arbiterModes = ['ok', 'slow', 'lossy', 'hang'] as const;
-export type ArbiterMode = (typeof arbiterModes)[number];
+export const witnessModes = ['ok', 'slow', 'lossy', 'hang'] as const;
+export type WitnessMode = (typeof witnessModes)[number];
 
 /** The normal time from a request to its answer, ms. */
 const travelMs = 4;
@@ -26,10 +26,10 @@ export class SimEtcd {
   readonly faults: MediumFaults;
   /** The nodes that had read no entry which the last rollback has undone. */
   unaware: readonly NodeName[] = [];
-  readonly #config: ArbiterConfig;
+  readonly #config: WitnessConfig;
   readonly #clock: VirtualClock;
   readonly #chance: Chance;
-  readonly #modes = new Map<NodeName, ArbiterMode>();
+  readonly #modes = new Map<NodeName, WitnessMode>();
   /** The revision of the last answer to each node. */
   readonly #readRevisions = new Map<NodeName, number>();
   readonly #store: EtcdStore;
@@ -43,7 +43,7 @@ export class SimEtcd {
   #hasMajority = true;
   #isRestored = false;
 
-  constructor(config: ArbiterConfig, clock: VirtualClock, chance: Chance) {
+  constructor(config: WitnessConfig, clock: VirtualClock, chance: Chance) {
     this.#config = config;
     this.#clock = clock;
     this.#chance = chance;
@@ -68,7 +68,7 @@ export class SimEtcd {
     return this.#hasMajority && this.mode(node) === 'ok';
   }
 
-  mode(node: NodeName): ArbiterMode {
+  mode(node: NodeName): WitnessMode {
     return this.#modes.get(node) ?? 'ok';
   }
 
@@ -76,7 +76,7 @@ export class SimEtcd {
     return this.#storeOf(node).isClaimed(node);
   }
 
-  setMode(node: NodeName, mode: ArbiterMode): void {
+  setMode(node: NodeName, mode: WitnessMode): void {
     this.#modes.set(node, mode);
   }
 
@@ -140,13 +140,13 @@ export class SimEtcd {
    */
   ask(
     node: NodeName,
-    {id, question, issuedMs}: {id: number; question: ArbiterQuestion; issuedMs: number},
-    reply: (answer: ArbiterAnswer) => void,
+    {id, question, issuedMs}: {id: number; question: WitnessQuestion; issuedMs: number},
+    reply: (answer: WitnessAnswer) => void,
   ): void {
     const {timeoutMs} = this.#config;
     const mode = this.mode(node);
     let isAnswered = false;
-    const answer = (outcome: ArbiterOutcome): void => {
+    const answer = (outcome: WitnessOutcome): void => {
       if (isAnswered) return;
       isAnswered = true;
       reply({id, issuedMs, outcome});
@@ -180,7 +180,7 @@ export class SimEtcd {
   }
 
   /** Also does the part of the real client, which reads each write back (etcd-readback.ts). */
-  #serve(node: NodeName, question: ArbiterQuestion, answer: (one: ArbiterOutcome) => void): void {
+  #serve(node: NodeName, question: WitnessQuestion, answer: (one: WitnessOutcome) => void): void {
     const {faults} = this;
     if (faults.modeOf(node) === 'gateway') return answer(failure('this is no answer of etcd'));
     this.#replicate();
@@ -189,7 +189,7 @@ export class SimEtcd {
     const replaced = (): number | null => this.#storeOf(node).replacedRevision(node, question);
     const expected = replaced();
     const unseen = failure('the response does not show the write');
-    const store = (): ArbiterOutcome => {
+    const store = (): WitnessOutcome => {
       this.#replicate();
       if (replaced() !== expected) return failure('another request has changed the entry');
       const done = this.#storeOf(node).change(node, question);
@@ -197,14 +197,14 @@ export class SimEtcd {
       return isStale ? unseen : this.#outcome(node, done);
     };
     // A renewal that writes no entry is confirmed by reading the lease's remaining time back.
-    const pretend = (): ArbiterOutcome => {
+    const pretend = (): WitnessOutcome => {
       const isKept = expected === null && this.#storeOf(node).seemsRenewed(question.leaseId);
       return isKept ? this.#outcome(node, true) : unseen;
     };
     faults.write(node, {store, pretend, answer});
   }
 
-  #outcome(node: NodeName, done: boolean): ArbiterOutcome {
+  #outcome(node: NodeName, done: boolean): WitnessOutcome {
     const content = this.#storeOf(node).read(this.faults.readsAsOfMs(node));
     return {ok: true, done, clusterId: this.#clusterId, grantedMs: this.#config.ttlMs, ...content};
   }
@@ -223,6 +223,6 @@ export class SimEtcd {
   }
 }
 
-function failure(detail: string): ArbiterOutcome {
+function failure(detail: string): WitnessOutcome {
   return {ok: false, fault: 'unreachable', detail};
 }
