@@ -97,7 +97,7 @@ active proctype world() {
   :: d_step { standby < STARTING && knownVersion < version -> learn(version, lists) }
   :: d_step { knownVersion == version && !lists -> mayRelax = 1 }
 
-  /* src/ownership/claim.ts and last-record.ts: node2 writes its claim, and then reads. */
+  /* src/ownership/takeover-claim.ts and last-record.ts: node2 writes its claim, and then reads. */
 #ifdef READS_FIRST /* planted: the standby reads the record before it stores its claim */
   :: d_step { standby == WATCHING -> learn(storedVersion, storedLists); standby = CLAIMING }
   :: d_step { standby == CLAIMING -> standby = LOOKED; claim = 1 }

@@ -141,7 +141,7 @@ active proctype world() {
   :: d_step { request == 1 -> request = 2; asked = 1 }
   :: d_step { request == 2 -> prolong(requestLeft); request = 0; requestLeft = 0 }
 
-  /* src/ownership/claim.ts: the holder has written, and now reads. */
+  /* src/ownership/takeover-claim.ts: the holder has written, and now reads. */
   :: d_step { holder == RENEWED && !claim && diskLeft > 0 -> holder = RUNS; left = diskLeft }
 
   /* The survivor reads, stores its claim, reads again, and starts. */

@@ -70,7 +70,7 @@ typedef Node {
   bit outdone;    /* a frame has shown an epoch after that of its own start */
   bit overtaken;  /* not known to the node: the other one has started since */
 
-  /* The claim on the disk: src/ownership/claim.ts. A read counts until the own lease ends. */
+  /* The claim on the disk: src/ownership/takeover-claim.ts. A read counts until the own lease ends. */
   bit inSlot;     /* its slot shows a start: announced, running, or as a later epoch */
   bit stored;     /* its slot shows this READY */
   bit sawOut;     /* a read has shown that the lease of the other one has expired */

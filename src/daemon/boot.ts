@@ -98,7 +98,7 @@ export async function boot(reader: Reader): Promise<void> {
     log,
     formatLog,
     manager: await openServiceManager(process.env),
-    life: {version, pid: process.pid, startedAt, configDirectory: options.conf},
+    identity: {version, pid: process.pid, startedAt, configDirectory: options.conf},
     clocks,
     boundary,
     onEnd: (code) => void endProcess(code),

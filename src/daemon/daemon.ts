@@ -271,7 +271,7 @@ export class Daemon {
   }
 
   #createServices(): LocalServices {
-    const {options, prepared, life} = this.#setup;
+    const {options, prepared, identity} = this.#setup;
     return createLocalServices({
       ...this.#sharedPorts(),
       options,
@@ -284,7 +284,7 @@ export class Daemon {
         this.#loop.give(input, mayChangeRebuild(input) ? () => this.#copies.heard() : undefined),
       record: (entry) => this.#executor.submit([{type: 'record', entry}]),
       guard: {
-        setup: {run: options.run, state: options.state, version: life.version},
+        setup: {run: options.run, state: options.state, version: identity.version},
         lease: () => ({engine: this.#engine!, slots: this.#media.lastRead, keys: this.#keys}),
         addressesOf: (node) => this.#peers.addressesOf(node),
         report: (report) => {
@@ -409,7 +409,7 @@ export class Daemon {
   }
 
   #requestPorts(): PatchingPorts {
-    const {life, clocks} = this.#setup;
+    const {identity, clocks} = this.#setup;
     return {
       ...this.#sharedPorts(),
       events: this.#events,
@@ -417,7 +417,7 @@ export class Daemon {
       news: this.#services.news,
       clocks,
       view: (about) => ({...this.#view(about), hasStalled: hasStalled(this.#live())}),
-      identity: () => ({cluster: this.#config.name, node: this.#node, ...life}),
+      identity: () => ({cluster: this.#config.name, node: this.#node, ...identity}),
       give: (input, done) => this.#loop.give(input, done),
       registry: this.#services.registry,
       tasks: this.#tasks,
@@ -466,10 +466,10 @@ export class Daemon {
 
   /** Returns the status of the cluster. `about` limits it to one service. */
   #view(about?: ServiceName): DaemonView {
-    const {life, clocks} = this.#setup;
+    const {identity, clocks} = this.#setup;
     const shown = view(this.#live(), performance.now(), about);
     return daemonView(this.#applier.withAlarms(this.#files.withAlarm(shown)), {
-      life,
+      identity,
       config: this.#config,
       wallMs: clocks().wallMs,
       loopLag: this.#loop.lag,

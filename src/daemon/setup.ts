@@ -4,7 +4,7 @@ import type {ClusterConfig} from '../config/types.ts';
 import type {Log} from './log/log.ts';
 import type {Boundary} from './process/boundary.ts';
 import type {DaemonOptions} from './process/options.ts';
-import type {LifeFacts} from './requests/daemon-view.ts';
+import type {DaemonIdentity} from './requests/daemon-view.ts';
 import type {BothClocks} from './saved-state/facts-format.ts';
 import type {Prepared} from './start/prepare.ts';
 import type {ServiceManager} from './start/service-manager.ts';
@@ -16,7 +16,7 @@ export interface DaemonSetup {
   /** Gives the log the format of this configuration. */
   readonly formatLog: (config: ClusterConfig) => void;
   readonly manager: ServiceManager;
-  readonly life: LifeFacts;
+  readonly identity: DaemonIdentity;
   readonly clocks: () => BothClocks;
   readonly boundary: Pick<Boundary, 'faultCount'>;
   /** Called when the daemon has shut down and the process can exit. */

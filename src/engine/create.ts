@@ -200,7 +200,7 @@ const nothingReported = {
   readsAgain: false,
   rotation: 0,
   isPartial: false,
-  claimsDigest: null,
+  reportsDigest: null,
   readyNewsCount: 0,
 } as const;
 

@@ -140,7 +140,7 @@ export function lastPrimaryOf(engine: Engine, name: ServiceName): LastRun | null
   const runner = isHere
     ? engine.node
     : peerRunningService(engine, service, ['STARTED', 'FROZEN_START']);
-  const sinceMs = engine.peers.get(node)?.claims.get(name)?.sinceMs ?? service.sinceMs;
+  const sinceMs = engine.peers.get(node)?.reports.get(name)?.sinceMs ?? service.sinceMs;
   // `upMs` is how long that primary has been running, or null if it no longer runs. `isAhead` means
   // that it runs on another node, and no replica could take over without losing data.
   const upMs = runner === node ? engine.nowMs - sinceMs : null;

@@ -169,10 +169,10 @@ function simulateHandOver(copy: Engine, {handed, handedBy}: RehearsedOrder): voi
   if (peer === undefined) return;
   for (const name of handed) {
     const service = copy.byName.get(name);
-    const claim = peer.claims.get(name);
-    if (service === undefined || claim === undefined) continue;
+    const report = peer.reports.get(name);
+    if (service === undefined || report === undefined) continue;
     const handTo = service.config.nodes.indexOf(copy.node) + 1;
-    peer.claims.set(name, {...claim, state: 'STOPPED', handTo});
+    peer.reports.set(name, {...report, state: 'STOPPED', handTo});
   }
 }
 
@@ -254,7 +254,7 @@ function assumeHeard(copy: Engine): void {
   }
   for (const peer of copy.peers.values()) {
     peer.ackSequence = Number.MAX_SAFE_INTEGER;
-    peer.lacksClaims = false;
+    peer.lacksReports = false;
   }
   for (const service of copy.services) {
     if (service.reprobe.request.isOpen && !service.probes.isRunning) {

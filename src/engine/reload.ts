@@ -3,8 +3,7 @@
  * run undisturbed. A removed service is forgotten only when it has stopped. Links and disks are
  * reopened only if they have changed.
  *
- * The *witness* is the etcd server that stores leases. A *claim* is what a node reports about a
- * service in its heartbeats, and `engine.facts` is this node's saved state.
+ * The *witness* is the etcd server that stores leases. `engine.facts` is this node's saved state.
  */
 
 import {contestsIn} from '../config/service/claims.ts';
@@ -17,7 +16,7 @@ import {adoptMedia} from './media/saved-trust.ts';
 import {acceptWitness} from './media/witness-access.ts';
 import {endLastLease} from './proof/last-node.ts';
 import {planTests} from './proof/fence-test.ts';
-import {announceService, forgetClaim, storePeerClaim, isDown} from '../state/claims.ts';
+import {announceService, forgetReport, storePeerReport, isDown} from '../state/reports.ts';
 import {addPeer, createMedia, createPeerView} from './create-peers.ts';
 import {addService, savedFacts} from './create-service.ts';
 import {answer, cause, notice, persistChanged, record, reply} from '../state/emit.ts';
@@ -88,7 +87,7 @@ export function onReload(engine: Engine, config: ClusterConfig): void {
   engine.areHoldsStale = true;
   refreshHolds(engine);
   // Tell the peers, and also the guard, the process that stops services when the lease expires.
-  engine.claimsDigest = null;
+  engine.reportsDigest = null;
   engine.announce = engine.guard.needsFullUpdate = true;
   const why = cause('operator-order', `configuration reloaded, checksum ${config.digest}`);
   record(engine, {
@@ -239,7 +238,7 @@ function markStoppedOnDepartedPeers(engine: Engine, service: ServiceRuntime): vo
   const nothing = {epoch: 0, owner: false, handTo: 0, unable: false, sinceMs: engine.nowMs};
   for (const peer of engine.peers.values()) {
     // Skip a peer that may have had a different configuration (`isSkewed`).
-    if (peer.left && !peer.isSkewed) storePeerClaim(peer, service, {...nothing, state: 'STOPPED'});
+    if (peer.left && !peer.isSkewed) storePeerReport(peer, service, {...nothing, state: 'STOPPED'});
   }
 }
 
@@ -274,7 +273,7 @@ export function dropRemovedServices(engine: Engine): void {
     engine.byName.delete(config.name);
     engine.byHash.delete(hash);
     forgetSettings(engine, config.name);
-    for (const peer of engine.peers.values()) forgetClaim(peer, config.name, hash);
+    for (const peer of engine.peers.values()) forgetReport(peer, config.name, hash);
   }
   for (const [name, service] of engine.byOldName) {
     if (gone.has(service)) engine.byOldName.delete(name);
@@ -287,7 +286,7 @@ export function dropRemovedServices(engine: Engine): void {
   });
   engine.rotation = 0;
   engine.areHoldsStale = true;
-  engine.claimsDigest = null;
+  engine.reportsDigest = null;
   engine.announce = true;
 }
 

@@ -85,8 +85,8 @@ export class TakeoverLookout {
     this.#newest.set(slotKey(id, peer), {incarnation, sequence});
     const first = readFrame(header);
     if (known === undefined || typeof first === 'string') return;
-    const claims = [first, ...readPages(header, slot, auth).frames].flatMap((one) => one.claims);
-    const states = new Map(claims.map(({service, state}) => [service, state]));
+    const reports = [first, ...readPages(header, slot, auth).frames].flatMap((one) => one.reports);
+    const states = new Map(reports.map(({service, state}) => [service, state]));
     this.hearPeer(peer, (service) => states.get(hashName(service)));
   }
 

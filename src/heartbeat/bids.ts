@@ -1,16 +1,20 @@
 /** Writes and reads the extension `bids`. */
 
 import {bidBit, bidBytes, extensionBids, extensionHeadBytes} from './layout.ts';
-import type {ServiceClaim} from './types.ts';
+import type {ServiceReport} from './types.ts';
 
 export function bytesOfBids(count: number): number {
   return count === 0 ? 0 : extensionHeadBytes + count * bidBytes;
 }
 
 /** Returns the position after the extension. */
-export function writeBids(view: DataView, start: number, claims: readonly ServiceClaim[]): number {
+export function writeBids(
+  view: DataView,
+  start: number,
+  reports: readonly ServiceReport[],
+): number {
   let position = start + extensionHeadBytes;
-  for (const [index, {bid}] of claims.entries()) {
+  for (const [index, {bid}] of reports.entries()) {
     if (bid === undefined) continue;
     view.setUint8(position, index);
     view.setUint8(
@@ -27,8 +31,8 @@ export function writeBids(view: DataView, start: number, claims: readonly Servic
   return position;
 }
 
-/** Adds the bids to their claims. The length before `valueAt` must have been checked. */
-export function readBids(view: DataView, valueAt: number, claims: ServiceClaim[]): void {
+/** Adds the bids to their reports. The length before `valueAt` must have been checked. */
+export function readBids(view: DataView, valueAt: number, reports: ServiceReport[]): void {
   const end = valueAt + view.getUint16(valueAt - 2);
   for (let position = valueAt; position + bidBytes <= end; position += bidBytes) {
     const [index, bits] = [view.getUint8(position), view.getUint8(position + 1)];
@@ -38,6 +42,6 @@ export function readBids(view: DataView, valueAt: number, claims: ServiceClaim[]
       isFinal: (bits & bidBit.final) !== 0,
       ...((bits & bidBit.standby) !== 0 && {isStandby: true as const}),
     };
-    if (index < claims.length) claims[index] = {...claims[index]!, bid};
+    if (index < reports.length) reports[index] = {...reports[index]!, bid};
   }
 }

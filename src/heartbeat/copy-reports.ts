@@ -1,11 +1,11 @@
 /** Writes and reads the extension `copies`. */
 
 import {copyBit, copyReportBytes, extensionCopies, extensionHeadBytes} from './layout.ts';
-import type {ServiceClaim} from './types.ts';
+import type {ServiceReport} from './types.ts';
 
-export function bytesOfCopies(claims: readonly ServiceClaim[]): number {
+export function bytesOfCopies(reports: readonly ServiceReport[]): number {
   let bytes = 0;
-  for (const {copy} of claims) {
+  for (const {copy} of reports) {
     if (copy !== undefined) bytes += copyReportBytes + 4 * (copy.record?.copies.length ?? 0);
   }
   return bytes === 0 ? 0 : extensionHeadBytes + bytes;
@@ -17,11 +17,11 @@ const noRecord = {epoch: 0, version: 0, writer: 0, copies: [], acks: 0};
 export function writeCopies(
   view: DataView,
   start: number,
-  claims: readonly ServiceClaim[],
+  reports: readonly ServiceReport[],
 ): number {
-  if (bytesOfCopies(claims) === 0) return start;
+  if (bytesOfCopies(reports) === 0) return start;
   let position = start + extensionHeadBytes;
-  for (const [index, {copy}] of claims.entries()) {
+  for (const [index, {copy}] of reports.entries()) {
     if (copy === undefined) continue;
     const {epoch, version, writer, copies, acks} = copy.record ?? noRecord;
     const bits =
@@ -44,14 +44,14 @@ export function writeCopies(
   return position;
 }
 
-/** Adds the words to their claims. The length before `valueAt` must have been checked. */
-export function readCopies(view: DataView, valueAt: number, claims: ServiceClaim[]): void {
+/** Adds the words to their reports. The length before `valueAt` must have been checked. */
+export function readCopies(view: DataView, valueAt: number, reports: ServiceReport[]): void {
   const end = valueAt + view.getUint16(valueAt - 2);
   for (let position = valueAt; position + copyReportBytes <= end;) {
     const at = position;
     const [index, bits, length] = [view.getUint8(at), view.getUint8(at + 1), view.getUint8(at + 3)];
     position += copyReportBytes + 4 * length;
-    if (position > end || index >= claims.length) return;
+    if (position > end || index >= reports.length) return;
     const record = {
       epoch: view.getUint32(at + 4),
       version: view.getUint32(at + 8),
@@ -69,6 +69,6 @@ export function readCopies(view: DataView, valueAt: number, claims: ServiceClaim
       ...((bits & copyBit.stores) !== 0 && {storesFirst: true as const}),
       ...((bits & copyBit.relies) !== 0 && {reliesOnStore: true as const}),
     };
-    claims[index] = {...claims[index]!, copy};
+    reports[index] = {...reports[index]!, copy};
   }
 }

@@ -8,7 +8,7 @@ import {frameBytesMax, nodesMax, servicesMax} from '../base/common/limits.ts';
 import {err, ok, type Result} from '../base/common/result.ts';
 import type {NodeLoad} from '../base/common/node-load.ts';
 import {reachWords, type Reach} from '../base/common/reach.ts';
-import {readyClaimOf} from '../base/common/readiness.ts';
+import {readinessReportOf} from '../base/common/readiness.ts';
 import {serviceStates} from '../base/common/words.ts';
 import * as layout from './layout.ts';
 import {
@@ -19,7 +19,7 @@ import {
   type FrameFlags,
   type Heard,
   type ProbeNumber,
-  type ServiceClaim,
+  type ServiceReport,
 } from './types.ts';
 import {readOff} from './off-reports.ts';
 import {readOrders} from './orders-report.ts';
@@ -146,21 +146,21 @@ export function parseFrame(header: FrameHeader): Frame | DropReason {
   const {at} = layout;
   const {view} = header;
   const end = header.frameBytes - layout.tagBytes;
-  const claimsTotal = view.getUint16(at.claimsTotal);
-  const claimsCount = view.getUint16(at.claimsCount);
-  if (claimsTotal > servicesMax || claimsCount > claimsTotal) return 'malformed';
+  const reportsTotal = view.getUint16(at.reportsTotal);
+  const reportsCount = view.getUint16(at.reportsCount);
+  if (reportsTotal > servicesMax || reportsCount > reportsTotal) return 'malformed';
   const heard: Heard[] = [];
-  const claimsAt = readHeard(view, header.headerBytes, {end, heard});
-  if (claimsAt === null) return 'malformed';
-  const extensionsAt = claimsAt + claimsCount * layout.claimBytes;
+  const reportsAt = readHeard(view, header.headerBytes, {end, heard});
+  if (reportsAt === null) return 'malformed';
+  const extensionsAt = reportsAt + reportsCount * layout.reportBytes;
   if (extensionsAt > end) return 'malformed';
-  const extensions = readExtensions(view, {start: extensionsAt, end, claimsCount});
+  const extensions = readExtensions(view, {start: extensionsAt, end, reportsCount});
   if (typeof extensions === 'string') return extensions;
-  const claims = readClaims(view, {start: claimsAt, count: claimsCount}, extensions);
-  if (claims === null) return 'malformed';
-  if (extensions.bidsAt !== null) readBids(view, extensions.bidsAt, claims);
-  if (extensions.copiesAt !== null) readCopies(view, extensions.copiesAt, claims);
-  if (extensions.confirmedAt !== null) readPositions(view, extensions.confirmedAt, claims);
+  const reports = readReports(view, {start: reportsAt, count: reportsCount}, extensions);
+  if (reports === null) return 'malformed';
+  if (extensions.bidsAt !== null) readBids(view, extensions.bidsAt, reports);
+  if (extensions.copiesAt !== null) readCopies(view, extensions.copiesAt, reports);
+  if (extensions.confirmedAt !== null) readPositions(view, extensions.confirmedAt, reports);
   return {
     sender: header.sender,
     medium: header.medium,
@@ -170,13 +170,13 @@ export function parseFrame(header: FrameHeader): Frame | DropReason {
     flags: readFlags(view.getUint16(at.flags)),
     decisionAgeMs: view.getUint16(at.decisionAge),
     configDigest: readDigest(view),
-    claimsDigest: view.getUint32(at.claimsDigest),
-    claimsTotal,
+    reportsDigest: view.getUint32(at.reportsDigest),
+    reportsTotal,
     leaseMs: view.getUint32(at.lease),
     watchdogMs: view.getUint32(at.watchdog),
     peerPort: view.getUint16(at.peerPort),
     heard,
-    claims,
+    reports,
     ...((view.getUint16(at.flags) & layout.flagBit.receipts) !== 0 && {receipts: []}),
     ...extensions.ofNode,
     ...readGuard(view.getUint16(at.flags)),
@@ -238,19 +238,19 @@ interface Extensions {
 const noRows: readonly number[] = [];
 const noLooks: readonly ProbeNumber[] = [];
 
-function readClaims(
+function readReports(
   view: DataView,
   {start, count}: {start: number; count: number},
   {unableAt, unguardedAt, keepsAt, unseenAt, reachAt, readyAt, looksAt}: Extensions,
-): ServiceClaim[] | null {
-  const claims: ServiceClaim[] = [];
+): ServiceReport[] | null {
+  const reports: ServiceReport[] = [];
   const checks = (view.getUint16(layout.at.flags) & layout.flagBit.checks) !== 0;
   let position = start;
   for (let index = 0; index < count; index += 1) {
     const state = view.getUint8(position + 4);
     const handTo = view.getUint8(position + 5);
     if (handTo > nodesMax) return null;
-    claims.push({
+    reports.push({
       service: view.getUint32(position),
       // A newer version may send a state that this version does not know. It becomes UNKNOWN, which
       // never counts as stopped.
@@ -264,11 +264,13 @@ function readClaims(
       ...(unguardedAt !== null && hasBit(view, unguardedAt, index) && {unguarded: true}),
       ...(keepsAt !== null && hasBit(view, keepsAt, index) && {keeps: true}),
       ...(unseenAt !== null && hasBit(view, unseenAt, index) && {unseen: true}),
-      ...(checks && {ready: readyClaimOf(readyAt === null ? 0 : view.getUint8(readyAt + index))}),
+      ...(checks && {
+        ready: readinessReportOf(readyAt === null ? 0 : view.getUint8(readyAt + index)),
+      }),
     });
-    position += layout.claimBytes;
+    position += layout.reportBytes;
   }
-  return claims;
+  return reports;
 }
 
 /**
@@ -313,7 +315,7 @@ type OfNode = {
  */
 function readExtensions(
   view: DataView,
-  {start, end, claimsCount}: {start: number; end: number; claimsCount: number},
+  {start, end, reportsCount}: {start: number; end: number; reportsCount: number},
 ): (Extensions & {ofNode: OfNode}) | DropReason {
   let position = start;
   let unableAt: number | null = null;
@@ -337,11 +339,11 @@ function readExtensions(
     if (position > end) return 'malformed';
     // An extension may be longer than expected, because a newer version can add data at its end.
     // This data is ignored.
-    if (type === layout.extensionUnable && bytes * 8 >= claimsCount) unableAt = valueAt;
-    else if (type === layout.extensionUnguarded && bytes * 8 >= claimsCount) unguardedAt = valueAt;
-    else if (type === layout.extensionKeeps && bytes * 8 >= claimsCount) keepsAt = valueAt;
-    else if (type === layout.extensionUnseen && bytes * 8 >= claimsCount) unseenAt = valueAt;
-    else if (type === layout.extensionReady && bytes >= claimsCount) readyAt = valueAt;
+    if (type === layout.extensionUnable && bytes * 8 >= reportsCount) unableAt = valueAt;
+    else if (type === layout.extensionUnguarded && bytes * 8 >= reportsCount) unguardedAt = valueAt;
+    else if (type === layout.extensionKeeps && bytes * 8 >= reportsCount) keepsAt = valueAt;
+    else if (type === layout.extensionUnseen && bytes * 8 >= reportsCount) unseenAt = valueAt;
+    else if (type === layout.extensionReady && bytes >= reportsCount) readyAt = valueAt;
     else if (type === layout.extensionBids) bidsAt = valueAt;
     else if (type === layout.extensionCopies) copiesAt = valueAt;
     else if (type === layout.extensionConfirmed) confirmedAt = valueAt;
@@ -353,10 +355,10 @@ function readExtensions(
       ofNode.receipts = readReceipts(view, valueAt, bytes);
     else if (type === layout.extensionHeld && bytes >= layout.heldHeadBytes)
       ofNode.held = readHeld(view, valueAt, bytes);
-    else if (type === layout.extensionReach && bytes * layout.reachPerByte >= claimsCount) {
+    else if (type === layout.extensionReach && bytes * layout.reachPerByte >= reportsCount) {
       reachAt = valueAt;
-    } else if (type === layout.extensionLooks && claimsCount > 0) {
-      looksAt = rowsOf(valueAt, bytes, claimsCount);
+    } else if (type === layout.extensionLooks && reportsCount > 0) {
+      looksAt = rowsOf(valueAt, bytes, reportsCount);
     } else if (type === layout.extensionLoad && bytes >= layout.loadBytes) {
       ofNode.load = {steps: view.getUint16(valueAt), score: view.getUint8(valueAt + 2)};
     } else if (type === layout.extensionProposal && bytes >= layout.proposalBytes) {
@@ -374,8 +376,8 @@ function readExtensions(
  * Returns the byte offset of each row in the heartbeat extension `looks`, which carries probe
  * requests and responses. An incomplete row is ignored.
  */
-function rowsOf(start: number, bytes: number, claimsCount: number): readonly number[] {
-  const rowBytes = layout.lookHeadBytes + claimsCount * layout.lookBytes;
+function rowsOf(start: number, bytes: number, reportsCount: number): readonly number[] {
+  const rowBytes = layout.lookHeadBytes + reportsCount * layout.lookBytes;
   const count = Math.min(nodesMax, Math.floor(bytes / rowBytes));
   return Array.from({length: count}, (_, row) => start + row * rowBytes);
 }

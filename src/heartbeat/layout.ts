@@ -3,7 +3,7 @@
  * fixed size, with the highest byte first. docs/internals/wire-format.md has the same table, and a
  * test compares the two.
  *
- * fixed header | heard groups | claims | extensions | tag
+ * fixed header | heard groups | reports | extensions | tag
  */
 
 import {mediaMax, nodesMax} from '../base/common/limits.ts';
@@ -31,13 +31,13 @@ export const heardGroupBytes = 11;
  */
 export const heardEntryBytes = 10;
 /** The size of one service's entry: name hash, state with owner bit, handover target, and epoch. */
-export const claimBytes = 10;
+export const reportBytes = 10;
 /** The size of the type and the length, which come before the value of an extension. */
 export const extensionHeadBytes = 4;
 /** If this bit of the type is set, a reader that does not know the extension skips it. */
 export const extensionOptionalBit = 0x8000;
 /**
- * Extension `unable`: the flag `ServiceClaim.unable` of each service in the heartbeat, one bit per
+ * Extension `unable`: the flag `ServiceReport.unable` of each service in the heartbeat, one bit per
  * service. The first service has the highest bit. Older versions skip this extension.
  */
 export const extensionUnable = 0x8001;
@@ -86,12 +86,12 @@ export const extensionParcel = 0x8008;
 export const pieceHeadBytes = 12;
 
 /**
- * Extension `ready`: one byte per service (`ReadyClaim`). It is left out if all bytes are 0. It
- * only counts together with the flag `checks`.
+ * Extension `ready`: one byte per service (`ReadinessReport`). It is left out if all bytes are 0.
+ * It only counts together with the flag `checks`.
  */
 export const extensionReady = 0x8009;
 
-/** Extension `bids`: for each claim with a `Bid`, its place (1 byte), flags (1) and score (8). */
+/** Extension `bids`: for each report with a `Bid`, its place (1 byte), flags (1) and score (8). */
 export const extensionBids = 0x800a;
 export const bidBytes = 10;
 export const bidBit = {barred: 1, final: 2, standby: 4} as const;
@@ -113,7 +113,7 @@ export const heldReportBytes = 8;
 export const heldReportsMax = 12;
 
 /**
- * Extension `copies`: for each claim with a `CopyReport`, its place, flags, `acks` and the number
+ * Extension `copies`: for each report with a `CopyReport`, its place, flags, `acks` and the number
  * of copies (1 byte each), then epoch, version, writer and each copy (4 each).
  */
 export const extensionCopies = 0x800d;
@@ -156,12 +156,12 @@ export const startBytes = 8;
 export const startsMax = 4;
 
 /**
- * Extension `confirmed`: for each `PositionReport` the place of its claim (1 byte), the instance,
+ * Extension `confirmed`: for each `PositionReport` the place of its report (1 byte), the instance,
  * the epoch, the database and the era (4 each), and the offset (8).
  */
 export const extensionConfirmed = 0x8016;
 export const positionBytes = 25;
-/** A claim has at most this many positions, so that it always fits into a network packet. */
+/** A report has at most this many positions, so that it always fits into a network packet. */
 export const positionsMax = 8;
 
 /** Maximum number of entries in the list of heard nodes: every other node on every link or disk. */
@@ -184,11 +184,11 @@ export const at = {
   decisionAge: 44,
   peerPort: 46,
   configDigest: 48,
-  claimsDigest: 56,
+  reportsDigest: 56,
   lease: 60,
   watchdog: 64,
-  claimsTotal: 68,
-  claimsCount: 70,
+  reportsTotal: 68,
+  reportsCount: 70,
   heardGroups: 72,
   reserved: 73,
 } as const;
@@ -201,8 +201,8 @@ export const commonBytes = at.medium;
 export const frameBytesMin = headerBytes + tagBytes;
 
 /** Maximum number of services for which a heartbeat of `budgetBytes` has room. */
-export function claimsMax(budgetBytes: number): number {
-  return Math.floor((budgetBytes - frameBytesMin) / claimBytes);
+export function reportsMax(budgetBytes: number): number {
+  return Math.floor((budgetBytes - frameBytesMin) / reportBytes);
 }
 
 /** The bits of the flags field. Unknown bits are ignored. */
@@ -267,7 +267,7 @@ export const headerFields: readonly FieldDoc[] = [
     bytes: 8,
     meaning: 'digest of the settings that must be the same on all nodes',
   },
-  {name: 'claimsDigest', bytes: 4, meaning: "digest of all the sender's claims"},
+  {name: 'reportsDigest', bytes: 4, meaning: "digest of all the sender's reports"},
   {
     name: 'lease',
     bytes: 4,
@@ -276,8 +276,8 @@ export const headerFields: readonly FieldDoc[] = [
       'wait for its next daemon',
   },
   {name: 'watchdog', bytes: 4, meaning: "the sender's own watchdog, ms; 0: none"},
-  {name: 'claimsTotal', bytes: 2, meaning: 'number of services on the sender, at most 1,024'},
-  {name: 'claimsCount', bytes: 2, meaning: 'number of claims in this frame'},
+  {name: 'reportsTotal', bytes: 2, meaning: 'number of services on the sender, at most 1,024'},
+  {name: 'reportsCount', bytes: 2, meaning: 'number of reports in this frame'},
   {name: 'heardGroups', bytes: 1, meaning: 'number of "heard" groups in this frame, at most 64'},
   {name: 'reserved', bytes: 1, meaning: 'written 0, ignored when read'},
 ];

@@ -25,12 +25,12 @@ export interface EncodedSlot {
   /** The whole slot, with zeros in unused records. One write to the disk contains all of it. */
   readonly bytes: Uint8Array;
   /** How many service states fitted into the slot. The next write continues with the rest. */
-  readonly claimsWritten: number;
+  readonly reportsWritten: number;
   /**
    * How many service states fitted into the slot's first record, which is the heartbeat itself. The
    * remaining states go into the later records of the slot (the pages).
    */
-  readonly claimsAtOnce: number;
+  readonly reportsAtOnce: number;
   readonly pieceWritten: number;
 }
 
@@ -40,29 +40,30 @@ export interface EncodedSlot {
  */
 export function encodeSlot(frame: Frame, options: SlotOptions): EncodedSlot {
   const slot = encodeRecords(frame, options);
-  const {claims} = frame;
-  if (slot.claimsWritten === claims.length || !claims.some(({confirmed}) => confirmed)) return slot;
-  const bare = claims.map((claim) => ({...claim, confirmed: []}));
-  return encodeRecords({...frame, claims: bare}, options);
+  const {reports} = frame;
+  if (slot.reportsWritten === reports.length || !reports.some(({confirmed}) => confirmed))
+    return slot;
+  const bare = reports.map((report) => ({...report, confirmed: []}));
+  return encodeRecords({...frame, reports: bare}, options);
 }
 
 function encodeRecords(frame: Frame, options: SlotOptions): EncodedSlot {
   const {slotBlocks, auth} = options;
   assert(slotBlocks >= 1, 'a slot without a record');
   const bytes = takePiece(slotBlocks * recordBytes);
-  const slot = {bytes, claimsWritten: 0, claimsAtOnce: 0, pieceWritten: 0};
+  const slot = {bytes, reportsWritten: 0, reportsAtOnce: 0, pieceWritten: 0};
   for (let index = 0; index < slotBlocks; index += 1) {
-    const isFree = index > 0 && slot.claimsWritten === frame.claims.length;
+    const isFree = index > 0 && slot.reportsWritten === frame.reports.length;
     const isCarrier = isFree || (options.isUrgent === true && index === slotBlocks - 1);
     const piece = isCarrier ? restOf(options.piece, slot.pieceWritten) : undefined;
     if (isFree && piece === undefined) break;
     const page = index === 0 ? frame : {...frame, heard: []};
     const record = piece && frame.orders ? {...page, orders: {...frame.orders, piece}} : page;
-    const budget = {budgetBytes: recordBytes, auth, claimsFrom: slot.claimsWritten};
+    const budget = {budgetBytes: recordBytes, auth, reportsFrom: slot.reportsWritten};
     const written = encodeFrameInto(bytes, index * recordBytes, record, budget);
-    slot.claimsWritten += written.claimsWritten;
+    slot.reportsWritten += written.reportsWritten;
     slot.pieceWritten += written.pieceWritten;
-    if (index === 0) slot.claimsAtOnce = written.claimsWritten;
+    if (index === 0) slot.reportsAtOnce = written.reportsWritten;
   }
   return slot;
 }

@@ -8,7 +8,7 @@ import type {ConfirmedPosition} from '../base/common/confirmed-position.ts';
 import type {NodeLoad} from '../base/common/node-load.ts';
 import type {Reach} from '../base/common/reach.ts';
 import type {ServiceState} from '../base/common/words.ts';
-import type {ReadyClaim} from '../base/common/readiness.ts';
+import type {ReadinessReport} from '../base/common/readiness.ts';
 import type {Bid} from '../base/common/roles.ts';
 import type {ProofClass} from '../base/common/proof.ts';
 
@@ -59,7 +59,7 @@ export interface Heard {
 }
 
 /** The state of one service on the sender. */
-export interface ServiceClaim {
+export interface ServiceReport {
   /** hashName of the service. */
   readonly service: number;
   readonly state: ServiceState;
@@ -93,12 +93,12 @@ export interface ServiceClaim {
   readonly reach: Reach;
   /** Set if the service may outlive the sender's lease, because its guard could not end it. */
   readonly unguarded?: true;
-  /** Set if the service has `parents`. Only release 0.6 reads it (see `ownClaim`). */
+  /** Set if the service has `parents`. Only release 0.6 reads it (see `ownReport`). */
   readonly keeps?: true;
   /** Set if the sender has not seen the service run since it has got its state directory. */
   readonly unseen?: true;
   /** Whether the sender could take the service. Absent if it does not check. */
-  readonly ready?: ReadyClaim;
+  readonly ready?: ReadinessReport;
   /** Only for a service with a promotable resource. */
   readonly bid?: Bid;
   /** Only for a service with copies. */
@@ -210,9 +210,9 @@ export interface Frame {
    * A checksum of the states of all the sender's services. The receiver computes the same checksum
    * from the states that it has received, and so finds out whether any are missing or outdated.
    */
-  readonly claimsDigest: number;
+  readonly reportsDigest: number;
   /** The number of services that the sender has. */
-  readonly claimsTotal: number;
+  readonly reportsTotal: number;
   /**
    * The sender's own timeouts, ms. Another node computes from them how long it must wait before a
    * takeover (rule I5 in docs/reference/rules.md). If the flag `keeping` is set, `leaseMs` holds
@@ -221,8 +221,8 @@ export interface Frame {
   readonly leaseMs: number;
   readonly watchdogMs: number;
   /**
-   * `whole`: the sender's guard ends every leased service in time. `partial`: not those whose claim
-   * says `unguarded`. Absent if the sender promises nothing.
+   * `whole`: the sender's guard ends every leased service in time. `partial`: not those whose
+   * report says `unguarded`. Absent if the sender promises nothing.
    */
   readonly guard?: 'whole' | 'partial';
   /** Set if the sender stores a takeover on the disks before it starts. */
@@ -243,8 +243,8 @@ export interface Frame {
   /** Absent if the sender holds no thing for the wrong service, and has no doubt. */
   readonly held?: HeldReport;
   /**
-   * What the sender reports about its shared disks, buckets and witness. Absent only if its release is
-   * too old.
+   * What the sender reports about its shared disks, buckets and witness. Absent only if its release
+   * is too old.
    */
   readonly receipts?: readonly Receipt[];
   /** The TCP port on which the sender accepts connections from its peers. 0 if it has none. */
@@ -252,7 +252,7 @@ export interface Frame {
   /** The load of the sender. Null if no service needs it. */
   readonly load: NodeLoad | null;
   readonly heard: readonly Heard[];
-  readonly claims: readonly ServiceClaim[];
+  readonly reports: readonly ServiceReport[];
 }
 
 /** The sender's last confirmed access to one medium, which the receiver compares with its reads. */

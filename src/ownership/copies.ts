@@ -25,7 +25,7 @@ import {isAcross} from '../config/times/sites.ts';
 import {whyDataStaysBehind} from '../state/copies.ts';
 import {isAlive, acceptsNoServices, type PeerRuntime} from '../state/peer.ts';
 import type {ServiceRuntime} from '../state/service.ts';
-import {claimOf, type Engine} from '../state/state.ts';
+import {reportOf, type Engine} from '../state/state.ts';
 import {refuseIfNewerDataMayExist} from './doubts.ts';
 import {dataLossRefusal, type PromotionCheck} from './promotion-check.ts';
 import {no, type Refusal} from './refusal.ts';
@@ -133,7 +133,7 @@ function hasStayedUp(question: PromotionCheck, name: NodeName): boolean {
   if (peer === null || isAcross(service.config, engine.node, name)) return false;
   const bid = service.ready.election?.bids.get(name);
   const isRefused =
-    claimOf(service, peer)?.state === 'START_FAILED' || (bid?.isFinal && bid.isBarred);
+    reportOf(service, peer)?.state === 'START_FAILED' || (bid?.isFinal && bid.isBarred);
   return isRefused !== true && service.copies.heard.get(name)?.isReloaded !== true;
 }
 
@@ -167,7 +167,7 @@ function refuseIfBehindPrimary(question: PromotionCheck, writer: NodeName): Refu
  * its database instance or by reading the position from the files.
  */
 function willReportPosition(service: ServiceRuntime, writer: PeerRuntime): boolean {
-  const state = claimOf(service, writer)?.state;
+  const state = reportOf(service, writer)?.state;
   const reportsInThisState = state === 'STOPPED' || state === 'FROZEN_STOP';
   return reportsInThisState && !acceptsNoServices(writer) && !writer.unfit;
 }

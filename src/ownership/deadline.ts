@@ -76,7 +76,7 @@ export function addressesEndMs(engine: Engine, {config}: ServiceRuntime): number
   const hasTakeoverTarget = config.nodes.some((node) => {
     const peer = engine.peers.get(node);
     const isWilling = peer !== undefined && !peer.frozen && !peer.drained && !peer.leaving;
-    return isWilling && isAlive(peer) && peer.claims.get(config.name)?.state !== 'FROZEN_STOP';
+    return isWilling && isAlive(peer) && peer.reports.get(config.name)?.state !== 'FROZEN_STOP';
   });
   if (!hasTakeoverTarget || engine.config.takeover === 'manual' || config.orchestrate !== 'ha')
     return null;

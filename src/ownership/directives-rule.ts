@@ -8,12 +8,12 @@
  * it has received.
  */
 
-import {isDown} from '../state/claims.ts';
+import {isDown} from '../state/reports.ts';
 import {isNodeFrozen} from '../state/order-record.ts';
 import {isAlive, type PeerRuntime} from '../state/peer.ts';
 import type {ServiceRuntime} from '../state/service.ts';
 import {hasOrdersOf} from '../state/standing.ts';
-import {claimOf, type Engine} from '../state/state.ts';
+import {reportOf, type Engine} from '../state/state.ts';
 import {no, type Refusal} from './refusal.ts';
 
 /**
@@ -47,7 +47,7 @@ export function isFrozenThere(engine: Engine, peer: PeerRuntime, service: Servic
   if (!isFrozenPeer(engine, peer)) return false;
   const {pendingStart, holders, owner} = service;
   if (pendingStart.isExplicit) return false;
-  const state = claimOf(service, peer)?.state;
+  const state = reportOf(service, peer)?.state;
   if (state !== undefined && state !== 'UNKNOWN') return !isDown(state) && state !== 'START_READY';
   // The peer has reported no usable state. Assume that the service runs there if that peer was the
   // last to report it as running (`holders.last`), or if no peer has and this node is not the one

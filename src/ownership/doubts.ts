@@ -34,8 +34,8 @@ import {isLeasedByMajority} from '../config/times/inequalities.ts';
 import {isAlive, type PeerRuntime} from '../state/peer.ts';
 import type {Doubt} from '../state/replica.ts';
 import type {ServiceRuntime} from '../state/service.ts';
-import {claimOf, type Engine} from '../state/state.ts';
-import {hasRunSince} from './claim.ts';
+import {reportOf, type Engine} from '../state/state.ts';
+import {hasRunSince} from './takeover-claim.ts';
 import type {Refusal} from './refusal.ts';
 import {type PromotionCheck, dataLossRefusal, bringBackRefusal} from './promotion-check.ts';
 import {refuseIfRecordUnread} from './last-record.ts';
@@ -265,7 +265,7 @@ function mayHaveStartedAlone(
 ): boolean {
   const {engine, service} = check;
   const {record} = service.replica;
-  const state = claimOf(service, peer)?.state;
+  const state = reportOf(service, peer)?.state;
   const wasStarting =
     state === 'START_READY' ||
     state === 'STARTING' ||

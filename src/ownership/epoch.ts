@@ -7,13 +7,13 @@
  * an operator's maintenance mode, which turns off all automatic actions.
  */
 
-import {claimOf, writable, type Engine} from '../state/state.ts';
+import {reportOf, writable, type Engine} from '../state/state.ts';
 import type {FreezeInfo, NodeFacts} from '../state/saved-state.ts';
 import type {NodeName} from '../base/common/ids.ts';
 import {isAlive, type PeerRuntime} from '../state/peer.ts';
 import type {ServiceRuntime} from '../state/service.ts';
 import {assert} from '../base/common/assert.ts';
-import {isDown} from '../state/claims.ts';
+import {isDown} from '../state/reports.ts';
 import {stateOf} from '../fsm/service-machine.ts';
 
 /** Copies the current state from the service's state machine, which alone decides that state. */
@@ -75,8 +75,8 @@ export function lastOwner(engine: Engine, service: ServiceRuntime): NodeName | n
   for (const node of service.config.nodes) {
     if (node === engine.node && service.owner) return node;
     const peer = engine.peers.get(node);
-    const claim = peer === undefined ? undefined : claimOf(service, peer);
-    if (claim?.owner === true && claim.epoch === service.epoch) return node;
+    const report = peer === undefined ? undefined : reportOf(service, peer);
+    if (report?.owner === true && report.epoch === service.epoch) return node;
   }
   return null;
 }
@@ -88,6 +88,6 @@ export function lastOwner(engine: Engine, service: ServiceRuntime): NodeName | n
 export function handedBy(engine: Engine, service: ServiceRuntime): PeerRuntime | null {
   // `handTo` in a peer's report is the switchover target's position in `nodes`, counted from 1.
   const own = service.config.nodes.indexOf(engine.node) + 1;
-  const handed = (peer: PeerRuntime): boolean => claimOf(service, peer)?.handTo === own;
+  const handed = (peer: PeerRuntime): boolean => reportOf(service, peer)?.handTo === own;
   return [...engine.peers.values()].find((peer) => isAlive(peer) && handed(peer)) ?? null;
 }

@@ -10,15 +10,14 @@
  * 2. `refuseUnacknowledgedInstance` waits until the peers have acknowledged the announcement, and
  *    counts again.
  *
- * `checkPeerStopped` returns a refusal for a peer that may run the service, and `claimOf` returns
- * what a peer last reported about it.
+ * `checkPeerStopped` returns a refusal for a peer that may run the service.
  */
 
-import {hasReceivedStates} from '../state/claims.ts';
+import {hasReceivedStates} from '../state/reports.ts';
 import {cause} from '../state/emit.ts';
 import {isAlive, isOff, type PeerRuntime} from '../state/peer.ts';
 import type {ServiceRuntime} from '../state/service.ts';
-import {claimOf, type Engine} from '../state/state.ts';
+import {reportOf, type Engine} from '../state/state.ts';
 import type {TurnEvidence} from './evidence.ts';
 import {refuseIfDirectivesMissing} from './directives-rule.ts';
 import {checkPeerStopped, checkPeersStopped, confirmDeadHint} from './peers-stopped.ts';
@@ -53,7 +52,7 @@ export function censusOf({engine, service, reading}: Question): Census {
       checkPeerStopped({engine, service, peer, reading});
     if (!passed.ok) holders.set(peer, passed);
     else if (passed.judged !== null) over.push({peer, ...passed.judged});
-    else if (claimOf(service, peer)?.state === 'START_READY') ready.push(peer);
+    else if (reportOf(service, peer)?.state === 'START_READY') ready.push(peer);
   }
   return {holders, ready, over};
 }
@@ -134,7 +133,7 @@ export function refuseUnacknowledgedInstance(question: Question): Refusal | null
  */
 function refuseIfInstanceOutlivesLease(service: ServiceRuntime, peer: PeerRuntime): Refusal | null {
   const hasNewerReport =
-    peer.wasEverConnected && (claimOf(service, peer)?.state ?? 'UNKNOWN') !== 'UNKNOWN';
+    peer.wasEverConnected && (reportOf(service, peer)?.state ?? 'UNKNOWN') !== 'UNKNOWN';
   if (
     hasNewerReport ||
     isAlive(peer) ||

@@ -7,7 +7,7 @@
 import {assert} from '../base/common/assert.ts';
 import {stateOf} from '../fsm/service-machine.ts';
 import type {ServiceRuntime} from '../state/service.ts';
-import {claimOf, type Engine} from '../state/state.ts';
+import {reportOf, type Engine} from '../state/state.ts';
 import {activeStates} from '../base/common/words.ts';
 
 /** Throws if the state of the node, or of one of the services in `touched`, is inconsistent. */
@@ -43,8 +43,8 @@ function checkService(engine: Engine, service: ServiceRuntime): void {
     'a service starts, but is reported as down',
   );
   // The epoch grows with each start, like a term in Raft. Ours must be at least the one in each
-  // peer's last report (`claimOf`).
+  // peer's last report.
   for (const peer of engine.peers.values()) {
-    assert((claimOf(service, peer)?.epoch ?? 0) <= epoch, 'the epoch of a peer is ignored');
+    assert((reportOf(service, peer)?.epoch ?? 0) <= epoch, 'the epoch of a peer is ignored');
   }
 }

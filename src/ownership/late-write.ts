@@ -4,10 +4,10 @@
  * report, which says that it runs the service, would then look like a split brain.
  */
 
-import {claimsToRun} from '../state/claims.ts';
+import {reportsRunning} from '../state/reports.ts';
 import {isAlive, type PeerRuntime} from '../state/peer.ts';
 import type {ServiceRuntime} from '../state/service.ts';
-import {claimOf, type Engine} from '../state/state.ts';
+import {reportOf, type Engine} from '../state/state.ts';
 
 /**
  * Returns `{outSinceMs}`, the time since which the peer is known to be powered off or to have had a
@@ -32,6 +32,6 @@ export function outSince(engine: Engine, peer: PeerRuntime): {readonly outSinceM
  * service since then. The epoch shows this, because it grows with each start.
  */
 function wasTakenFrom(service: ServiceRuntime, peer: PeerRuntime): boolean {
-  if (!claimsToRun(service, peer)) return false;
-  return claimOf(service, peer)!.epoch < service.epoch;
+  if (!reportsRunning(service, peer)) return false;
+  return reportOf(service, peer)!.epoch < service.epoch;
 }

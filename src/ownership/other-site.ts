@@ -17,10 +17,10 @@
 import {proofNeeded, proofRank, type Verdict} from '../judge/types.ts';
 import {isAcross, isDisasterNode} from '../config/times/sites.ts';
 import type {NodeName} from '../base/common/ids.ts';
-import {isDown} from '../state/claims.ts';
+import {isDown} from '../state/reports.ts';
 import type {PeerRuntime} from '../state/peer.ts';
 import type {ServiceRuntime} from '../state/service.ts';
-import {claimOf, type Engine} from '../state/state.ts';
+import {reportOf, type Engine} from '../state/state.ts';
 import {no, asLocalRefusal, type Refusal} from './refusal.ts';
 import {handedBy, lastOwner} from './epoch.ts';
 
@@ -79,7 +79,7 @@ export function isDownByReport(
   // not have reported a freeze or a failed stop earlier (`latch`).
   const isReportReliable =
     peer.wasEverConnected && peer.complete && holders.latch?.node !== peer.name;
-  return isReportReliable && isDown(claimOf(service, peer)?.state);
+  return isReportReliable && isDown(reportOf(service, peer)?.state);
 }
 
 /** A takeover from `peer` that may cross sites, with the verdict on that peer. */

@@ -14,13 +14,13 @@ import {exitCodes} from '../base/common/exit-codes.ts';
 import type {NodeName} from '../base/common/ids.ts';
 import type {ServiceState} from '../base/common/words.ts';
 import {noteJudged, type TurnEvidence} from './evidence.ts';
-import {isDown} from '../state/claims.ts';
+import {isDown} from '../state/reports.ts';
 import {cause} from '../state/emit.ts';
 import {isAlive, isOff, type PeerRuntime} from '../state/peer.ts';
 import type {Judged} from '../state/peer-verdicts.ts';
 import {isTooOld} from '../state/peer-release.ts';
 import type {ServiceRuntime} from '../state/service.ts';
-import {claimOf, type Engine} from '../state/state.ts';
+import {reportOf, type Engine} from '../state/state.ts';
 import {isDownByReport, refuseWeakCrossSiteProof} from './other-site.ts';
 import {asLocalRefusal, no, stallRefusal, type StoppedPeer, type Refusal} from './refusal.ts';
 import {outlivesPeerLease, renewsLease, requestTakeoverClaim} from './witness.ts';
@@ -221,7 +221,7 @@ export function confirmDeadHint({name}: PeerRuntime): string {
  */
 export function lastStateOn(service: ServiceRuntime, peer: PeerRuntime): ServiceState | undefined {
   const {latch} = service.holders;
-  return latch?.node === peer.name ? latch.state : claimOf(service, peer)?.state;
+  return latch?.node === peer.name ? latch.state : reportOf(service, peer)?.state;
 }
 
 /** Returns a refusal if the reports of a reachable peer cannot be relied on, and null otherwise. */
@@ -260,7 +260,7 @@ function refuseIfReportsUnreliable({engine, peer}: PeerQuestion): Refusal | null
 /** Refuses unless a reachable peer reports that it does not run the service. */
 function refuseIfMayRunThere({engine, service, peer}: PeerQuestion): Refusal | null {
   const {name} = peer;
-  const state = claimOf(service, peer)?.state ?? 'UNKNOWN';
+  const state = reportOf(service, peer)?.state ?? 'UNKNOWN';
   if (isDown(state) || state === 'START_READY') return refuseUntilPeerProbe(engine, service, peer);
   switch (state) {
     case 'UNKNOWN':

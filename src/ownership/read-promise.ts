@@ -26,7 +26,7 @@
  */
 
 import {isLeasedByMajority, leavesByStore} from '../config/times/inequalities.ts';
-import {hasReceivedStates} from '../state/claims.ts';
+import {hasReceivedStates} from '../state/reports.ts';
 import type {PeerRuntime} from '../state/peer.ts';
 import type {ServiceRuntime} from '../state/service.ts';
 import type {Engine} from '../state/state.ts';

@@ -11,20 +11,19 @@
  * Each exported function is one rule, and returns a refusal or null. After a permanent refusal, the
  * processes are killed and the service goes through an ordinary start.
  *
- * `claimOf` and `claimsToRun` have nothing to do with takeover claims: they read a peer's last
- * report on the service. The *epoch* grows with each start, and the node of that start is the
- * `owner`. A *clone* (`flex`) is a service that runs on up to `flex.max` nodes at once.
- * `suspension.endMs` is the time at which this node's lease expired.
+ * The *epoch* grows with each start, and the node of that start is the `owner`. A *clone* (`flex`)
+ * is a service that runs on up to `flex.max` nodes at once. `suspension.endMs` is the time at which
+ * this node's lease expired.
  */
 
 import {isClusterWide, rivalriesOf} from '../config/service/rivals.ts';
 import {isLeasedByMajority, promiseMs} from '../config/times/inequalities.ts';
-import {claimsToRun, hasReceivedStates, isDown} from '../state/claims.ts';
+import {reportsRunning, hasReceivedStates, isDown} from '../state/reports.ts';
 import {isAlive, isOff, type PeerRuntime} from '../state/peer.ts';
 import type {ServiceRuntime} from '../state/service.ts';
-import {claimOf, type Engine, type MediumRuntime} from '../state/state.ts';
+import {reportOf, type Engine, type MediumRuntime} from '../state/state.ts';
 import {holdsWitnessLease} from './witness.ts';
-import {findsNoClaim, hasRunSince} from './claim.ts';
+import {findsNoClaim, hasRunSince} from './takeover-claim.ts';
 import {hasLostSavedState} from './doubts.ts';
 import type {TurnEvidence} from './evidence.ts';
 import {isUnbrokenSince, witnessVouches} from './medium-trust.ts';
@@ -143,12 +142,12 @@ function takeoverEvidence(engine: Engine, service: ServiceRuntime): string | nul
     const ahead = peers.filter((one) => isAlive(one) && hasPrecedence(engine, service, one));
     return ahead.length < flex.max ? null : `other nodes fill flex_max = ${flex.max}`;
   }
-  // Look for a peer whose last report about the service (`claimOf`) shows a start.
+  // Look for a peer whose last report about the service shows a start.
   const rival = peers.find((peer) => {
-    const report = claimOf(service, peer);
+    const report = reportOf(service, peer);
     // An equal epoch counts too, because a node that never learned our epoch may have reused it.
     const hasStarted = report?.owner === true && report.epoch >= service.epoch;
-    return hasStarted || (isAlive(peer) && claimsToRun(service, peer));
+    return hasStarted || (isAlive(peer) && reportsRunning(service, peer));
   });
   if (rival !== undefined) return `${rival.name} has taken the service over`;
   if (!service.owner) return 'another node has started the service later than this one';
@@ -164,7 +163,7 @@ function takeoverEvidence(engine: Engine, service: ServiceRuntime): string | nul
  * time (the heartbeat timeout).
  */
 function hasPrecedence(engine: Engine, service: ServiceRuntime, peer: PeerRuntime): boolean {
-  const report = claimOf(service, peer);
+  const report = reportOf(service, peer);
   if (report?.state === 'STARTED' || report?.state === 'FROZEN_START') return true;
   if (report?.state !== 'UNKNOWN' || !report.owner) return false;
   const {nodes} = service.config;
@@ -238,7 +237,7 @@ function isClearedDespiteOneWay(
   {cause: {reason}}: Refusal,
 ): boolean {
   if (reason !== 'one-way' && reason !== 'peer-unheard') return false;
-  const state = claimOf(question.service, peer)?.state ?? 'UNKNOWN';
+  const state = reportOf(question.service, peer)?.state ?? 'UNKNOWN';
   return isDown(state) && isTakeoverRuledOut(question, peer);
 }
 
@@ -249,7 +248,7 @@ function isClearedDespiteOneWay(
  */
 function refuseIfPeerMayHaveForgotten(question: ResumeCheck, peer: PeerRuntime): Refusal | null {
   const {engine, service} = question;
-  if (claimOf(service, peer)?.unseen === true || hasLostSavedState(engine, service, peer.name))
+  if (reportOf(service, peer)?.unseen === true || hasLostSavedState(engine, service, peer.name))
     return no('outcome-unknown', `${peer.name} has lost its saved state, and may have run it`);
   const {endMs} = service.lease.suspension!;
   const isRestarted = peer.incarnation > 0 && !hasRunSince(engine, peer, endMs);

@@ -13,7 +13,7 @@
  *   on another node.
  *
  * A node announces each start with the state START_READY, and waits for its peers to acknowledge
- * that. `claimOf` returns what a peer last reported about a service.
+ * that.
  *
  * To *refuse* is to return a `Refusal`, the reason why a start must wait. Null permits the start. A
  * *proof* is the evidence that an unreachable peer has stopped a service, such as an expired lease
@@ -23,11 +23,11 @@
 import {activeStates, plainStates, type ServiceState} from '../base/common/words.ts';
 import {isClusterWide, rivalriesOf, type Rivalry} from '../config/service/rivals.ts';
 import {proofNeeded, proofRank} from '../judge/types.ts';
-import {hasReceivedStates, isDown} from '../state/claims.ts';
+import {hasReceivedStates, isDown} from '../state/reports.ts';
 import {cause} from '../state/emit.ts';
 import {isAlive, type PeerRuntime} from '../state/peer.ts';
 import type {ServiceRuntime} from '../state/service.ts';
-import {claimOf, type Engine} from '../state/state.ts';
+import {reportOf, type Engine} from '../state/state.ts';
 import {handedBy} from './epoch.ts';
 import type {TurnEvidence} from './evidence.ts';
 import {refuseUntilOwnProbe} from './fresh-probe.ts';
@@ -124,7 +124,7 @@ export function unshared(question: Question): Refusal | null {
     // it reports the rival as active, or if this service was found running and never passed these
     // rules.
     const mayRun = (peer: PeerRuntime): boolean =>
-      announcement.isFound || activeStates.includes(claimOf(other, peer)?.state ?? 'STOPPED');
+      announcement.isFound || activeStates.includes(reportOf(other, peer)?.state ?? 'STOPPED');
     return peers
       .filter(mayRun)
       .map((peer) => refuseIfRivalMayRun(question, other, peer))
@@ -164,7 +164,7 @@ function refuseIfRivalMayRun(
   peer: PeerRuntime,
 ): Refusal | null {
   const {engine, service} = question;
-  const state = claimOf(other, peer)?.state ?? 'UNKNOWN';
+  const state = reportOf(other, peer)?.state ?? 'UNKNOWN';
   if (isAlive(peer) && activeStates.includes(state))
     return conflictRefusal(`is ${plainStates(state)} on ${peer.name}`);
   const passed = checkPeerStopped({...question, service: other, peer});
@@ -191,7 +191,7 @@ function needsLease({config}: ServiceRuntime): boolean {
 
 /** Returns the rival's state on this node and on each reachable peer. */
 function statesOf({other, peers}: Rival): readonly {state: ServiceState; handTo: number}[] {
-  return [other, ...peers.filter(isAlive).flatMap((peer) => claimOf(other, peer) ?? [])];
+  return [other, ...peers.filter(isAlive).flatMap((peer) => reportOf(other, peer) ?? [])];
 }
 
 /** Builds the refusal for a resource that the rival may hold. */

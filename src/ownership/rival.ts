@@ -4,16 +4,16 @@
  * the service, like a term in Raft.
  */
 
-import {claimOf, type Engine} from '../state/state.ts';
-import {claimsToRun} from '../state/claims.ts';
-import {isAlive, type PeerClaim, type PeerRuntime} from '../state/peer.ts';
+import {reportOf, type Engine} from '../state/state.ts';
+import {reportsRunning} from '../state/reports.ts';
+import {isAlive, type PeerReport, type PeerRuntime} from '../state/peer.ts';
 import type {ServiceRuntime} from '../state/service.ts';
 import {hasProbed, remainingProbeWaitMs} from './fresh-probe.ts';
 
-/** A peer that also runs the service. `claim` is what the peer reports about the service. */
+/** A peer that also runs the service. */
 interface Rival {
   readonly peer: PeerRuntime;
-  readonly claim: PeerClaim;
+  readonly report: PeerReport;
 }
 
 /**
@@ -25,9 +25,9 @@ export function findRival(engine: Engine, service: ServiceRuntime): Rival | null
   for (const peer of engine.peers.values()) {
     // FROZEN_START also counts: the service was running when it was frozen, and a freeze does not
     // stop it.
-    if (!isAlive(peer) || !claimsToRun(service, peer) || isReportOutdated(engine, service, peer))
+    if (!isAlive(peer) || !reportsRunning(service, peer) || isReportOutdated(engine, service, peer))
       continue;
-    const rival = {peer, claim: claimOf(service, peer)!};
+    const rival = {peer, report: reportOf(service, peer)!};
     if (strongest === null || isStronger(service, rival, strongest)) strongest = rival;
   }
   return strongest;
@@ -39,7 +39,7 @@ export function findRival(engine: Engine, service: ServiceRuntime): Rival | null
  * outdated.
  */
 function isReportOutdated(engine: Engine, service: ServiceRuntime, peer: PeerRuntime): boolean {
-  if (claimOf(service, peer)?.state === 'STARTING' || hasProbed(service, peer)) return false;
+  if (reportOf(service, peer)?.state === 'STARTING' || hasProbed(service, peer)) return false;
   return remainingProbeWaitMs(engine, service) > 0;
 }
 
@@ -55,8 +55,8 @@ function isStronger(service: ServiceRuntime, left: Rival, right: Rival): boolean
  * Returns the epoch of the other node's instance of the service. An instance that was started by
  * hand gets epoch 0, so it loses the conflict against an instance that a daemon has started.
  */
-function epochOfInstance({claim}: Rival): number {
-  return claim.owner ? claim.epoch : 0;
+function epochOfInstance({report}: Rival): number {
+  return report.owner ? report.epoch : 0;
 }
 
 /**

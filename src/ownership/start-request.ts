@@ -16,7 +16,7 @@ import {TurnEvidence} from './evidence.ts';
 import type {ServiceRuntime} from '../state/service.ts';
 import {refuseUntilPeerProbe, refuseUntilOwnProbe} from './fresh-probe.ts';
 import {whyAwaitWatchdog} from './watchdog-rule.ts';
-import {claimsToRun, hasReceivedStates} from '../state/claims.ts';
+import {reportsRunning, hasReceivedStates} from '../state/reports.ts';
 import {
   forbidden,
   frozenBy,
@@ -25,7 +25,7 @@ import {
   refuseWithoutLease,
 } from './own-conditions.ts';
 import {refuseUnacknowledgedInstance, checkPeersAllowStart} from './instance.ts';
-import {hasClaimed} from './claim.ts';
+import {hasClaimed} from './takeover-claim.ts';
 import {refuseUnsafePromotion} from './copies.ts';
 import {
   refuseIfRunElsewhere,
@@ -170,7 +170,7 @@ function peersOut(request: StartRequest): Refusal | null {
  */
 function alone({engine, service}: StartRequest): Refusal | null {
   return firstRefusalOfReachablePeers(engine, service, (peer) =>
-    claimsToRun(service, peer) ? no('peer-runs-it', `the service runs on ${peer.name}`) : null,
+    reportsRunning(service, peer) ? no('peer-runs-it', `the service runs on ${peer.name}`) : null,
   );
 }
 

@@ -124,7 +124,7 @@ export function createGuard(): GuardRuntime {
  */
 export function unguardedOn(peer: PeerRuntime, name: ServiceName): Outliving | null {
   if (peer.guard === 'partial' && !peer.guarded.has(name)) return 'service';
-  const state = peer.claims.get(name)?.state;
+  const state = peer.reports.get(name)?.state;
   const isStopped = state === 'STOPPED' || state === 'FROZEN_STOP' || state === 'START_FAILED';
   return peer.frozen && !isStopped ? 'frozen' : null;
 }

@@ -5,10 +5,10 @@
 
 import type {NodeName} from '../base/common/ids.ts';
 import type {ServiceState} from '../base/common/words.ts';
-import {isDown} from './claims.ts';
+import {isDown} from './reports.ts';
 import {isAlive, isOff} from './peer.ts';
 import type {ServiceRuntime} from './service.ts';
-import {claimOf, type Engine} from './state.ts';
+import {reportOf, type Engine} from './state.ts';
 
 interface Instances {
   readonly up: readonly NodeName[];
@@ -36,8 +36,7 @@ export function instanceOn(engine: Engine, service: ServiceRuntime, node: NodeNa
   if (node === engine.node) return service.state;
   const peer = engine.peers.get(node);
   if (peer === undefined) return 'STOPPED';
-  // `claimOf` returns what the peer last reported about the service.
-  const state = claimOf(service, peer)?.state ?? 'UNKNOWN';
+  const state = reportOf(service, peer)?.state ?? 'UNKNOWN';
   if (isAlive(peer)) return state;
   // The peer is unreachable. Its instance counts as stopped only if the peer is known to be powered
   // off, or has shut down cleanly (`left`) with the instance down.

@@ -6,8 +6,8 @@
  * - Each daemon numbers its heartbeats in sequence, and each heartbeat *acknowledges* the newest
  *   ones that its sender has received. For example, if node2 has received heartbeat 40 of node1,
  *   then node1's `ackSequence` for node2 becomes 40.
- * - A *claim* is what the peer reports about one service. It is unrelated to a *takeover claim*,
- *   which a node stores on the disks or in etcd to record that it takes over from another node.
+ * - It is unrelated to a *takeover claim*, which a node stores on the disks or in etcd to record
+ *   that it takes over from another node.
  * - A *slot* is the area of a shared disk to which one node writes its heartbeats.
  * - The *guard* is the process that suspends or stops a node's services when its lease expires.
  * - A *proof* is the evidence that an unreachable peer has stopped its services, and a *verdict*
@@ -137,7 +137,7 @@ export interface PeerRuntime {
    * spread over several heartbeats, an acknowledgement from such a peer does not show that it knows
    * them all.
    */
-  lacksClaims: boolean;
+  lacksReports: boolean;
   /**
    * The sequence number of the newest heartbeat that we have received from the peer. An older
    * heartbeat that arrives later, over a slower link, is ignored.
@@ -153,8 +153,8 @@ export interface PeerRuntime {
   /** True if `proven` has been true at some time since this daemon started. */
   wasEverConnected: boolean;
   /** The number of the peer's services and the checksum of its reports, as it announces them. */
-  claimsTotal: number;
-  claimsDigest: number;
+  reportsTotal: number;
+  reportsDigest: number;
   /** For each third node, the newest heartbeat that the peer has received from it. */
   readonly thirdNodeReports: Map<NodeName, ThirdNodeReport>;
   /** When the first heartbeat of the peer's current daemon arrived. */
@@ -171,11 +171,11 @@ export interface PeerRuntime {
    */
   isOverdue: boolean;
   /**
-   * What the node reports about its services. Only `claims.ts` may change these reports, because it
-   * also updates their checksum.
+   * What the node reports about its services. Only `reports.ts` may change these reports, because
+   * it also updates their checksum.
    */
-  readonly claims: Map<ServiceName, PeerClaim>;
-  /** The checksum of the reports in `claims`. If it equals `claimsDigest`, none is missing. */
+  readonly reports: Map<ServiceName, PeerReport>;
+  /** The checksum of the reports in `reports`. If it equals `reportsDigest`, none is missing. */
   knownDigest: number;
   /** True if this node has received the peer's current report for every service. */
   complete: boolean;
@@ -187,7 +187,7 @@ export interface PeerRuntime {
 }
 
 /** What another node reports about one service. */
-export interface PeerClaim {
+export interface PeerReport {
   readonly state: ServiceState;
   /** The highest epoch that the peer knows. It grows with each start, like a term in Raft. */
   readonly epoch: number;

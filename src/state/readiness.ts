@@ -3,13 +3,13 @@
  * could take the service over, for example whether the disks are visible, and reports the result in
  * its heartbeats.
  *
- * The result of a check is a `word`, such as `ready`, `not-ready` or `unknown`. A `ReadyClaim` is
- * the summary of a node's results that its heartbeats carry.
+ * The result of a check is a `word`, such as `ready`, `not-ready` or `unknown`. A `ReadinessReport`
+ * is the summary of a node's results that its heartbeats carry.
  */
 
 import type {NodeName, ResourceId} from '../base/common/ids.ts';
-import {canBlockSwitchover, readyClaimOf, weakestOf} from '../base/common/readiness.ts';
-import type {AgedCheck, Check, ReadyClaim, Transfers} from '../base/common/readiness.ts';
+import {canBlockSwitchover, readinessReportOf, weakestOf} from '../base/common/readiness.ts';
+import type {AgedCheck, Check, ReadinessReport, Transfers} from '../base/common/readiness.ts';
 import type {Bid, Roles} from '../base/common/roles.ts';
 
 /** The readiness checks of one service on this node, and the peers' results. */
@@ -46,7 +46,7 @@ export interface ReadyRuntime {
    */
   expected: {readonly holder?: NodeName; readonly againMs: number} | null;
   /** The readiness that our heartbeats report. */
-  sent: ReadyClaim;
+  sent: ReadinessReport;
   /** What each other node reported last. A node that does not check has no entry. */
   readonly heard: Map<NodeName, Heard>;
   /** Set only for a service with a promotable resource, which has a primary and standbys. */
@@ -109,9 +109,9 @@ export interface Question {
   readonly roles?: Roles;
 }
 
-/** The readiness that a peer has reported. `claim` is the summary from its heartbeats. */
+/** The readiness that a peer has reported. `report` is the summary from its heartbeats. */
 export interface Heard {
-  readonly claim: ReadyClaim;
+  readonly report: ReadinessReport;
   /**
    * The checks behind the summary, with their ages at `atMs`. Empty until they have been fetched.
    */
@@ -133,7 +133,7 @@ export function createReady(): ReadyRuntime {
     asks: false,
     transfers: null,
     expected: null,
-    sent: readyClaimOf(1), // The bits that encode the word `unknown`, with no flags.
+    sent: readinessReportOf(1), // The bits that encode the word `unknown`, with no flags.
     heard: new Map(),
   };
 }
@@ -142,9 +142,9 @@ export function createReady(): ReadyRuntime {
  * Returns the checks that a peer has sent, with updated ages. The result is empty if the peer's
  * heartbeats have reported a different readiness since.
  */
-export function heardChecks({claim, checks, atMs}: Heard, nowMs: number): readonly AgedCheck[] {
+export function heardChecks({report, checks, atMs}: Heard, nowMs: number): readonly AgedCheck[] {
   // Recompute the summary, which is the worst result among the checks that can block a switchover.
   const word = weakestOf(checks.filter(canBlockSwitchover))?.word ?? 'ready';
-  if (word !== claim.word) return [];
+  if (word !== report.word) return [];
   return checks.map((one) => ({...one, ageMs: one.ageMs + nowMs - atMs}));
 }

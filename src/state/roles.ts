@@ -8,7 +8,7 @@ import {hasRoles, type Roles} from '../base/common/roles.ts';
 import type {ServiceState} from '../base/common/words.ts';
 import {isAlive, type PeerRuntime} from './peer.ts';
 import type {ServiceRuntime} from './service.ts';
-import {claimOf, type Engine} from './state.ts';
+import {reportOf, type Engine} from './state.ts';
 
 /**
  * Returns which node is the primary, which is being promoted or demoted, and which nodes are
@@ -22,7 +22,7 @@ export function rolesOf({node: own, peers}: Engine, service: ServiceRuntime): Ro
   // A former primary that wakes from a pause still reports that it runs, until it learns of its
   // successor. No instance may follow it, because that would discard the successor's writes.
   const stateOn = (peer: PeerRuntime): ServiceState | undefined => {
-    const {state, epoch = 0} = claimOf(service, peer) ?? {};
+    const {state, epoch = 0} = reportOf(service, peer) ?? {};
     const isSuperseded = record !== null && record.writer !== peer.name && epoch < record.epoch;
     return state === 'STARTED' && isSuperseded ? 'STOPPING' : state;
   };

@@ -17,7 +17,7 @@ import type {MonitorAction, ServiceConfig} from '../config/types.ts';
 import type {Grounds} from '../failover/grounds.ts';
 import type {PlanProgress, ServiceProbe} from '../failover/types.ts';
 import type {ServiceActor} from '../fsm/service-machine.ts';
-import type {ServiceClaim} from '../heartbeat/types.ts';
+import type {ServiceReport} from '../heartbeat/types.ts';
 import type {ResourceId, NodeName} from '../base/common/ids.ts';
 import type {ServiceState, Cause} from '../base/common/words.ts';
 import type {FailbackRuntime} from './failback.ts';
@@ -259,7 +259,7 @@ export interface ServiceRuntime {
    */
   persisted: string;
   /** Our last report about the service, as the heartbeats carry it. Null if there is none yet. */
-  lastReport: ServiceClaim | null;
+  lastReport: ServiceReport | null;
   /** When the service must be re-evaluated, even without an event. */
   dueMs: number;
   /**

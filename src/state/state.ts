@@ -3,9 +3,8 @@
  * src/ownership change this state, and only while `step` runs. One such call is a turn. Other code
  * gets a copy from `view`.
  *
- * In the names here, a `claim` is what a node reports about a service. A slot is the area of a
- * shared disk to which one node writes its heartbeats. The guard is the process that enforces the
- * node's lease.
+ * A slot is the area of a shared disk to which one node writes its heartbeats. The guard is the
+ * process that enforces the node's lease.
  */
 
 import type {PauseResult} from '../base/common/pause.ts';
@@ -27,7 +26,7 @@ import type {
   OwnLease,
 } from './own-leases.ts';
 import type {OwnDevice} from './peer-fencing.ts';
-import type {PeerClaim, PeerRuntime} from './peer.ts';
+import type {PeerReport, PeerRuntime} from './peer.ts';
 import type {ServiceRuntime} from './service.ts';
 import type {NodeFacts, ServiceFacts} from './saved-state.ts';
 import type {Accepting} from '../base/common/readiness.ts';
@@ -265,7 +264,7 @@ export interface Engine {
    */
   isPartial: boolean;
   /** The checksum of everything that this node reports. Null if it must be computed again. */
-  claimsDigest: number | null;
+  reportsDigest: number | null;
   /** The measured response times of this node's own fence device. */
   readonly ownDevice: OwnDevice;
   /** The earliest time at which a timer of any service expires. Infinity if there is none. */
@@ -380,8 +379,8 @@ export function dateOf(engine: Engine, atMs: number): string {
 /**
  * Returns what the peer last reported about the service, or undefined if it has reported nothing.
  */
-export function claimOf(service: ServiceRuntime, peer: PeerRuntime): PeerClaim | undefined {
-  return peer.claims.get(service.config.name);
+export function reportOf(service: ServiceRuntime, peer: PeerRuntime): PeerReport | undefined {
+  return peer.reports.get(service.config.name);
 }
 
 /**

@@ -218,8 +218,8 @@ describe('a switch', () => {
     const unable = (bytes: Uint8Array): Uint8Array => {
       const frame = decodeFrame(bytes, auth);
       if (!frame.ok) throw new Error(frame.error);
-      const claims = frame.value.claims.map((claim) => ({...claim, unable: true}));
-      return encodeFrame({...frame.value, claims}, {budgetBytes: frameBytesMax, auth}).bytes;
+      const reports = frame.value.reports.map((report) => ({...report, unable: true}));
+      return encodeFrame({...frame.value, reports}, {budgetBytes: frameBytesMax, auth}).bytes;
     };
     for (let atMs = 100; atMs < 3_000; atMs += 100) {
       for (const one of [desk, other]) one.runUntil(atMs);

@@ -39,20 +39,20 @@ function damaged(whole: Uint8Array): fc.Arbitrary<Uint8Array> {
 
 describe('a heartbeat', () => {
   it('that is damaged is never taken for a whole one', () => {
-    const whole = frames.bytesOf({claims: frames.claimsOf(9), load: {steps: 1, score: 2}}, auth);
+    const whole = frames.bytesOf({reports: frames.claimsOf(9), load: {steps: 1, score: 2}}, auth);
     expect(decodeFrame(whole, auth).ok).toBe(true);
     play(damaged(whole), (bytes) => expect(decodeFrame(bytes, auth).ok).toBe(false));
   });
 
   it('on a disk that is damaged says of no service what it did not say', () => {
-    const frame = frames.frameOf({medium: hashName(frames.disk), claims: frames.claimsOf(60)});
+    const frame = frames.frameOf({medium: hashName(frames.disk), reports: frames.claimsOf(60)});
     const whole = encodeSlot(frame, {slotBlocks: 3, auth}).bytes;
-    const told = new Set(frame.claims.map((claim) => JSON.stringify(claim)));
+    const told = new Set(frame.reports.map((report) => JSON.stringify(report)));
     const where = {disk: frames.disk, node: frames.node2};
     play(damaged(whole), (bytes) => {
       const got = frames.viewOf({auth}).receiveSlot(where, bytes, 1_000, frames.now);
-      const claims = got.kind === 'accepted' ? got.frames.flatMap((one) => one.claims) : [];
-      expect(claims.filter((claim) => !told.has(JSON.stringify(claim)))).toEqual([]);
+      const reports = got.kind === 'accepted' ? got.frames.flatMap((one) => one.reports) : [];
+      expect(reports.filter((report) => !told.has(JSON.stringify(report)))).toEqual([]);
     });
   });
 });

@@ -156,7 +156,7 @@ const unitState = (text: string): string => {
 };
 
 /** What a text says of the service, and the whole text. */
-const claims: Readonly<Record<string, readonly [(text: string) => string, string, string]>> = {
+const reports: Readonly<Record<string, readonly [(text: string) => string, string, string]>> = {
   'systemctl show': [unitState, given.unit, 'unknown'],
   'drbdsetup status': [(text) => drbdState(parseDrbd(text, 'r0')), given.drbd, 'up'],
   'drbdsetup status --json': [
@@ -181,9 +181,9 @@ const claims: Readonly<Record<string, readonly [(text: string) => string, string
 };
 
 describe('the text of a program, with its middle cut out, says what the whole one does', () => {
-  it.each(Object.entries(claims))('%s, or nothing', (_name, [claim, whole, truth]) => {
-    expect(claim(whole)).toBe(truth);
-    play(shortened(whole), (text) => expect(['unknown', truth]).toContain(claim(text)));
+  it.each(Object.entries(reports))('%s, or nothing', (_name, [report, whole, truth]) => {
+    expect(report(whole)).toBe(truth);
+    play(shortened(whole), (text) => expect(['unknown', truth]).toContain(report(text)));
   });
 });
 
@@ -192,11 +192,11 @@ const complete = ['drbdsetup status', 'hastctl list', 'zpool status', 'showrcopy
 
 describe('the text of a program, without one of its lines, says what the whole one does', () => {
   it.each(complete)('%s, or nothing', (name) => {
-    const [claim, whole, truth] = claims[name]!;
+    const [report, whole, truth] = reports[name]!;
     const lines = whole.split('\n');
     for (const at of lines.keys()) {
       const text = lines.toSpliced(at, 1).join('\n');
-      expect.soft(['unknown', truth], lines[at]).toContain(claim(text));
+      expect.soft(['unknown', truth], lines[at]).toContain(report(text));
     }
   });
 });

@@ -5,7 +5,7 @@ import {keyedChecksum} from '../../src/heartbeat/keyed-checksum.ts';
 import {frameBytesMin, tagBytes} from '../../src/heartbeat/layout.ts';
 import type {MediumSpec} from '../../src/heartbeat/link-track.ts';
 import {PeerView} from '../../src/heartbeat/peer-view.ts';
-import type {Authenticator, Frame, Heard, ServiceClaim} from '../../src/heartbeat/types.ts';
+import type {Authenticator, Frame, Heard, ServiceReport} from '../../src/heartbeat/types.ts';
 import {hashName} from '../../src/base/common/hash.ts';
 import {diskId, linkId, nodeName} from '../../src/base/common/ids.ts';
 import {frameBytesMax} from '../../src/base/common/limits.ts';
@@ -50,19 +50,19 @@ export function frameOf(changes: Partial<Frame> = {}): Frame {
     flags: noFlags,
     decisionAgeMs: 3,
     configDigest: '0123456789abcdef',
-    claimsDigest: 42,
-    claimsTotal: changes.claims?.length ?? 0,
+    reportsDigest: 42,
+    reportsTotal: changes.reports?.length ?? 0,
     leaseMs: 8_000,
     watchdogMs: 5_000,
     peerPort: 4_040,
     load: null,
     heard: [],
-    claims: [],
+    reports: [],
     ...changes,
   };
 }
 
-export function claimsOf(count: number): ServiceClaim[] {
+export function claimsOf(count: number): ServiceReport[] {
   return Array.from({length: count}, (_, index) => ({
     service: hashName(`service${index}`),
     state: index % 2 === 0 ? 'STARTED' : 'STOPPED',
@@ -118,7 +118,7 @@ export function resign(bytes: Uint8Array, edit: (content: Uint8Array) => Uint8Ar
 
 /** An extension behind the claims. */
 export function withExtension(type: number, value: readonly number[]): Uint8Array {
-  return resign(bytesOf({claims: claimsOf(2)}), (content) => {
+  return resign(bytesOf({reports: claimsOf(2)}), (content) => {
     const extension = [type >> 8, type & 0xff, value.length >> 8, value.length & 0xff, ...value];
     return Uint8Array.from([...content, ...extension]);
   });
@@ -127,13 +127,13 @@ export function withExtension(type: number, value: readonly number[]): Uint8Arra
 export const smallest = frameBytesMin;
 
 /** Claims of replicated services, each with the positions of so many `databases`. */
-export function replicatedClaimsOf(count: number, databases: number): ServiceClaim[] {
+export function replicatedClaimsOf(count: number, databases: number): ServiceReport[] {
   const copy = {record: null, isUnsure: false, follows: false};
-  return claimsOf(count).map((claim, epoch) => {
+  return claimsOf(count).map((report, epoch) => {
     const confirmed = Array.from({length: databases}, (_, instance) => ({
       instance,
       position: {epoch, database: 0xffff_fffe, era: 3, offset: Number.MAX_SAFE_INTEGER - instance},
     }));
-    return {...claim, copy, ...(databases > 0 && {confirmed})};
+    return {...report, copy, ...(databases > 0 && {confirmed})};
   });
 }

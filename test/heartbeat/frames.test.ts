@@ -47,7 +47,7 @@ const anyFrame: fc.Arbitrary<Frame> = fc
     }),
     decisionAgeMs: uint(0xffff),
     configDigest: fc.stringMatching(/^[0-9a-f]{16}$/),
-    claimsDigest: uint(0xffff_ffff),
+    reportsDigest: uint(0xffff_ffff),
     leaseMs: uint(0xffff_ffff),
     watchdogMs: uint(0xffff_ffff),
     peerPort: uint(0xffff),
@@ -61,7 +61,7 @@ const anyFrame: fc.Arbitrary<Frame> = fc
       }),
       {maxLength: 20},
     ),
-    claims: fc.array(
+    reports: fc.array(
       fc.record({
         service: uint(0xffff_ffff),
         state: fc.constantFrom(...serviceStates),
@@ -75,15 +75,15 @@ const anyFrame: fc.Arbitrary<Frame> = fc
       {maxLength: 60},
     ),
   })
-  .map((frame) => ({...frame, claimsTotal: frame.claims.length}));
+  .map((frame) => ({...frame, reportsTotal: frame.reports.length}));
 
 describe('a frame', () => {
   test('comes back as it was sent', () => {
     fc.assert(
       fc.property(anyFrame, (frame) => {
-        const {bytes, claimsWritten} = encodeFrame(frame, wire);
+        const {bytes, reportsWritten} = encodeFrame(frame, wire);
         expect(bytes.length).toBeLessThanOrEqual(frameBytesMax);
-        expect(decoded(bytes)).toEqual({...frame, claims: frame.claims.slice(0, claimsWritten)});
+        expect(decoded(bytes)).toEqual({...frame, reports: frame.reports.slice(0, reportsWritten)});
       }),
     );
   });
@@ -92,7 +92,7 @@ describe('a frame', () => {
     const bytes = given.bytesOf({
       flags: {...given.noFlags, leaving: true, unfit: true},
       heard: given.echo(0x0102_0304_0506),
-      claims: [
+      reports: [
         {
           ...given.claimsOf(1)[0]!,
           service: 0xa1a2a3a4,
@@ -122,35 +122,35 @@ describe('a frame', () => {
   });
 
   test('says in an extension which services its sender could not start', () => {
-    const claims = given.claimsOf(9).map((claim, index) => ({...claim, unable: index === 8}));
-    const plain = given.bytesOf({claims: given.claimsOf(9)});
-    const bytes = given.bytesOf({claims});
-    expect((decoded(bytes) as Frame).claims).toEqual(claims);
+    const reports = given.claimsOf(9).map((report, index) => ({...report, unable: index === 8}));
+    const plain = given.bytesOf({reports: given.claimsOf(9)});
+    const bytes = given.bytesOf({reports});
+    expect((decoded(bytes) as Frame).reports).toEqual(reports);
     const extension = bytes.slice(plain.length - 16, -16);
     expect(Buffer.from(extension).toString('hex')).toBe('800100020080');
   });
 
   test('carries the confirmed positions of each service in an extension', () => {
-    const claims = given.replicatedClaimsOf(3, 2);
-    expect((decoded(given.bytesOf({claims})) as Frame).claims).toEqual(claims);
+    const reports = given.replicatedClaimsOf(3, 2);
+    expect((decoded(given.bytesOf({reports})) as Frame).reports).toEqual(reports);
   });
 
   test('says in an extension which children release 0.3 has never had', () => {
     const plain = given.claimsOf(9);
-    const claims = plain.with(8, {...plain[8]!, keeps: true});
-    const bytes = given.bytesOf({claims});
-    expect((decoded(bytes) as Frame).claims).toEqual(claims);
-    const extension = bytes.slice(given.bytesOf({claims: plain}).length - 16, -16);
+    const reports = plain.with(8, {...plain[8]!, keeps: true});
+    const bytes = given.bytesOf({reports});
+    expect((decoded(bytes) as Frame).reports).toEqual(reports);
+    const extension = bytes.slice(given.bytesOf({reports: plain}).length - 16, -16);
     expect(Buffer.from(extension).toString('hex')).toBe('800e00020080');
   });
 
   test('says in an extension on which services clients reach its sender', () => {
-    const claims = given
+    const reports = given
       .claimsOf(5)
-      .map((claim, index) => ({...claim, reach: reachWords[(index + 1) % reachWords.length]!}));
-    const plain = given.bytesOf({claims: given.claimsOf(5)});
-    const bytes = given.bytesOf({claims});
-    expect((decoded(bytes) as Frame).claims).toEqual(claims);
+      .map((report, index) => ({...report, reach: reachWords[(index + 1) % reachWords.length]!}));
+    const plain = given.bytesOf({reports: given.claimsOf(5)});
+    const bytes = given.bytesOf({reports});
+    expect((decoded(bytes) as Frame).reports).toEqual(reports);
     const extension = bytes.slice(plain.length - 16, -16);
     expect(Buffer.from(extension).toString('hex')).toBe('800400026c40');
   });
@@ -159,10 +159,10 @@ describe('a frame', () => {
     const own = {node: 0x0a0b_0c0d, number: 0x0101};
     const other = {node: 0x0102_0304, number: 2};
     const looks = [[], [own, other], [other]];
-    const claims = given.claimsOf(3).map((claim, index) => ({...claim, looks: looks[index]!}));
-    const plain = given.bytesOf({claims: given.claimsOf(3)});
-    const bytes = given.bytesOf({claims});
-    expect((decoded(bytes) as Frame).claims).toEqual(claims);
+    const reports = given.claimsOf(3).map((report, index) => ({...report, looks: looks[index]!}));
+    const plain = given.bytesOf({reports: given.claimsOf(3)});
+    const bytes = given.bytesOf({reports});
+    expect((decoded(bytes) as Frame).reports).toEqual(reports);
     const extension = bytes.slice(plain.length - 16, -16);
     expect(Buffer.from(extension).toString('hex')).toBe(
       '800300140a0b0c0d00000101000001020304000000020002',
@@ -171,17 +171,17 @@ describe('a frame', () => {
 
   test('has room for what is asked and answered of every service in it', () => {
     const looks = [1, 2].map((node) => ({node, number: 0xffff}));
-    const claims = given.claimsOf(300).map((claim) => ({...claim, looks}));
-    const frame = given.frameOf({heard: heardOf(1, 3), claims, claimsTotal: 300});
-    const {bytes, claimsWritten} = encodeFrame(frame, wire);
+    const reports = given.claimsOf(300).map((report) => ({...report, looks}));
+    const frame = given.frameOf({heard: heardOf(1, 3), reports, reportsTotal: 300});
+    const {bytes, reportsWritten} = encodeFrame(frame, wire);
     expect(bytes.length).toBeLessThanOrEqual(frameBytesMax);
-    expect(claimsWritten).toBeGreaterThan(70);
-    expect((decoded(bytes) as Frame).claims).toEqual(claims.slice(0, claimsWritten));
+    expect(reportsWritten).toBeGreaterThan(70);
+    expect((decoded(bytes) as Frame).reports).toEqual(reports.slice(0, reportsWritten));
   });
 
   test('says in an extension how busy its sender is, where it does', () => {
-    const plain = given.bytesOf({claims: given.claimsOf(2)});
-    const bytes = given.bytesOf({claims: given.claimsOf(2), load: {steps: 259, score: 87}});
+    const plain = given.bytesOf({reports: given.claimsOf(2)});
+    const bytes = given.bytesOf({reports: given.claimsOf(2), load: {steps: 259, score: 87}});
     expect((decoded(bytes) as Frame).load).toEqual({steps: 259, score: 87});
     const extension = bytes.slice(plain.length - 16, -16);
     expect(Buffer.from(extension).toString('hex')).toBe('80020003010357');
@@ -210,41 +210,41 @@ describe('a frame', () => {
 
   test('carries 100 claims in one datagram between two nodes on three media', () => {
     const sizes = [1, 20, 100].map(
-      (count) => given.bytesOf({heard: heardOf(1, 3), claims: given.claimsOf(count)}).length,
+      (count) => given.bytesOf({heard: heardOf(1, 3), reports: given.claimsOf(count)}).length,
     );
     expect(sizes).toEqual([141, 331, 1_131]);
   });
 
   test('takes as many claims as fit and says how many, so that the caller rotates', () => {
-    const claims = given.claimsOf(300);
-    const frame = given.frameOf({heard: heardOf(1, 3), claims, claimsTotal: 300});
+    const reports = given.claimsOf(300);
+    const frame = given.frameOf({heard: heardOf(1, 3), reports, reportsTotal: 300});
     let from = 0;
     const services: number[] = [];
-    while (from < claims.length) {
-      const encoded = encodeFrame(frame, {...wire, claimsFrom: from});
+    while (from < reports.length) {
+      const encoded = encodeFrame(frame, {...wire, reportsFrom: from});
       expect(encoded.bytes.length).toBeLessThanOrEqual(frameBytesMax);
       const part = decoded(encoded.bytes) as Frame;
-      services.push(...part.claims.map((claim) => claim.service));
-      from += encoded.claimsWritten;
+      services.push(...part.reports.map((report) => report.service));
+      from += encoded.reportsWritten;
     }
-    expect(services).toEqual(claims.map((claim) => claim.service));
+    expect(services).toEqual(reports.map((report) => report.service));
   });
 
   test('holds the whole heard list of the largest cluster on the wire, and claims besides', () => {
     const heard = heardOf(nodesMax - 1, mediaMax);
-    const encoded = encodeFrame(given.frameOf({heard, claims: given.claimsOf(100)}), wire);
+    const encoded = encodeFrame(given.frameOf({heard, reports: given.claimsOf(100)}), wire);
     expect((decoded(encoded.bytes) as Frame).heard).toEqual(heard);
-    expect(encoded.claimsWritten).toBe(47);
+    expect(encoded.reportsWritten).toBe(47);
   });
 
   test('rotates a heard list that no record can hold, until every entry was sent', () => {
     const heard = heardOf(nodesMax - 1, mediaMax);
     const seen = new Set<number>();
     for (let sequence = 1; sequence <= 60; sequence += 1) {
-      const frame = given.frameOf({sequence, heard, claims: given.claimsOf(1)});
-      const {bytes, claimsWritten} = encodeFrame(frame, {...wire, budgetBytes: recordBytes});
+      const frame = given.frameOf({sequence, heard, reports: given.claimsOf(1)});
+      const {bytes, reportsWritten} = encodeFrame(frame, {...wire, budgetBytes: recordBytes});
       expect(bytes.length).toBeLessThanOrEqual(recordBytes);
-      expect(claimsWritten).toBe(1);
+      expect(reportsWritten).toBe(1);
       for (const entry of (decoded(bytes) as Frame).heard) seen.add(entry.sequence);
     }
     expect(seen.size).toBe(heard.length);
@@ -258,15 +258,15 @@ describe('a frame', () => {
     ['an incarnation of 0', {incarnation: 0}],
     ['a sequence of 2^48', {sequence: 2 ** 48}],
     ['a fraction as sequence', {sequence: 1.5}],
-    ['an epoch beyond 32 bits', {claims: [{...given.claimsOf(1)[0]!, epoch: 2 ** 32}]}],
-    ['more services than the limit', {claimsTotal: 1_025}],
+    ['an epoch beyond 32 bits', {reports: [{...given.claimsOf(1)[0]!, epoch: 2 ** 32}]}],
+    ['more services than the limit', {reportsTotal: 1_025}],
   ])('is never made with %s', (_, changes: Partial<Frame>) => {
     expect(() => given.bytesOf(changes)).toThrow();
   });
 });
 
 describe('bytes that are no frame', () => {
-  const good = given.bytesOf({heard: heardOf(1, 3), claims: given.claimsOf(3)});
+  const good = given.bytesOf({heard: heardOf(1, 3), reports: given.claimsOf(3)});
 
   test('at every length short of the whole', () => {
     for (let length = 0; length < good.length; length += 1) {
@@ -330,7 +330,7 @@ describe('bytes that are no frame', () => {
 });
 
 describe('a signed frame that is wrong all the same', () => {
-  const two = given.bytesOf({heard: heardOf(1, 2), claims: given.claimsOf(2)});
+  const two = given.bytesOf({heard: heardOf(1, 2), reports: given.claimsOf(2)});
   const set16 = (offset: number, value: number) => (content: Uint8Array) => {
     new DataView(content.buffer).setUint16(offset, value);
     return content;
@@ -341,10 +341,10 @@ describe('a signed frame that is wrong all the same', () => {
   };
 
   test.each<[string, (content: Uint8Array) => Uint8Array]>([
-    ['one claim more than there are bytes', set16(at.claimsCount, 3)],
-    ['65,535 claims', set16(at.claimsCount, 0xffff)],
-    ['fewer services than claims', set16(at.claimsTotal, 1)],
-    ['more services than the limit', set16(at.claimsTotal, 1_025)],
+    ['one claim more than there are bytes', set16(at.reportsCount, 3)],
+    ['65,535 claims', set16(at.reportsCount, 0xffff)],
+    ['fewer services than claims', set16(at.reportsTotal, 1)],
+    ['more services than the limit', set16(at.reportsTotal, 1_025)],
     ['255 heard groups', set8(at.heardGroups, 255)],
     ['no heard group, so that its bytes are read as claims', set8(at.heardGroups, 0)],
     ['a group of none', set8(headerBytes + 10, 0)],
@@ -382,7 +382,7 @@ describe('a signed frame that is wrong all the same', () => {
   });
 
   test('offers an optional extension that we do not know: skipped', () => {
-    expect((decoded(given.withExtension(0x8001, [1, 2, 3])) as Frame).claims).toHaveLength(2);
+    expect((decoded(given.withExtension(0x8001, [1, 2, 3])) as Frame).reports).toHaveLength(2);
   });
 
   test('has an extension longer than itself', () => {
@@ -416,7 +416,7 @@ describe('a signed frame that is wrong all the same', () => {
     });
     const frame = decoded(later) as Frame;
     expect(frame.flags).toEqual({...given.noFlags, frozen: true});
-    expect(frame.claims[0]).toMatchObject({state: 'UNKNOWN', owner: true});
+    expect(frame.reports[0]).toMatchObject({state: 'UNKNOWN', owner: true});
   });
 });
 

@@ -22,14 +22,14 @@ function dropCount(view: PeerView): number {
 
 /** The peer still gets through, and no list has grown. */
 function expectUnharmed(view: PeerView): void {
-  const bytes = given.bytesOf({incarnation: 2 ** 47, claims: given.claimsOf(3)});
+  const bytes = given.bytesOf({incarnation: 2 ** 47, reports: given.claimsOf(3)});
   expect(view.receive(given.net1, bytes, 1_000, given.now)).toMatchObject({kind: 'accepted'});
   expect(view.heardList(0)).toHaveLength(given.media.length);
 }
 
 const interesting = [0, 1, 2, 0x7f, 0x80, 0xfe, 0xff];
-const counts = [at.headerBytes, at.frameBytes, at.frameBytes + 1, at.claimsTotal, at.claimsCount];
-const tender = [...counts, at.claimsCount + 1, at.heardGroups, headerBytes + 10, headerBytes + 41];
+const counts = [at.headerBytes, at.frameBytes, at.frameBytes + 1, at.reportsTotal, at.reportsCount];
+const tender = [...counts, at.reportsCount + 1, at.heardGroups, headerBytes + 10, headerBytes + 41];
 
 function mutate(bytes: Uint8Array, chance: Chance): Uint8Array {
   let mutant = bytes.slice();
@@ -94,9 +94,9 @@ describe('hostile input', () => {
       incarnation: 1,
       sequence: index,
     }));
-    const corpus = [0, 3, 40].flatMap((claims) =>
+    const corpus = [0, 3, 40].flatMap((reports) =>
       [0, 1, heard.length].map((length) =>
-        given.bytesOf({heard: heard.slice(0, length), claims: given.claimsOf(claims)}),
+        given.bytesOf({heard: heard.slice(0, length), reports: given.claimsOf(reports)}),
       ),
     );
     const view = given.viewOf();
@@ -118,8 +118,8 @@ describe('hostile input', () => {
     const chance = new Chance(seed);
     const view = given.viewOf();
     const slots = [1, 2, 3].map((sequence) => {
-      const claims = given.claimsOf(60);
-      const frame = given.frameOf({medium: hashName(given.disk), sequence, claims});
+      const reports = given.claimsOf(60);
+      const frame = given.frameOf({medium: hashName(given.disk), sequence, reports});
       return encodeSlot(frame, {slotBlocks: 3, auth: given.auth}).bytes;
     });
     const where = {disk: given.disk, node: given.node2};

@@ -41,28 +41,28 @@ describe('a slot', () => {
     const frame = given.frameOf({
       medium: hashName(given.disk),
       heard: given.echo(1),
-      claims: given.claimsOf(60),
+      reports: given.claimsOf(60),
     });
-    const {bytes, claimsWritten} = encodeSlot(frame, {slotBlocks: 4, auth: given.auth});
-    expect({length: bytes.length, claimsWritten}).toEqual({length: 2_048, claimsWritten: 60});
+    const {bytes, reportsWritten} = encodeSlot(frame, {slotBlocks: 4, auth: given.auth});
+    expect({length: bytes.length, reportsWritten}).toEqual({length: 2_048, reportsWritten: 60});
     const record = (index: number): Uint8Array =>
       bytes.subarray(index * recordBytes, (index + 1) * recordBytes);
     const frames = [0, 1].map((index) => decodeFrame(record(index), given.auth, {padded: true}));
-    expect(frames.map((outcome) => outcome.ok && outcome.value.claims.length)).toEqual([40, 20]);
+    expect(frames.map((outcome) => outcome.ok && outcome.value.reports.length)).toEqual([40, 20]);
     expect(record(2).some((byte) => byte !== 0)).toBe(false);
   });
 
   test('gives the confirmed positions only the room that the claims leave', () => {
     const slot = (count: number, databases: number) =>
-      slotOf({claims: given.replicatedClaimsOf(count, databases)});
+      slotOf({reports: given.replicatedClaimsOf(count, databases)});
     expect(slot(10, 1)).not.toEqual(slot(10, 0));
     expect(slot(30, 1)).toEqual(slot(30, 0));
   });
 
   test('says how many claims found room, so that the caller rotates', () => {
-    const frame = given.frameOf({claims: given.claimsOf(300)});
+    const frame = given.frameOf({reports: given.claimsOf(300)});
     const options = {slotBlocks: 2, auth: given.auth};
-    expect(encodeSlot(frame, options).claimsWritten).toBe(84);
+    expect(encodeSlot(frame, options).reportsWritten).toBe(84);
   });
 
   test('is encoded with work that grows linearly with the number of services', () => {
@@ -72,9 +72,11 @@ describe('a slot', () => {
         reads += 1;
         return Reflect.get(...access);
       };
-      const claims = given.claimsOf(count).map((claim) => new Proxy<typeof claim>(claim, {get}));
-      const slot = encodeSlot(given.frameOf({claims}), {slotBlocks: 32, auth: given.auth});
-      expect(slot.claimsWritten).toBe(count);
+      const reports = given
+        .claimsOf(count)
+        .map((report) => new Proxy<typeof report>(report, {get}));
+      const slot = encodeSlot(given.frameOf({reports}), {slotBlocks: 32, auth: given.auth});
+      expect(slot.reportsWritten).toBe(count);
       return reads;
     };
     expect(readsOf(1_000) / readsOf(100)).toBeLessThan(12);
@@ -82,9 +84,9 @@ describe('a slot', () => {
 
   test('gives back its liveness record first, then the pages of the same write', () => {
     const view = given.viewOf();
-    const outcome = read(view, slotOf({claims: given.claimsOf(60)}), 1_000);
+    const outcome = read(view, slotOf({reports: given.claimsOf(60)}), 1_000);
     const frames = outcome.kind === 'accepted' ? outcome.frames : [];
-    expect(frames.map((frame) => frame.claims.length)).toEqual([42, 18]);
+    expect(frames.map((frame) => frame.reports.length)).toEqual([42, 18]);
   });
 
   test('at first sight may be years old: it is known, not alive', () => {
@@ -267,7 +269,7 @@ describe('a slot that must not be believed is down, with the reason, and never a
   });
 
   test('any single flipped bit of the record', () => {
-    const good = slotOf({sequence: 3, claims: given.claimsOf(2)}, {slotBlocks: 1});
+    const good = slotOf({sequence: 3, reports: given.claimsOf(2)}, {slotBlocks: 1});
     const view = watching();
     for (let bit = 0; bit < good.length * 8; bit += 1) {
       const flipped = good.slice();
@@ -279,8 +281,8 @@ describe('a slot that must not be believed is down, with the reason, and never a
 
   test('any mixture of the sectors of two writes: the pages of the other are left out', () => {
     const view = watching();
-    const before = slotOf({sequence: 2, claims: given.claimsOf(60)});
-    const after = slotOf({sequence: 3, claims: given.claimsOf(60)});
+    const before = slotOf({sequence: 2, reports: given.claimsOf(60)});
+    const after = slotOf({sequence: 3, reports: given.claimsOf(60)});
     const mixed = after.slice();
     mixed.set(before.subarray(recordBytes), recordBytes);
     const outcome = read(view, mixed, 3_000);

@@ -23,11 +23,11 @@ describe('docs/internals/wire-format.md', () => {
 
   test('gives the sizes that frames have', () => {
     const heard = [1, 2, 3].map((medium) => ({peer: 1, medium, incarnation: 1, sequence: 1}));
-    const sizeOf = (count: number) => given.bytesOf({heard, claims: given.claimsOf(count)}).length;
+    const sizeOf = (count: number) => given.bytesOf({heard, reports: given.claimsOf(count)}).length;
     expect(document).toContain(
       `${sizeOf(1)} bytes with one service, ${sizeOf(20)} with 20 and 1,131 with 100`,
     );
-    const fits = Math.floor((frameBytesMax - sizeOf(0)) / layout.claimBytes);
+    const fits = Math.floor((frameBytesMax - sizeOf(0)) / layout.reportBytes);
     expect(document).toContain(`up to ${fits} fit`);
   });
 

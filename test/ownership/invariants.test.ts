@@ -5,7 +5,7 @@ import {AssertionError} from '../../src/base/common/assert.ts';
 import {copyEngine} from '../../src/engine/copy-engine.ts';
 import {TurnEvidence} from '../../src/ownership/evidence.ts';
 import {StartRequest} from '../../src/ownership/start-request.ts';
-import {storePeerClaim} from '../../src/state/claims.ts';
+import {storePeerReport} from '../../src/state/reports.ts';
 import type {ServiceRuntime} from '../../src/state/service.ts';
 import {markDirty, writable, type Engine} from '../../src/state/state.ts';
 import {clusterConfig, Desk, node2} from '../engine/rig.ts';
@@ -25,7 +25,7 @@ const plan = {
   repair: false,
   aborted: false,
 } as const;
-const claim = {
+const report = {
   state: 'STOPPED',
   epoch: 7,
   owner: true,
@@ -47,7 +47,7 @@ const defects: readonly [string, (service: ServiceRuntime, engine: Engine) => un
   ['a service starts, but is reported as down', (service) => (service.plan = plan)],
   [
     'the epoch of a peer is ignored',
-    (service, {peers}) => storePeerClaim(peers.get(node2)!, service, claim),
+    (service, {peers}) => storePeerReport(peers.get(node2)!, service, report),
   ],
   ['a lease in etcd that does not exist was renewed', (_, {witness}) => witness.lease.renew(9e9)],
   [

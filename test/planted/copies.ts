@@ -116,8 +116,8 @@ export const copies: readonly Defect[] = [
   {
     name: 'a restored node does not learn the confirmed position from a heartbeat',
     file: 'engine/proof/adopt-records.ts',
-    find: 'record !== null && claim.confirmed',
-    replace: 'record === undefined && claim.confirmed',
+    find: 'record !== null && reported.confirmed',
+    replace: 'record === undefined && reported.confirmed',
     by: {test: restoredTest, title: 'with disk'},
   },
   {

@@ -19,7 +19,7 @@ export const guard: readonly Defect[] = [
   },
   {
     name: 'a node that is out now is taken to have run nothing during a suspension',
-    file: 'ownership/claim.ts',
+    file: 'ownership/takeover-claim.ts',
     find: 'if (peer.lastSignOfLifeMs < endMs) return true;',
     replace: 'if (peer.lastSignOfLifeMs < Infinity) return true;',
     by: {scenario: 'suspension-taken-over-unheard'},

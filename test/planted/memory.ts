@@ -21,7 +21,7 @@ export const memory: readonly Defect[] = [
     name: 'a claim with a higher epoch is ignored',
     file: 'engine/service/conflict.ts',
     find: 'if (outranks(engine, service, rival)) {',
-    replace: 'if (outranks(engine, service, rival) || rival.claim.epoch >= 0) {',
+    replace: 'if (outranks(engine, service, rival) || rival.report.epoch >= 0) {',
     by: {scenario: 'three-claim-at-once'},
   },
   {

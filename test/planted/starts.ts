@@ -6,14 +6,14 @@ import {retries} from './retries.ts';
 export const starts: readonly Defect[] = [
   {
     name: 'the grace is skipped: nobody is asked before a start',
-    file: 'state/claims.ts',
+    file: 'state/reports.ts',
     find: 'return sequence > 0 && peer.ackSequence >= sequence;',
     replace: 'return sequence >= 0 || peer.ackSequence >= sequence;',
     by: {scenario: 'unfrozen-at-once'},
   },
   {
     name: 'an acknowledgement of anything counts',
-    file: 'state/claims.ts',
+    file: 'state/reports.ts',
     find: 'return sequence > 0 && peer.ackSequence >= sequence;',
     replace: 'return sequence > 0 && peer.ackSequence > 0;',
     by: {scenario: 'unfrozen-at-once'},
@@ -62,7 +62,7 @@ export const starts: readonly Defect[] = [
   },
   {
     name: 'who is not able does not say so',
-    file: 'state/claims.ts',
+    file: 'state/reports.ts',
     find: 'return nowMs - unableSinceMs >= config.timing.graceMs;',
     replace: 'return nowMs < 0 && config.timing.graceMs > 0;',
     by: {scenario: 'three-cut-pair-with-etcd'},

@@ -117,7 +117,12 @@ const copies: readonly CopyView[] = [
 function asDaemon(seen: EngineView, config: World['config']): DaemonView {
   const label = {rid: 'app#1', label: 'app', optional: false, disabled: false, monitored: true};
   return daemonView(seen, {
-    life: {version: '0.1.0', pid: 1, startedAt: new Date(0).toISOString(), configDirectory: '/x'},
+    identity: {
+      version: '0.1.0',
+      pid: 1,
+      startedAt: new Date(0).toISOString(),
+      configDirectory: '/x',
+    },
     config,
     wallMs: 1_000_000 + seen.nowMs,
     loopLag: {p99Ms: 1, maxMs: 2},

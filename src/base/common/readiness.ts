@@ -23,9 +23,9 @@ export interface Readiness {
   /** Set by a resource whose data is copied between the nodes. */
   readonly copy?: CopyOrigin;
   /**
-   * Set if only a takeover is hindered: a planned move mends this by a last transfer or a start,
-   * or gets an answer of its own. Like a check of a proof, it does not count for `ReadyClaim.word`,
-   * which planned moves read, but sets `ReadyClaim.isUnproved`.
+   * Set if only a takeover is hindered: a planned move mends this by a last transfer or a start, or
+   * gets an answer of its own. Like a check of a proof, it does not count for
+   * `ReadinessReport.word`, which planned moves read, but sets `ReadinessReport.isUnproved`.
    */
   readonly isMendedByMove?: true;
   /** What a start here would lose because it is not replicated. Only a planned move asks first. */
@@ -99,8 +99,8 @@ export function weakestOf<One extends Pick<Readiness, 'word'>>(
   return weakest as (One & {readonly word: ReadyWord}) | null;
 }
 
-/** What a heartbeat says about one service. Equal claims are the same object. */
-export interface ReadyClaim {
+/** What a heartbeat says about one service. Equal reports are the same object. */
+export interface ReadinessReport {
   /** Whether the sender could start it. `ready` while it runs there. */
   readonly word: ReadyWord;
   /** True if only a takeover is hindered: a proof fails its test, or a scheduled copy is unfit. */
@@ -119,7 +119,7 @@ export interface ReadyClaim {
   readonly isUnwell?: boolean;
 }
 
-const claims: readonly ReadyClaim[] = Array.from({length: 256}, (_, bits) =>
+const reports: readonly ReadinessReport[] = Array.from({length: 256}, (_, bits) =>
   Object.freeze({
     word: readyWords[bits & 3]!,
     isUnproved: (bits & 4) !== 0,
@@ -131,12 +131,12 @@ const claims: readonly ReadyClaim[] = Array.from({length: 256}, (_, bits) =>
   }),
 );
 
-export function readyClaimOf(bits: number): ReadyClaim {
-  return claims[bits & 255]!;
+export function readinessReportOf(bits: number): ReadinessReport {
+  return reports[bits & 255]!;
 }
 
-export function readyBitsOf(claim: ReadyClaim): number {
-  const {word, isUnproved, asks, isFresh, hasFailed, loses, hasEnded, isUnwell} = claim;
+export function readyBitsOf(report: ReadinessReport): number {
+  const {word, isUnproved, asks, isFresh, hasFailed, loses, hasEnded, isUnwell} = report;
   const flags = (isUnproved ? 4 : 0) | (asks ? 8 : 0) | (isFresh ? 16 : 0) | (hasFailed ? 32 : 0);
   const rare = (loses === true ? 64 : 0) | ((hasFailed ? hasEnded : isUnwell) === true ? 128 : 0);
   return readyWords.indexOf(word) | flags | rare;

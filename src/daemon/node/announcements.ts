@@ -93,12 +93,13 @@ export class PeerChanges {
     for (const peer of engine.peers.values()) {
       const before = this.#seen.get(peer);
       const {state, incarnation, knownDigest} = peer;
-      const isSameLife = before?.incarnation === incarnation;
-      if (isSameLife && before.state === state && before.knownDigest === knownDigest) continue;
+      const isSameIncarnation = before?.incarnation === incarnation;
+      if (isSameIncarnation && before.state === state && before.knownDigest === knownDigest)
+        continue;
       const holds = holdsOf(peer);
       this.#seen.set(peer, {state, incarnation, knownDigest, holds});
       const isBetter = before?.state !== state && before?.state !== 'alive';
-      isAll ||= isAlive(peer) && (isBetter || !isSameLife);
+      isAll ||= isAlive(peer) && (isBetter || !isSameIncarnation);
       for (const [name, was] of before?.holds ?? []) if (holds.get(name) !== was) given.push(name);
     }
     if (isAll) return () => true;
@@ -109,7 +110,7 @@ export class PeerChanges {
 }
 
 function holdsOf(peer: PeerRuntime): Seen['holds'] {
-  const claims = isAlive(peer) ? [...peer.claims] : [];
-  const held = claims.filter(([, {state}]) => mayHaveAddress.includes(state));
+  const reports = isAlive(peer) ? [...peer.reports] : [];
+  const held = reports.filter(([, {state}]) => mayHaveAddress.includes(state));
   return new Map(held.map(([name, {state}]) => [name, state]));
 }

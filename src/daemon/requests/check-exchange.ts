@@ -86,7 +86,7 @@ export class CheckExchange {
     const unready = this.#ports.engine().services.flatMap(({config, ready}) => {
       const heard = ready.heard.get(node);
       if (heard === undefined) return [];
-      const isWell = heard.claim.word === 'ready' && !heard.claim.isUnproved;
+      const isWell = heard.report.word === 'ready' && !heard.report.isUnproved;
       if (isWell && !hasRoles(config)) return [];
       return [{name: config.name, atMs: heard.atMs, isTold: heard.checks.length > 0}];
     });

@@ -18,7 +18,7 @@ import type {PatchView} from '../../base/common/patch.ts';
 import type {TaskView} from '../../base/common/schedule/types.ts';
 
 /** Data that does not change while the daemon runs. */
-export interface LifeFacts {
+export interface DaemonIdentity {
   readonly version: string;
   readonly pid: number;
   /** When the daemon was started, RFC 3339. */
@@ -37,7 +37,7 @@ const noHostIds: KnownHostIds = {own: undefined, others: new Map()};
 export function daemonView(
   view: EngineView,
   shell: {
-    readonly life: LifeFacts;
+    readonly identity: DaemonIdentity;
     readonly config: ClusterConfig;
     readonly wallMs: number;
     readonly loopLag: LoopLag;
@@ -60,7 +60,7 @@ export function daemonView(
     readonly knownConnections?: DaemonView['knownConnections'];
   },
 ): DaemonView {
-  const {life, config, wallMs, loopLag, mediaPids, resources, tasks} = shell;
+  const {identity, config, wallMs, loopLag, mediaPids, resources, tasks} = shell;
   const {copies, differences, faultCount, hostIds = noHostIds, news, applying = []} = shell;
   // What a node said before it fell silent is no longer known to be true.
   const isHeard = ({node}: {readonly node?: string}): boolean =>
@@ -69,7 +69,7 @@ export function daemonView(
   const drops = {...view.drops, ...shell.drops};
   return {
     ...view,
-    ...life,
+    ...identity,
     at,
     grade: gradeOf(config),
     loopLag,

@@ -19,7 +19,7 @@ const idleMs = 30_000;
 const flags = ['--max-old-space-size=512', collectingFlag, ...leanFlags];
 
 /** One life of the process. */
-interface Life {
+interface ReaderProcess {
   readonly helper: Helper;
   readonly awaited: Map<number, (text: string) => void>;
   /** The piece that each read gets once the process has ended. */
@@ -30,7 +30,7 @@ export class JournalReader {
   readonly #directory: string;
   /** Each entry is an open request, and those are limited. */
   readonly #waiting = new Set<() => void>();
-  #life: Life | null = null;
+  #reader: ReaderProcess | null = null;
   #idle: NodeJS.Timeout | undefined;
   #readCount = 0;
   #lastId = 0;
@@ -47,24 +47,24 @@ export class JournalReader {
     if (!(await this.#enter(gone))) return;
     this.#lastId += 1;
     const id = this.#lastId;
-    let life: Life | null = null;
+    let reader: ReaderProcess | null = null;
     try {
-      life = this.#life ??= this.#start();
-      for (let coming = this.#ask(life, {id, step: {query}}); !gone.aborted;) {
+      reader = this.#reader ??= this.#start();
+      for (let coming = this.#ask(reader, {id, step: {query}}); !gone.aborted;) {
         const piece = await coming;
         // The process prepares the next piece while this one is sent.
-        coming = this.#ask(life, {id, step: 'next'});
+        coming = this.#ask(reader, {id, step: 'next'});
         yield piece;
       }
     } finally {
-      if (life?.last === null) tell(life, {id, step: 'drop'});
+      if (reader?.last === null) tell(reader, {id, step: 'drop'});
       this.#leave();
     }
   }
 
   close(): void {
     clearTimeout(this.#idle);
-    if (this.#life !== null) this.#end(this.#life, 'it was closed');
+    if (this.#reader !== null) this.#end(this.#reader, 'it was closed');
   }
 
   #enter(gone: AbortSignal): Promise<boolean> {
@@ -92,23 +92,23 @@ export class JournalReader {
     if (this.#readCount === 0) this.#idle = setTimeout(() => this.close(), idleMs).unref();
   }
 
-  #ask(life: Life, order: ReaderOrder): Promise<string> {
-    if (life.last !== null) return Promise.resolve(life.last);
+  #ask(reader: ReaderProcess, order: ReaderOrder): Promise<string> {
+    if (reader.last !== null) return Promise.resolve(reader.last);
     return new Promise((resolve) => {
       const late = setTimeout(
-        () => this.#end(life, `no response within ${pieceMsMax} ms`),
+        () => this.#end(reader, `no response within ${pieceMsMax} ms`),
         pieceMsMax,
       );
-      life.awaited.set(order.id, (text) => {
+      reader.awaited.set(order.id, (text) => {
         clearTimeout(late);
-        life.awaited.delete(order.id);
+        reader.awaited.delete(order.id);
         resolve(text);
       });
-      tell(life, order);
+      tell(reader, order);
     });
   }
 
-  #start(): Life {
+  #start(): ReaderProcess {
     const splitter = new LineSplitter(lineBytesMax);
     const helper = startHelper({
       script: programUrl(new URL('./journal-reader-process.js', import.meta.url)),
@@ -117,25 +117,25 @@ export class JournalReader {
       onText: (text) => {
         for (const line of splitter.push(Buffer.from(text, 'latin1'))) {
           const blank = line.indexOf(' ');
-          life.awaited.get(Number(line.slice(0, blank)))?.(line.slice(blank + 1));
+          reader.awaited.get(Number(line.slice(0, blank)))?.(line.slice(blank + 1));
         }
-        if (splitter.broken) this.#end(life, 'it sent a line that is too long');
+        if (splitter.broken) this.#end(reader, 'it sent a line that is too long');
       },
-      onEnd: (how) => this.#end(life, how),
+      onEnd: (how) => this.#end(reader, how),
     });
-    const life: Life = {helper, awaited: new Map(), last: null};
-    return life;
+    const reader: ReaderProcess = {helper, awaited: new Map(), last: null};
+    return reader;
   }
 
-  #end(life: Life, how: string): void {
+  #end(reader: ReaderProcess, how: string): void {
     const piece: ReaderPiece = {error: `the process that reads the journal has exited: ${how}`};
-    life.last = JSON.stringify(piece);
-    life.helper.kill();
-    if (this.#life === life) this.#life = null;
-    for (const give of life.awaited.values()) give(life.last);
+    reader.last = JSON.stringify(piece);
+    reader.helper.kill();
+    if (this.#reader === reader) this.#reader = null;
+    for (const give of reader.awaited.values()) give(reader.last);
   }
 }
 
-function tell({helper}: Life, order: ReaderOrder): void {
+function tell({helper}: ReaderProcess, order: ReaderOrder): void {
   helper.tell(`${JSON.stringify(order)}\n`);
 }

@@ -14,7 +14,7 @@ import {readyOn} from '../../engine/placement/ready-nodes.ts';
 import {moveBudgetMs} from '../../engine/service/commands-in-progress.ts';
 import {rolesOf} from '../../state/roles.ts';
 import type {ServiceRuntime} from '../../state/service.ts';
-import {claimOf, type Engine} from '../../state/state.ts';
+import {reportOf, type Engine} from '../../state/state.ts';
 import type {Command} from '../../state/commands.ts';
 import {frozenBy} from '../../ownership/own-conditions.ts';
 import {until, type Outcome, type Round} from './clone-requests.ts';
@@ -36,7 +36,7 @@ export function standbysRefusal({engine, service}: Round): Outcome | null {
   const frozen = rolesOf(engine, service).living.find((node) => {
     const peer = engine.peers.get(node);
     if (peer === undefined) return frozenBy(engine, service) !== null;
-    return peer.frozen || claimOf(service, peer)?.state.startsWith('FROZEN') === true;
+    return peer.frozen || reportOf(service, peer)?.state.startsWith('FROZEN') === true;
   });
   if (frozen === undefined) return null;
   const {name} = service.config;

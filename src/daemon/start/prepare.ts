@@ -152,7 +152,7 @@ async function finishSync(options: DaemonOptions): Promise<HaError | null> {
   }
 }
 
-interface Life {
+interface DaemonStart {
   readonly config: ClusterConfig;
   readonly node: NodeName;
   readonly bootId: string;
@@ -165,11 +165,14 @@ type Memory = Pick<Prepared, 'facts' | 'store' | 'spare' | 'journal' | 'alarms' 
  * Reads the stored facts and determines the number of this daemon start (incarnation). The number
  * is on disk BEFORE the first heartbeat is sent.
  */
-async function remember(options: DaemonOptions, life: Life): Promise<Result<Memory, StartFailure>> {
-  const {config} = life;
-  const now = life.clocks();
+async function remember(
+  options: DaemonOptions,
+  start: DaemonStart,
+): Promise<Result<Memory, StartFailure>> {
+  const {config} = start;
+  const now = start.clocks();
   const journalDirectory = join(options.state, 'journal');
-  const migration = await migrateState(options.state, life, now);
+  const migration = await migrateState(options.state, start, now);
   if (!migration.ok) return err(failure(exitCodes.failed, migration.error));
   const {reading, warnings} = migration.value;
   if (reading.kind === 'refused') {
@@ -182,26 +185,26 @@ async function remember(options: DaemonOptions, life: Life): Promise<Result<Memo
   const opened = await openJournal({
     directory: journalDirectory,
     incarnation,
-    wallMs: () => life.clocks().wallMs,
+    wallMs: () => start.clocks().wallMs,
   });
   if (!opened.ok) return err(failure(exitCodes.failed, opened.error));
   const {journal, faults} = opened.value;
-  const alarms = faults.map((fault) => alarm(life, `the journal was damaged: ${fault.text}`));
+  const alarms = faults.map((fault) => alarm(start, `the journal was damaged: ${fault.text}`));
   let facts: StoredFacts;
   const error = lossOf(reading, journal, options.state);
   if (error === null) {
-    facts = {...(stored ?? noFacts(life)), incarnation, services: pruned(stored, config)};
+    facts = {...(stored ?? noFacts(start)), incarnation, services: pruned(stored, config)};
   } else {
-    alarms.push(alarm(life, `${error.message}. ${unfreezeHint}`));
-    facts = {...noFacts(life), incarnation, services: await recovered(journal, life, error)};
+    alarms.push(alarm(start, `${error.message}. ${unfreezeHint}`));
+    facts = {...noFacts(start), incarnation, services: await recovered(journal, start, error)};
   }
   if (warnings.length > 0) {
-    const common = {kind: 'config', node: life.node, atMs: now.nowMs, data: {}};
+    const common = {kind: 'config', node: start.node, atMs: now.nowMs, data: {}};
     const recorded = await journal.append(warnings.map((one) => ({...common, ...one})));
     if (!recorded.ok) return err(failure(exitCodes.failed, recorded.error));
   }
   const spare = new SpareInventory(options.run);
-  facts = {...facts, services: await spare.restore(facts.services, life.bootId)};
+  facts = {...facts, services: await spare.restore(facts.services, start.bootId)};
   // Continue the snapshot numbering even if the saved state is corrupt, so that the corrupt log of
   // changes is not overwritten. A log is named after its snapshot's number, so a reused number
   // could replace it with an empty log. If writing the new snapshot then failed, the next daemon
@@ -233,7 +236,7 @@ function lossOf(
 
 async function recovered(
   journal: JournalFile,
-  life: Life,
+  start: DaemonStart,
   error: HaError,
 ): Promise<StoredFacts['services']> {
   const tail = await readJournal(journal.directory, {
@@ -241,16 +244,16 @@ async function recovered(
     service: null,
     limit: tailRecordsMax,
   });
-  const {bootId, node, config} = life;
+  const {bootId, node, config} = start;
   const names = config.services.filter((one) => one.nodes.includes(node)).map((one) => one.name);
-  const since = new Date(life.clocks().wallMs).toISOString();
+  const since = new Date(start.clocks().wallMs).toISOString();
   const freeze = {by: 'understudy', why: error.message, since, untilMs: null, until: null};
   const traces = traceServices(tail.ok ? tail.value.records : []);
   return frozenFacts(names, {traces, bootId, freeze});
 }
 
-function noFacts(life: Life): StoredFacts {
-  const {config, node} = life;
+function noFacts(start: DaemonStart): StoredFacts {
+  const {config, node} = start;
   return {
     cluster: config.name,
     node,
@@ -276,12 +279,12 @@ function isInUse({lastAction, removed, freeze, renamedTo}: ServiceFacts): boolea
   return lastAction === 'started' || freeze !== null || (removed ?? renamedTo) !== undefined;
 }
 
-function alarm(life: Life, detail: string): RecordEntry {
+function alarm(start: DaemonStart, detail: string): RecordEntry {
   return {
     kind: 'alarm',
     service: null,
-    node: life.node,
-    atMs: life.clocks().nowMs,
+    node: start.node,
+    atMs: start.clocks().nowMs,
     cause: {reason: 'state-damaged', detail},
     data: {},
   };

@@ -72,7 +72,7 @@ export function factsOf({node, config, engine, driverFor}: Surroundings) {
     holds(other, name) {
       const peer = engine()?.peers.get(other);
       if (peer === undefined || !isAlive(peer)) return false;
-      return !without.includes(peer.claims.get(name)?.state ?? 'UNKNOWN');
+      return !without.includes(peer.reports.get(name)?.state ?? 'UNKNOWN');
     },
     runsElsewhere(name) {
       const live = engine();

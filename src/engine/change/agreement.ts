@@ -25,10 +25,10 @@ import {isEndingOutdated} from '../../ownership/outdated-endings.ts';
 import {hasQuorum, isAnswering, isExcludedAsDead} from '../../ownership/quorum.ts';
 import {isMemberWritten} from '../proof/witness-member.ts';
 import type {Proposal} from '../../state/change.ts';
-import {isDown} from '../../state/claims.ts';
+import {isDown} from '../../state/reports.ts';
 import {isAlive, isOff, type PeerRuntime} from '../../state/peer.ts';
 import type {ServiceRuntime} from '../../state/service.ts';
-import {claimOf, type Engine} from '../../state/state.ts';
+import {reportOf, type Engine} from '../../state/state.ts';
 import type {Awaited} from '../../state/view.ts';
 import {isUnmet} from '../../ownership/skew.ts';
 
@@ -144,7 +144,7 @@ function isMissedForQuorum(engine: Engine, peer: PeerRuntime, files: ClusterConf
  */
 function runsNothing(engine: Engine, peer: PeerRuntime): boolean {
   const isDownThere = (service: ServiceRuntime): boolean =>
-    !service.config.nodes.includes(peer.name) || isDown(claimOf(service, peer)?.state);
+    !service.config.nodes.includes(peer.name) || isDown(reportOf(service, peer)?.state);
   const isShutDown = isOff(peer) || (peer.left && engine.services.every(isDownThere));
   // That knowledge is outdated if the peer could have returned unnoticed since.
   return isShutDown && !isEndingOutdated(engine, peer, 'exclusive');

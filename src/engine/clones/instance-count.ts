@@ -7,7 +7,7 @@
  * In a node's reported state, `handTo` is the node to which its instance is moving, as a position
  * in `nodes` counted from 1, or 0 if it is not moving.
  *
- * `claimOf` returns the state that a peer has reported. The *dead time* is the heartbeat timeout.
+ * The *dead time* is the heartbeat timeout.
  */
 
 import type {NodeName} from '../../base/common/ids.ts';
@@ -24,7 +24,7 @@ import {orderNow} from '../service/rank.ts';
 import {countInstances, instanceOn} from '../../state/instances.ts';
 import {isAlive, isOff, type PeerRuntime} from '../../state/peer.ts';
 import type {ServiceRuntime} from '../../state/service.ts';
-import {claimOf, type Engine} from '../../state/state.ts';
+import {reportOf, type Engine} from '../../state/state.ts';
 
 /** A node waits this many dead times for another node's probe or start. */
 const patienceDeadTimes = 2;
@@ -100,7 +100,7 @@ function refuseIfEnough({engine, service}: StartRequest): Refusal | null {
 /** Returns how much longer to wait for the peer to report whether it runs an instance. */
 function probeWaitMs(engine: Engine, service: ServiceRuntime, peer: PeerRuntime): number {
   if (!isAlive(peer)) return 0;
-  const {state = 'UNKNOWN', sinceMs} = claimOf(service, peer) ?? {};
+  const {state = 'UNKNOWN', sinceMs} = reportOf(service, peer) ?? {};
   const isKnown = state !== 'UNKNOWN' && peer.wasEverConnected;
   if (isKnown && hasProbed(service, peer)) return 0;
   const beganMs = Math.max(
@@ -114,7 +114,7 @@ function probeWaitMs(engine: Engine, service: ServiceRuntime, peer: PeerRuntime)
 function nodesWithInstance(engine: Engine, service: ServiceRuntime): readonly NodeName[] {
   const {nodes} = service.config;
   const places = peersOf(engine, service).flatMap((peer) => {
-    const {state = 'UNKNOWN', handTo = 0} = claimOf(service, peer) ?? {};
+    const {state = 'UNKNOWN', handTo = 0} = reportOf(service, peer) ?? {};
     // An instance on an unreachable peer counts only if it must not be replaced.
     if (!isAlive(peer)) return isLeftAlone(engine, service, peer) ? peer.name : [];
     // An instance that is moving counts for its destination.
@@ -132,7 +132,7 @@ function nodesWithInstance(engine: Engine, service: ServiceRuntime): readonly No
  * example because it is frozen.
  */
 function isLeftAlone(engine: Engine, service: ServiceRuntime, peer: PeerRuntime): boolean {
-  const state = claimOf(service, peer)?.state ?? 'UNKNOWN';
+  const state = reportOf(service, peer)?.state ?? 'UNKNOWN';
   if (!isUpState(state) || isOff(peer) || service.pendingStart.kind !== null) return false;
   // The peer has announced maintenance, and has left its services running.
   const isKept = (peer.keepingUntilMs ?? 0) > engine.nowMs;
@@ -174,7 +174,7 @@ function refuseIfOutranked({engine, service}: StartRequest): Refusal | null {
 export function stayingOthers(engine: Engine, service: ServiceRuntime): readonly NodeName[] {
   const stays = (peer: PeerRuntime): boolean =>
     isUpState(instanceOn(engine, service, peer.name)) &&
-    claimOf(service, peer)?.handTo === 0 &&
+    reportOf(service, peer)?.handTo === 0 &&
     peer.proven &&
     !peer.drained &&
     !peer.leaving;

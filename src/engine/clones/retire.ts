@@ -20,12 +20,12 @@ import {moveAway} from '../service/companions.ts';
 import {chooseTarget, endHandOver, firstObstacle, beginHandOver} from '../service/hand-over.ts';
 import {sendEvent} from '../service/machine.ts';
 import {isUnderFreeze} from '../service/moved-by-hand.ts';
-import {announceService} from '../../state/claims.ts';
+import {announceService} from '../../state/reports.ts';
 import {cause} from '../../state/emit.ts';
 import {instanceOn} from '../../state/instances.ts';
 import {isAlive} from '../../state/peer.ts';
 import type {ServiceRuntime} from '../../state/service.ts';
-import {claimOf, markDirty, type Engine} from '../../state/state.ts';
+import {reportOf, markDirty, type Engine} from '../../state/state.ts';
 import {dependentsOn, isSurplus, stayingOthers} from './instance-count.ts';
 
 /**
@@ -145,7 +145,7 @@ function nextDrainStep(engine: Engine, service: ServiceRuntime): 'stop' | number
   // (*orders*) that this node has, and for a peer whose own instance is moving.
   const unaware = peersLackingOrders(engine, engine.standing.record.mark);
   const busy = peers.find(
-    (peer) => unaware.includes(peer) || (claimOf(service, peer)?.handTo ?? 0) !== 0,
+    (peer) => unaware.includes(peer) || (reportOf(service, peer)?.handTo ?? 0) !== 0,
   );
   // Wait for the readiness checks that this node has requested from its peers.
   if (service.ready.asks) return leavingCause('the other nodes check whether they are ready');
@@ -156,7 +156,7 @@ function nextDrainStep(engine: Engine, service: ServiceRuntime): 'stop' | number
   const successor = count < flex!.target ? chooseTarget(engine, service, null, 'ready') : null;
   if (typeof successor === 'number') {
     const first = peers.find(
-      (peer) => peer.drained && !peer.frozen && claimOf(service, peer)?.state === 'STARTED',
+      (peer) => peer.drained && !peer.frozen && reportOf(service, peer)?.state === 'STARTED',
     );
     const isSecond = first !== undefined && nodes.indexOf(first.name) < nodes.indexOf(engine.node);
     if (isSecond) return cause('node-drained', `the instance on ${first.name} moves first`);

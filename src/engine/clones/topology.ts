@@ -5,7 +5,7 @@
  */
 
 import type {ClusterConfig} from '../../config/types.ts';
-import {isDown} from '../../state/claims.ts';
+import {isDown} from '../../state/reports.ts';
 import {instanceOn} from '../../state/instances.ts';
 import type {Engine} from '../../state/state.ts';
 

@@ -25,7 +25,7 @@ import type {Engine, Drain} from '../../state/state.ts';
 import {lossesOf, lossRefusal, beginMovePreparation} from './prepare-move.ts';
 import {isDryRun, whyInstanceStays} from '../clones/retire.ts';
 import {countInstances} from '../../state/instances.ts';
-import {isDown} from '../../state/claims.ts';
+import {isDown} from '../../state/reports.ts';
 
 /**
  * How many dead times the reply waits if all moves have ended but a moved service does not run on

@@ -9,7 +9,7 @@
  */
 
 import {isExcludedAsDead} from '../../ownership/quorum.ts';
-import {isDown} from '../../state/claims.ts';
+import {isDown} from '../../state/reports.ts';
 import {isAlive} from '../../state/peer.ts';
 import type {Engine} from '../../state/state.ts';
 import {lateMs, releaseWitnessLease} from '../proof/witness.ts';

@@ -3,11 +3,9 @@
  * asks the others for a fresh readiness check, and waits for their results and for any replica that
  * is catching up. The command is then carried out, or refused if no node is ready.
  *
- * The request is the flag `asks` in our heartbeats. Each peer's heartbeats answer with a `claim`,
+ * The request is the flag `asks` in our heartbeats. Each peer's heartbeats answer with a `report`,
  * whose `word` is the result, such as `ready` or `behind`. Its flag `isFresh` shows that the check
  * began after our request. The waiting moves are in `engine.preparing`, which is null in a dry run.
- *
- * `claimOf` is unrelated to that `claim`, and returns the state of the service on a peer.
  */
 
 import {exitCodes} from '../../base/common/exit-codes.ts';
@@ -22,7 +20,7 @@ import {targetsOf} from '../service/hand-over.ts';
 import {answer, cause, notice} from '../../state/emit.ts';
 import {isAlive, acceptsNoServices, type PeerRuntime} from '../../state/peer.ts';
 import type {ServiceRuntime} from '../../state/service.ts';
-import {claimOf, markDirty, type Engine, type Preparation} from '../../state/state.ts';
+import {reportOf, markDirty, type Engine, type Preparation} from '../../state/state.ts';
 import type {Answer} from '../../state/commands.ts';
 import type {Input} from '../../state/inputs.ts';
 import {stayingOthers} from '../clones/instance-count.ts';
@@ -142,7 +140,7 @@ function candidates(
       (peer) =>
         isAlive(peer) &&
         !acceptsNoServices(peer) &&
-        claimOf(service, peer)?.state !== 'FROZEN_STOP',
+        reportOf(service, peer)?.state !== 'FROZEN_STOP',
     );
 }
 
@@ -207,18 +205,18 @@ function whatMoveWaitsFor(engine: Engine, service: ServiceRuntime, move: Prepara
   };
   let fallbackWait: Wait | null = null;
   for (const peer of candidates(engine, service, move)) {
-    const {claim, checks = []} = service.ready.heard.get(peer.name) ?? {};
+    const {report, checks = []} = service.ready.heard.get(peer.name) ?? {};
     // This peer reports no readiness at all, so waiting would not help.
-    if (claim === undefined) return null;
-    const isStopped = claimOf(service, peer)?.state === 'STOPPED';
+    if (report === undefined) return null;
+    const isStopped = reportOf(service, peer)?.state === 'STOPPED';
     // `found` is why the peer is not ready, or null if it is.
     const found = unreadyOn(engine, service, peer.name);
-    if (isReconnecting(engine, peer) || (isStopped && !claim.isFresh)) {
+    if (isReconnecting(engine, peer) || (isStopped && !report.isFresh)) {
       const text = `${name} waits until ${peer.name} has checked whether it is ready`;
       return {text, noProgressMsMax: stalledMsMax, isShown: hasWaitedLong};
     }
     // The peer says that a start there would lose something, but the details have not arrived yet.
-    const isUnreported = claim.loses === true && checks.every(({loses}) => loses === undefined);
+    const isUnreported = report.loses === true && checks.every(({loses}) => loses === undefined);
     if (found === null && !lacksCurrentReplica(service, peer.name))
       return isUnreported ? waitForReason : null;
     // Wait for a replica that is catching up, or for the reason of a refusal, unless a later

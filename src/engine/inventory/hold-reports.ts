@@ -94,7 +94,7 @@ export function hearHolds(
     if (isAsked === true && ackedSequence < askedSequence) return false;
     // Keep the hold while the holder is frozen or UNKNOWN on the peer, because the peer may have
     // lost its inventory.
-    const state = holder === undefined ? undefined : peer.claims.get(holder)?.state;
+    const state = holder === undefined ? undefined : peer.reports.get(holder)?.state;
     const isDoubtful = state === 'FROZEN_START' || state === 'UNKNOWN';
     return (
       node === peer.name &&

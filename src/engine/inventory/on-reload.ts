@@ -16,7 +16,7 @@ import {withFolderMoved} from '../../config/service/renames.ts';
 import type {ClusterConfig, ResourceConfig, ServiceConfig} from '../../config/types.ts';
 import {thingsOf} from '../../drivers/things.ts';
 import {remember} from '../../ownership/epoch.ts';
-import {isDown} from '../../state/claims.ts';
+import {isDown} from '../../state/reports.ts';
 import {persistChanged} from '../../state/emit.ts';
 import {readItems, type HoldElsewhere, type Item} from '../../state/inventory.ts';
 import {isOff} from '../../state/peer.ts';
@@ -153,7 +153,7 @@ export function presumeHoldsOnPeers(engine: Engine, before: ClusterConfig): void
         if (peer === undefined || isOff(peer)) return [];
         // A peer whose daemon has shut down cleanly (`left`) with the old service stopped holds
         // nothing. `heir` is the saved name of the successor.
-        const isHolderDown = isDown(peer.claims.get(holder)?.state);
+        const isHolderDown = isDown(peer.reports.get(holder)?.state);
         return peer.left && isHolderDown ? [] : [{node, heir: successor, holder, ...askFlag}];
       }),
     );

@@ -22,7 +22,7 @@
 import type {ResourceId} from '../../base/common/ids.ts';
 import {activeStates} from '../../base/common/words.ts';
 import type {ActionPlan, PlanOutcome, ResourceProbe, ServiceProbe} from '../../failover/types.ts';
-import {isDown} from '../../state/claims.ts';
+import {isDown} from '../../state/reports.ts';
 import {persistChanged} from '../../state/emit.ts';
 import type {ServiceRuntime} from '../../state/service.ts';
 import type {Engine} from '../../state/state.ts';

@@ -23,7 +23,7 @@
 import type {WitnessOutcome, WitnessRow} from '../../arbitration/witness.ts';
 import {proofNeeded, proofRank} from '../../base/common/proof.ts';
 import {holdsWitnessLease} from '../../ownership/witness.ts';
-import {isDown} from '../../state/claims.ts';
+import {isDown} from '../../state/reports.ts';
 import type {MediumTrust} from '../../state/medium-trust.ts';
 import {isAlive, isOff, type PeerRuntime} from '../../state/peer.ts';
 import type {ServiceRuntime} from '../../state/service.ts';

@@ -12,13 +12,13 @@ import {exitCodes} from '../../base/common/exit-codes.ts';
 
 import {moveBudgetMs} from '../service/commands-in-progress.ts';
 import {stopOutcome} from '../service/command-outcomes.ts';
-import {isDown} from '../../state/claims.ts';
+import {isDown} from '../../state/reports.ts';
 import {answer, reply} from '../../state/emit.ts';
 import {ordersAbout} from '../../state/order-record.ts';
 import {isAlive, type PeerRuntime} from '../../state/peer.ts';
 import type {ServiceRuntime} from '../../state/service.ts';
 import type {Awaited} from '../../state/standing.ts';
-import {claimOf, type Engine} from '../../state/state.ts';
+import {reportOf, type Engine} from '../../state/state.ts';
 import type {Answer, CommandSender} from '../../state/commands.ts';
 import {peersLackingOrders} from './exchange.ts';
 import {stopOrderWaitMs} from './obey-service.ts';
@@ -101,7 +101,7 @@ function stopReply(
   // Look for a node on which the service is not down yet, among those that have the order.
   const states = [...engine.peers.values()]
     .filter((peer) => isAlive(peer) && nodes.includes(peer.name) && !late.includes(peer))
-    .map((peer) => ({node: peer.name, state: claimOf(service, peer)?.state}));
+    .map((peer) => ({node: peer.name, state: reportOf(service, peer)?.state}));
   const notDown = [{node: engine.node, state: service.state}, ...states].find(
     ({state}) => state !== undefined && !isDown(state),
   );

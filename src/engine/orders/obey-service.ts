@@ -17,7 +17,7 @@ import {withdrawStart} from '../service/commands-in-progress.ts';
 import {abortPlan} from '../service/plans.ts';
 import {noteFreezeEnded} from '../service/probe-freshness.ts';
 import {stopRefusal} from '../service/stop-conditions.ts';
-import {storePeerClaim} from '../../state/claims.ts';
+import {storePeerReport} from '../../state/reports.ts';
 import {cause, notice, persistChanged} from '../../state/emit.ts';
 import {frozenOf} from '../../state/facts.ts';
 import {longestOf, ordersAbout} from '../../state/order-record.ts';
@@ -25,7 +25,7 @@ import {appliesToNode} from '../../state/order-row.ts';
 import {isAlive} from '../../state/peer.ts';
 import type {FreezeInfo, StandingOrder} from '../../state/saved-state.ts';
 import type {ServiceRuntime} from '../../state/service.ts';
-import {claimOf, type Engine} from '../../state/state.ts';
+import {reportOf, type Engine} from '../../state/state.ts';
 import {peersLackingOrders} from './exchange.ts';
 import {giveOrder, markOrderCarriedOut} from './write.ts';
 
@@ -194,9 +194,8 @@ function setAssumedState(
   state: ServiceState,
 ): void {
   for (const peer of engine.peers.values()) {
-    // A `claim` is what the peer last reported about the service.
-    const claim = claimOf(service, peer);
-    if (claim === undefined || isAlive(peer) || !from.includes(claim.state)) continue;
-    storePeerClaim(peer, service, {...claim, state});
+    const report = reportOf(service, peer);
+    if (report === undefined || isAlive(peer) || !from.includes(report.state)) continue;
+    storePeerReport(peer, service, {...report, state});
   }
 }

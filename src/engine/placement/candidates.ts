@@ -8,7 +8,7 @@
 import {isDisasterNode} from '../../config/times/sites.ts';
 import {acceptsNoServices, isAlive, type PeerRuntime} from '../../state/peer.ts';
 import type {ServiceRuntime} from '../../state/service.ts';
-import {claimOf, type Engine} from '../../state/state.ts';
+import {reportOf, type Engine} from '../../state/state.ts';
 import {bestPreparedNodes} from './ready-nodes.ts';
 import {withClients} from './with-clients.ts';
 import {lastOwner} from '../../ownership/epoch.ts';
@@ -18,7 +18,7 @@ import {lastOwner} from '../../ownership/epoch.ts';
  * site counts only once it has announced a start, because it never starts a service on its own.
  */
 export function isCandidate(engine: Engine, service: ServiceRuntime, peer: PeerRuntime): boolean {
-  const isReady = claimOf(service, peer)?.state === 'START_READY';
+  const isReady = reportOf(service, peer)?.state === 'START_READY';
   return (isReady || !isDisasterNode(service.config, peer.name)) && isAble(engine, service, peer);
 }
 
@@ -31,13 +31,13 @@ export function isAble(engine: Engine, service: ServiceRuntime, peer: PeerRuntim
   if (!isAlive(peer) || !peer.proven) return false;
   // An `unfit` peer cannot start any service now, for example because it cannot save its state.
   if (acceptsNoServices(peer) || peer.unfit) return false;
-  const claim = claimOf(service, peer);
+  const report = reportOf(service, peer);
   // A peer can start the service if it reports the state STOPPED and has not set the flag `unable`.
   // It also can if it reports START_READY. In that state the flag is ignored, because the peer has
   // just verified that it can start the service.
-  const able = claim?.state === 'START_READY' || (claim?.state === 'STOPPED' && !claim.unable);
+  const able = report?.state === 'START_READY' || (report?.state === 'STOPPED' && !report.unable);
   // A `handTo` other than 0 means that the peer is handing the service over to another node.
-  return able && claim.handTo === 0;
+  return able && report.handTo === 0;
 }
 
 /**

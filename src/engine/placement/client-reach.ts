@@ -14,7 +14,7 @@ import {backoff} from '../../base/common/backoff.ts';
 import type {TrackConfig} from '../../config/options/track.ts';
 import type {NodeName} from '../../base/common/ids.ts';
 import type {Reach} from '../../base/common/reach.ts';
-import {announceService} from '../../state/claims.ts';
+import {announceService} from '../../state/reports.ts';
 import {pingText} from '../proof/ping.ts';
 import type {PeerRuntime} from '../../state/peer.ts';
 import type {ReachRuntime} from '../../state/client-reach.ts';
@@ -271,12 +271,12 @@ export function reachOn(engine: Engine, service: ServiceRuntime, node: NodeName)
 /**
  * Returns for how many ms a peer's report on whether clients can reach a service stays valid. The
  * result includes the interval between two reports on the same service. That interval grows with
- * the number of services, because a heartbeat has room for only `claimsPerFrame` of them.
+ * the number of services, because a heartbeat has room for only `reportsPerFrame` of them.
  */
 function reportValidMs({config, services}: Engine): number {
   const {deadMs, beatMs} = config.timing;
-  return reportValidDeads * deadMs + Math.ceil(services.length / claimsPerFrame) * beatMs;
+  return reportValidDeads * deadMs + Math.ceil(services.length / reportsPerFrame) * beatMs;
 }
 
 /** The number of services on which one heartbeat can report. */
-const claimsPerFrame = 70;
+const reportsPerFrame = 70;

@@ -9,7 +9,7 @@ import type {NodeName} from '../../base/common/ids.ts';
 import {plainStates} from '../../base/common/words.ts';
 import {isAlive, type PeerRuntime} from '../../state/peer.ts';
 import type {ServiceRuntime} from '../../state/service.ts';
-import {claimOf, type Engine} from '../../state/state.ts';
+import {reportOf, type Engine} from '../../state/state.ts';
 import {isAble} from './candidates.ts';
 import {placementOrder} from './placement.ts';
 import {reachOn} from './client-reach.ts';
@@ -54,7 +54,7 @@ export function whyUnfit(
   if (!isAlive(peer)) return `${node} ${peer.state === 'left' ? 'has left' : `is ${peer.state}`}`;
   if (peer.leaving) return `the daemon of ${node} is shutting down`;
   if (peer.drained || peer.frozen) return `${node} is ${peer.drained ? 'drained' : 'frozen'}`;
-  const state = claimOf(service, peer)?.state ?? 'UNKNOWN';
+  const state = reportOf(service, peer)?.state ?? 'UNKNOWN';
   if (state !== 'STOPPED') return `${name} is ${plainStates(state)} on ${node}`;
   const unready = whyUnready(engine, service, node);
   if (unready !== null) return unready;
@@ -76,7 +76,7 @@ export function whyUnfit(
  * an operator requests, a failback requires the node to report explicitly that it is ready.
  */
 export function whyUnready(engine: Engine, service: ServiceRuntime, node: NodeName): string | null {
-  const report = service.ready.heard.get(node)?.claim;
+  const report = service.ready.heard.get(node)?.report;
   if (report === undefined) return `${node} has not reported whether it is ready`;
   // `word` is the result of the node's readiness checks. Even a ready node is refused if the
   // service has failed there, or if the move would lose something (`lossOn`).

@@ -4,7 +4,7 @@
  * heartbeats: `ready`, `unknown`, `behind` or `not-ready`. For a promotable resource it also
  * announces a `bid`, which holds its promotion score.
  *
- * A report (`claim`) has further flags:
+ * A report has further flags:
  * - `isUnproved`: the node could accept a switchover, but could not take over after a failure.
  * - `isFresh`: the checks began after another node asked for new ones, as it does before a
  *   switchover.
@@ -16,7 +16,7 @@ import {
   canBlockSwitchover,
   readyWords,
   weakestOf,
-  type ReadyClaim,
+  type ReadinessReport,
   type ReadyWord,
 } from '../../base/common/readiness.ts';
 import {lastOwner} from '../../ownership/epoch.ts';
@@ -31,8 +31,8 @@ export function readyOn(
   engine: Engine,
   {ready}: ServiceRuntime,
   node: NodeName,
-): ReadyClaim | null {
-  return node === engine.node ? ready.sent : (ready.heard.get(node)?.claim ?? null);
+): ReadinessReport | null {
+  return node === engine.node ? ready.sent : (ready.heard.get(node)?.report ?? null);
 }
 
 /** Returns the promotion score of the node's instances, or null if it has reported none. */
@@ -85,8 +85,8 @@ export function readiest(
 ): readonly NodeName[] {
   const owner = lastOwner(engine, service);
   const wordOn = (node: NodeName): string => {
-    const claim = readyOn(engine, service, node);
-    return claim?.isUnproved === true ? 'not-ready' : (claim?.word ?? 'unknown');
+    const report = readyOn(engine, service, node);
+    return report?.isUnproved === true ? 'not-ready' : (report?.word ?? 'unknown');
   };
   // The epoch is 0 until the service's first start.
   if (service.epoch === 0 || !able.some((node) => wordOn(node) === 'ready')) return able;
@@ -121,7 +121,7 @@ export function unreadyOn(
   }
   const heard = ready.heard.get(node);
   if (heard === undefined) return null;
-  const {word, isFresh} = heard.claim;
+  const {word, isFresh} = heard.report;
   if (word === 'ready') {
     return asks && !isFresh ? {word: 'unknown', detail: 'its check has not ended'} : null;
   }
@@ -166,7 +166,7 @@ export function unreadyText(
  */
 export function lossOn({ready, config: {name}}: ServiceRuntime, node: NodeName): readonly string[] {
   const heard = ready.heard.get(node);
-  if (heard?.claim.loses !== true) return [];
+  if (heard?.report.loses !== true) return [];
   const what = heard.checks.flatMap(({loses}) => loses ?? []).join('; ');
   return [`a move of ${name} to ${node} loses ${what || `what "ha status ${name}" names`}`];
 }

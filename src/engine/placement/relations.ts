@@ -28,7 +28,7 @@ import {isAlive, type PeerRuntime} from '../../state/peer.ts';
 import type {ServiceRuntime} from '../../state/service.ts';
 import {placementOrder} from './placement.ts';
 import {hasStandby, readerRank} from './standbys.ts';
-import {claimOf, markDirty, type Engine} from '../../state/state.ts';
+import {reportOf, markDirty, type Engine} from '../../state/state.ts';
 import {activeStates, plainStates, type Cause, type ServiceState} from '../../base/common/words.ts';
 import {averageOf, type NodeLoad} from '../../base/common/node-load.ts';
 
@@ -47,8 +47,8 @@ export function stateOn(engine: Engine, name: ServiceName, node: NodeName): Serv
   if (node === engine.node) return service.state;
   const peer = engine.peers.get(node);
   if (peer === undefined) return 'UNKNOWN';
-  const claim = claimOf(service, peer);
-  return claim?.state ?? 'UNKNOWN';
+  const report = reportOf(service, peer);
+  return report?.state ?? 'UNKNOWN';
 }
 
 /** Returns a reachable node on which the service is up, or null if there is none. */
@@ -387,7 +387,7 @@ export function placementText(
 
 /** True if the other node has announced that it is about to start the service. */
 export function hasPeerAnnouncedStart(service: ServiceRuntime, peer: PeerRuntime): boolean {
-  return claimOf(service, peer)?.state === 'START_READY';
+  return reportOf(service, peer)?.state === 'START_READY';
 }
 
 /**

@@ -19,7 +19,7 @@
  *   perhaps its data, may have been restored from a backup. The flag is saved, and blocks a
  *   promotion even if the newest record lists our replica.
  *
- * A peer's report on a service (`claim`) is processed in these steps:
+ * A peer's report on a service is processed in these steps:
  * 1. Remember its replication part in `copies.heard`.
  * 2. Adopt its record if that is newer than ours, and set `isUnsure` if the gap between the two
  *    suggests a restored state (`adoptIfNewer`, `suggestsRestoredState`).
@@ -39,11 +39,11 @@ import {allOf, isNewer, isRival} from '../../base/common/copy-record.ts';
 import type {CopyRecord} from '../../base/common/copy-record.ts';
 import type {NodeName} from '../../base/common/ids.ts';
 import {isLeasedByMajority} from '../../config/times/inequalities.ts';
-import type {ServiceClaim} from '../../heartbeat/types.ts';
+import type {ServiceReport} from '../../heartbeat/types.ts';
 import {hasLostSavedState} from '../../ownership/doubts.ts';
 import {mayContinueWithoutUs, promisesToRead} from '../../ownership/read-promise.ts';
 import {NodeLease} from '../../ownership/node-lease.ts';
-import {announceService} from '../../state/claims.ts';
+import {announceService} from '../../state/reports.ts';
 import type {HeardCopies} from '../../state/copies.ts';
 import {persistChanged} from '../../state/emit.ts';
 import type {PeerRuntime} from '../../state/peer.ts';
@@ -62,9 +62,13 @@ import {settleAllDoubts} from './stored-records.ts';
 export function onPeerReplicaReport(
   engine: Engine,
   service: ServiceRuntime,
-  arrived: {readonly peer: PeerRuntime; readonly claim: ServiceClaim; readonly isCurrent: boolean},
+  arrived: {
+    readonly peer: PeerRuntime;
+    readonly report: ServiceReport;
+    readonly isCurrent: boolean;
+  },
 ): void {
-  const {peer, claim, isCurrent} = arrived;
+  const {peer, report: reported, isCurrent} = arrived;
   const {replica, copies, config} = service;
   const before = {isInDoubt: replica.mayHaveMissed(), report: copies.heard.get(peer.name)};
   // Only a heartbeat with a new sequence number is news, because an unchanged disk slot is read
@@ -81,15 +85,16 @@ export function onPeerReplicaReport(
   // Step 2: adopt the peer's record and confirmed positions if they are newer.
   const record = report?.record ?? null;
   const isWriter = isCurrent && record?.writer === peer.name;
-  const isLive = isWriter && (runs(claim.state) || claim.state === 'STARTING');
+  const isLive = isWriter && (runs(reported.state) || reported.state === 'STARTING');
   if (record !== null) adoptIfNewer(engine, service, record, {isLive});
-  if (record !== null && claim.confirmed) hearPositions(engine, service, record, claim.confirmed);
+  if (record !== null && reported.confirmed)
+    hearPositions(engine, service, record, reported.confirmed);
   // Step 3: update the doubt, unless the peer has forgotten which records it may have made.
   if (isNewHeartbeat && !hasLostSavedState(engine, service, peer.name))
     replica.hear(peer.name, doubtUpdate);
   // Step 4: let the running primary confirm our record.
   const wasUnsure = replica.isUnsure;
-  if (isNewHeartbeat && isWriter && runs(claim.state)) confirmRecord(engine, service, record);
+  if (isNewHeartbeat && isWriter && runs(reported.state)) confirmRecord(engine, service, record);
   hearStorePromise(engine, service, {peer, report, isCurrent});
   // Re-evaluate the service if the peer's report or our promise has changed, or if a decision may
   // have been waiting for this report.
@@ -106,9 +111,9 @@ export function onPeerReplicaReport(
 function decodeReport(
   engine: Engine,
   service: ServiceRuntime,
-  {claim, isCurrent}: {readonly claim: ServiceClaim; readonly isCurrent: boolean},
+  {report: reported, isCurrent}: {readonly report: ServiceReport; readonly isCurrent: boolean},
 ): HeardCopies | undefined {
-  const report = claim.copy && fromWire(engine, service, claim.copy);
+  const report = reported.copy && fromWire(engine, service, reported.copy);
   // With `readsStore`, a node promises to read the record from the disks or the witness before any
   // takeover. Ignore that promise if the report may be old, because the peer may have withdrawn it
   // in a heartbeat to our previous daemon.

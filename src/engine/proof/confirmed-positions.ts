@@ -25,7 +25,7 @@ import {isVacant, primaryRid} from '../../base/common/roles.ts';
 import type {ResourceProbe} from '../../failover/types.ts';
 import type {PositionReport} from '../../heartbeat/types.ts';
 import {namesNode} from '../../ownership/store-promise.ts';
-import {isDown} from '../../state/claims.ts';
+import {isDown} from '../../state/reports.ts';
 import {persistChanged} from '../../state/emit.ts';
 import {trackedInstances} from '../../state/positions.ts';
 import type {ServiceRuntime} from '../../state/service.ts';

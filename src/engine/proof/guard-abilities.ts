@@ -28,7 +28,7 @@ import {
 } from '../../config/times/guard.ts';
 import type {Frame} from '../../heartbeat/types.ts';
 import {isLeased, mayAttestP3} from '../../ownership/needs-lease.ts';
-import {announceService} from '../../state/claims.ts';
+import {announceService} from '../../state/reports.ts';
 import type {ServiceRuntime} from '../../state/service.ts';
 import type {Engine} from '../../state/state.ts';
 

@@ -28,7 +28,7 @@ import type {ServiceDeadline} from '../../guard/types.ts';
 import type {ServiceName} from '../../base/common/ids.ts';
 import {confirmationsReplaceLease} from '../../ownership/alone.ts';
 import {addressesEndMs, deadlineOf, type BothLeases} from '../../ownership/deadline.ts';
-import {isDown} from '../../state/claims.ts';
+import {isDown} from '../../state/reports.ts';
 import type {ServiceRuntime} from '../../state/service.ts';
 import {markDirty, type Engine} from '../../state/state.ts';
 import {recoveredEndMs} from './recovered.ts';

@@ -32,7 +32,7 @@ import {mediumMayShowShortLease, isAlone} from '../../ownership/alone.ts';
 import type {TurnEvidence} from '../../ownership/evidence.ts';
 import {longLeaseDeadlines} from '../../ownership/lease-expiries.ts';
 import {NodeLease} from '../../ownership/node-lease.ts';
-import {isDown} from '../../state/claims.ts';
+import {isDown} from '../../state/reports.ts';
 import type {Engine} from '../../state/state.ts';
 import {noteAnnouncedFreezeOrKeep} from './spared.ts';
 import {whyGuardCannotReset} from './guard-abilities.ts';

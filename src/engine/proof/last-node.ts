@@ -24,7 +24,7 @@ import {extraLeaseMs, heldMs} from '../../config/times/inequalities.ts';
 import {isLeased} from '../../ownership/needs-lease.ts';
 import {NodeLease} from '../../ownership/node-lease.ts';
 import {remember} from '../../ownership/epoch.ts';
-import {isDown} from '../../state/claims.ts';
+import {isDown} from '../../state/reports.ts';
 import {cause, notice, record} from '../../state/emit.ts';
 import {isAlive, type PeerRuntime} from '../../state/peer.ts';
 import type {Engine} from '../../state/state.ts';

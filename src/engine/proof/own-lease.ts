@@ -26,7 +26,7 @@ import {guardAsksMs, hasShortLease, overdueMs} from '../../config/times/short-le
 import type {Frame} from '../../heartbeat/types.ts';
 import {holdsWitnessLease} from '../../ownership/witness.ts';
 import {isLeased} from '../../ownership/needs-lease.ts';
-import {isDown} from '../../state/claims.ts';
+import {isDown} from '../../state/reports.ts';
 import type {OwnLease} from '../../state/own-leases.ts';
 import type {ServiceRuntime} from '../../state/service.ts';
 import {sendBeatAtOnce, type Engine} from '../../state/state.ts';

@@ -10,7 +10,7 @@
 
 import {isReportOnDisks} from '../../ownership/deadline.ts';
 import {isExcludedAsDead} from '../../ownership/quorum.ts';
-import {hasReceivedStates, isDown} from '../../state/claims.ts';
+import {hasReceivedStates, isDown} from '../../state/reports.ts';
 import {persistChanged} from '../../state/emit.ts';
 import {isTooOld} from '../../state/peer-release.ts';
 import type {PeerRuntime} from '../../state/peer.ts';

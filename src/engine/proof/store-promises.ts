@@ -10,7 +10,7 @@ import type {Input} from '../../state/inputs.ts';
 import type {PeerRuntime} from '../../state/peer.ts';
 import type {ServiceRuntime} from '../../state/service.ts';
 import {markDirty, type Engine} from '../../state/state.ts';
-import {announceService, hasReceivedStates} from '../../state/claims.ts';
+import {announceService, hasReceivedStates} from '../../state/reports.ts';
 import {otherNodes, updateCopyReport} from './copy-reports.ts';
 
 interface Arrived {

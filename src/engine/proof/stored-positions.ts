@@ -6,7 +6,7 @@
 
 import type {MemberEntry} from '../../arbitration/witness.ts';
 import {isLaterPosition} from '../../base/common/confirmed-position.ts';
-import {isDown} from '../../state/claims.ts';
+import {isDown} from '../../state/reports.ts';
 import type {ServiceRuntime} from '../../state/service.ts';
 import type {Engine} from '../../state/state.ts';
 import {entryCharsMax, storedCopies} from './stored-records.ts';

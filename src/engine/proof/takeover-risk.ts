@@ -20,7 +20,7 @@
  */
 
 import type {ServiceState} from '../../base/common/words.ts';
-import {hasReceivedStates} from '../../state/claims.ts';
+import {hasReceivedStates} from '../../state/reports.ts';
 import type {PeerRuntime} from '../../state/peer.ts';
 import type {ServiceRuntime} from '../../state/service.ts';
 import type {Engine} from '../../state/state.ts';

@@ -6,7 +6,7 @@
 
 import type {MemberEntry} from '../../arbitration/witness.ts';
 import type {WitnessConfig} from '../../config/types.ts';
-import {isDown} from '../../state/claims.ts';
+import {isDown} from '../../state/reports.ts';
 import type {Engine} from '../../state/state.ts';
 import {witnessExtraMs} from './last-node.ts';
 import {announcedWatchdogMs} from './watchdog.ts';

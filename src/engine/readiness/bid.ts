@@ -17,7 +17,7 @@ import {isDead} from '../resources/dead-resources.ts';
 import {restartsOf} from '../resources/restart-limits.ts';
 import {probesOfPart} from '../resources/stray-primary.ts';
 import {probeAfterRunning} from '../service/plans.ts';
-import {announceService} from '../../state/claims.ts';
+import {announceService} from '../../state/reports.ts';
 import {losesInCrash} from '../../state/copies.ts';
 import {persistChanged} from '../../state/emit.ts';
 import type {Election} from '../../state/readiness.ts';

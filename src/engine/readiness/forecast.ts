@@ -16,7 +16,7 @@ import {usualSilenceMs} from '../../config/times/usual-time.ts';
 import {forecastsMax} from '../../heartbeat/layout.ts';
 import type {ForecastReport} from '../../heartbeat/types.ts';
 import {lastOwner} from '../../ownership/epoch.ts';
-import {claimsToRun} from '../../state/claims.ts';
+import {reportsRunning} from '../../state/reports.ts';
 import {fenceCooldownMs} from '../../state/fences.ts';
 import type {PeerRuntime} from '../../state/peer.ts';
 import type {ServiceRuntime} from '../../state/service.ts';
@@ -96,7 +96,7 @@ export function ownForecast(
   const {means, fencing} = measured.get(owner)!;
   const conditions = {
     unguarded: isUnguarded(owner, service),
-    unwatched: claimsToRun(service, owner) && owner.watchdogMs === 0,
+    unwatched: reportsRunning(service, owner) && owner.watchdogMs === 0,
     isShort: owner.lease === 'short',
   };
   const best = forecastTakeover(engine, service.config, {...conditions, means, fencing});
@@ -178,7 +178,7 @@ export function successorForecast(
     const peer = engine.peers.get(node);
     if (node === owner) return false;
     if (peer === undefined) return own !== null && !isActiveHere(service);
-    const isUnproved = service.ready.heard.get(node)?.claim.isUnproved === true;
+    const isUnproved = service.ready.heard.get(node)?.report.isUnproved === true;
     return !isUnproved && isCandidate(engine, service, peer);
   });
   // An election among standbys begins only after the failure, so it cannot be considered here.

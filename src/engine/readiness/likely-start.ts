@@ -14,7 +14,7 @@ import {lateBeats} from '../../config/times/fence-time.ts';
 import type {ClusterConfig} from '../../config/types.ts';
 import type {Expectation} from '../../failover/types.ts';
 import {handedBy} from '../../ownership/epoch.ts';
-import {claimsToRun} from '../../state/claims.ts';
+import {reportsRunning} from '../../state/reports.ts';
 import {isAlive, type PeerRuntime} from '../../state/peer.ts';
 import type {ServiceRuntime} from '../../state/service.ts';
 import type {Engine} from '../../state/state.ts';
@@ -99,10 +99,10 @@ function expectationOf(engine: Engine, service: ServiceRuntime): Omit<Expectatio
   // Keep the expectation during the start, because other resources may start before the address.
   if (state === 'STARTING') return ready.expected === null ? null : {};
   if (state !== 'UNKNOWN' && state !== 'STOPPED' && state !== 'START_READY') return null;
-  const ownerPeer = [...engine.peers.values()].find((peer) => claimsToRun(service, peer));
+  const ownerPeer = [...engine.peers.values()].find((peer) => reportsRunning(service, peer));
   // An owner that prepares a switchover `asks` the other nodes for a fresh readiness check. Once it
   // has named this node as the target, `handedBy` returns it.
-  const asks = ownerPeer !== undefined && ready.heard.get(ownerPeer.name)?.claim.asks === true;
+  const asks = ownerPeer !== undefined && ready.heard.get(ownerPeer.name)?.report.asks === true;
   const holder = asks && isAlive(ownerPeer) ? ownerPeer : handedBy(engine, service);
   if (holder !== null) return {holder: holder.name};
   // Without a switchover, only an automatic start or takeover can be expected.

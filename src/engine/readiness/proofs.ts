@@ -23,7 +23,7 @@ import {
 } from '../../config/times/takeover.ts';
 import type {ClusterConfig, DiskConfig, FenceConfig, ServiceConfig} from '../../config/types.ts';
 import type {AgedCheck} from '../../base/common/readiness.ts';
-import {claimsToRun} from '../../state/claims.ts';
+import {reportsRunning} from '../../state/reports.ts';
 import {unguardedOn} from '../../state/guard.ts';
 import {isOff, type PeerRuntime} from '../../state/peer.ts';
 import type {ServiceRuntime} from '../../state/service.ts';
@@ -116,7 +116,7 @@ export function forecastTakeover(
 function ownerToTakeOverFrom(engine: Engine, service: ServiceRuntime): PeerRuntime | null {
   const {config} = service;
   if (config.orchestrate !== 'ha' || proofNeeded[config.serviceClass] === 'P0') return null;
-  const peer = [...engine.peers.values()].find((one) => claimsToRun(service, one));
+  const peer = [...engine.peers.values()].find((one) => reportsRunning(service, one));
   // There is no automatic takeover between the primary site and the disaster recovery site.
   if (peer === undefined || isAcross(config, engine.node, peer.name)) return null;
   // Only the configuration matters here. So a guard that cannot stop the service counts only if the

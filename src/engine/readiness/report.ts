@@ -1,8 +1,8 @@
 /**
  * Exchanges readiness between the nodes, that is, whether each node could start a service. It
  * reduces this node's checks of a service to one result (the `word`, such as `ready` or
- * `not-ready`), announces that in the heartbeats together with some flags (the `claim`), and stores
- * the claims of the other nodes.
+ * `not-ready`), announces that in the heartbeats together with some flags, and stores the reports
+ * of the other nodes.
  *
  * Some faults hinder only a takeover. For example, a switchover needs no fence device, and it
  * brings an outdated rsync replica up to date. Such faults do not affect the `word`, and set the
@@ -15,11 +15,11 @@ import {saidBy} from '../../base/common/said-by.ts';
 import {
   canBlockSwitchover,
   readyBitsOf,
-  readyClaimOf,
+  readinessReportOf,
   weakestOf,
 } from '../../base/common/readiness.ts';
-import type {AgedCheck, Check, ReadyClaim} from '../../base/common/readiness.ts';
-import {announceService} from '../../state/claims.ts';
+import type {AgedCheck, Check, ReadinessReport} from '../../base/common/readiness.ts';
+import {announceService} from '../../state/reports.ts';
 import type {ServiceRuntime} from '../../state/service.ts';
 import {markDirty, type Engine} from '../../state/state.ts';
 import {wakeFailbacksWith} from '../placement/relations.ts';
@@ -80,10 +80,10 @@ export function updateReadiness(engine: Engine, service: ServiceRuntime): void {
   const hasEnded = isCandidate && service.retry.failureMark?.isHardFailure === true;
   // `asks`: this node requests a new check from the others, for example before a switchover.
   const asks = ready.asks || asksPeersToRecheck(engine, service);
-  const claim = {word, isUnproved, asks, isFresh, hasFailed, loses, hasEnded};
+  const report = {word, isUnproved, asks, isFresh, hasFailed, loses, hasEnded};
   // `isUnwell`: the service is active here, but is suspended or lacks a required resource. Equal
-  // claims decode to the same object, so they can be compared by identity.
-  const sent = readyClaimOf(readyBitsOf({...claim, isUnwell: isUnwell(service)}));
+  // reports decode to the same object, so they can be compared by identity.
+  const sent = readinessReportOf(readyBitsOf({...report, isUnwell: isUnwell(service)}));
   if (sent === ready.sent) return;
   // The result affects placement, which was already decided in this turn, so evaluate the service
   // again.
@@ -96,17 +96,17 @@ export function updateReadiness(engine: Engine, service: ServiceRuntime): void {
 export function hearReady(
   engine: Engine,
   service: ServiceRuntime,
-  {node, claim}: {readonly node: NodeName; readonly claim: ReadyClaim | undefined},
+  {node, report}: {readonly node: NodeName; readonly report: ReadinessReport | undefined},
 ): void {
   const {heard} = service.ready;
   const known = heard.get(node);
-  if (known?.claim === claim) return;
+  if (known?.report === report) return;
   const keys = ['word', 'isUnproved', 'loses'] as const;
-  const isSameWord = keys.every((key) => known?.claim[key] === claim?.[key]);
+  const isSameWord = keys.every((key) => known?.report[key] === report?.[key]);
   // The detailed checks that were fetched from the peer stay valid only while its result is the
   // same.
-  if (claim === undefined) heard.delete(node);
-  else heard.set(node, {checks: [], atMs: engine.nowMs, ...(isSameWord && known), claim});
+  if (report === undefined) heard.delete(node);
+  else heard.set(node, {checks: [], atMs: engine.nowMs, ...(isSameWord && known), report});
   if (!isSameWord) engine.readyNewsCount += 1;
   markDirty(engine, service);
   wakeFailbacksWith(engine, service.config.name);

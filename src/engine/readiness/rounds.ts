@@ -18,7 +18,7 @@ import {standbyOf} from '../resources/resource-plans.ts';
 import {peerRunningService} from '../service/whereabouts.ts';
 import {requestProbe} from '../service/plans.ts';
 import {onObstacleChecked} from '../service/retry.ts';
-import {claimsToRun, isDown} from '../../state/claims.ts';
+import {reportsRunning, isDown} from '../../state/reports.ts';
 import {persistChanged} from '../../state/emit.ts';
 import {isUntilCleared} from '../../config/service/repair-policy.ts';
 import {isAlive} from '../../state/peer.ts';
@@ -82,7 +82,8 @@ export function beginReadinessRoundIfDue(engine: Engine, service: ServiceRuntime
     ...(only !== null && {only}),
     ...(rolesField && {roles: {...rolesField.roles, ...positionsOf(service)}}),
     ...(ready.wantedMs !== null && {isForMove: true}),
-    isElsewhere: only === null || peers.some((peer) => isAlive(peer) && claimsToRun(service, peer)),
+    isElsewhere:
+      only === null || peers.some((peer) => isAlive(peer) && reportsRunning(service, peer)),
   });
 }
 
@@ -112,7 +113,7 @@ function scheduleAfterEvents(engine: Engine, service: ServiceRuntime): void {
   }
   // A peer that prepares a switchover requests a fresh round by setting `asks` in its heartbeats.
   const isRequestedByPeer = [...engine.peers.values()].some(
-    (peer) => isAlive(peer) && ready.heard.get(peer.name)?.claim.asks === true,
+    (peer) => isAlive(peer) && ready.heard.get(peer.name)?.report.asks === true,
   );
   if (isRequestedByPeer && ready.wantedMs === null) {
     ready.dueMs = 0;
@@ -212,7 +213,7 @@ function trackRecoveryOnOwner(engine: Engine, service: ServiceRuntime): boolean 
   const runner = peerRunningService(engine, service, ['STARTED', 'FROZEN_START']);
   if (runner === null) return false;
   // The owner is healthy. That is a recovery only if we have seen it fail before.
-  if (service.ready.heard.get(runner)?.claim.hasFailed !== true)
+  if (service.ready.heard.get(runner)?.report.hasFailed !== true)
     return failureMark.sharedWith === runner;
   // The owner is failing too. Remember that, and wait for its recovery.
   setFailureMark(service, {...failureMark, sharedWith: runner});

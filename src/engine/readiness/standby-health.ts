@@ -15,7 +15,7 @@ import {countsAtAll} from '../../failover/merge-probes.ts';
 import {wakeRelated} from '../placement/relations.ts';
 import {isDead} from '../resources/dead-resources.ts';
 import {probesOfPart} from '../resources/stray-primary.ts';
-import {isDown} from '../../state/claims.ts';
+import {isDown} from '../../state/reports.ts';
 import type {Election} from '../../state/readiness.ts';
 import type {ServiceRuntime} from '../../state/service.ts';
 import type {Engine} from '../../state/state.ts';

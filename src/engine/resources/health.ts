@@ -12,7 +12,7 @@
 import {countsAtAll} from '../../failover/merge-probes.ts';
 import type {OverdueCheck, ResourceProbe, ServiceProbe} from '../../failover/types.ts';
 import type {ServiceState} from '../../base/common/words.ts';
-import {claimsToRun} from '../../state/claims.ts';
+import {reportsRunning} from '../../state/reports.ts';
 import {isAlive} from '../../state/peer.ts';
 import type {FaultKind, ResourceFault} from '../../state/resource-health.ts';
 import type {ServiceRuntime} from '../../state/service.ts';
@@ -127,7 +127,7 @@ function strayKind(engine: Engine, service: ServiceRuntime, seen: ResourceProbe)
 
 /** Returns true if a reachable peer reports that it runs the service. */
 function runsElsewhere({peers}: Engine, service: ServiceRuntime): boolean {
-  return [...peers.values()].some((peer) => isAlive(peer) && claimsToRun(service, peer));
+  return [...peers.values()].some((peer) => isAlive(peer) && reportsRunning(service, peer));
 }
 
 /** Returns how serious a fault is. A `note` may go away by itself, and raises no alarm. */

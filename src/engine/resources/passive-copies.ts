@@ -17,7 +17,7 @@ import {cause, notice} from '../../state/emit.ts';
 import type {ServiceRuntime} from '../../state/service.ts';
 import type {SidePlan} from '../../state/running-plans.ts';
 import {beginSidePlan, endSidePlan} from './resource-plans.ts';
-import {claimOf, heardAgeMs, type Engine} from '../../state/state.ts';
+import {reportOf, heardAgeMs, type Engine} from '../../state/state.ts';
 import {strayPrimary} from './stray-primary.ts';
 
 /**
@@ -109,7 +109,7 @@ function outdatedReplicas(engine: Engine, service: ServiceRuntime): NeededStop |
   const confirmAfterMs = service.replicaDisconnectedMs + engine.config.timing.deadMs;
   const writer = [...engine.peers.values()].find((peer) => {
     const heardMs = engine.nowMs - (heardAgeMs(engine, peer) ?? Infinity);
-    return claimOf(service, peer)?.state === 'STARTED' && heardMs >= confirmAfterMs;
+    return reportOf(service, peer)?.state === 'STARTED' && heardMs >= confirmAfterMs;
   });
   if (writer === undefined) {
     if (confirmAfterMs > engine.nowMs) service.probes.planBy(confirmAfterMs);

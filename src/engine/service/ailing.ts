@@ -10,8 +10,8 @@
  * The rules in this file only suppress stops, and never permit a start.
  *
  * A *standby* resource is one that also runs on the nodes where the service is stopped. Each peer's
- * heartbeats carry a *readiness report* (`ReadyClaim`), whose `word` says whether the peer could
- * take the service over.
+ * heartbeats carry a *readiness report* (`ReadinessReport`), whose `word` says whether the peer
+ * could take the service over.
  *
  * If a standby resource ails, its instances on the peers show whether the fault is local, but their
  * last checks may predate the fault. This node's heartbeats therefore ask the peers for a limited
@@ -20,7 +20,7 @@
  */
 
 import type {ResourceId} from '../../base/common/ids.ts';
-import type {ReadyClaim} from '../../base/common/readiness.ts';
+import type {ReadinessReport} from '../../base/common/readiness.ts';
 import {hasRoles} from '../../base/common/roles.ts';
 import {handedBy} from '../../ownership/epoch.ts';
 import type {Ailing} from '../../state/resource-health.ts';
@@ -161,7 +161,7 @@ function reportsOfFailoverTargets(
   engine: Engine,
   service: ServiceRuntime,
   skipsPeersWhereItAiled: boolean,
-): readonly (ReadyClaim | null)[] {
+): readonly (ReadinessReport | null)[] {
   if (service.config.orchestrate !== 'ha') return [];
   // The last filter recognizes a peer where the service was ailing: that peer reports a failure
   // (`hasFailed`), but not a hard one such as a crash (`hasEnded`).

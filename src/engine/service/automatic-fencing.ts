@@ -33,7 +33,7 @@ import {rememberFences} from '../proof/fence-state.ts';
 import {testDevices} from '../proof/fence-test.ts';
 import {bootLeftMs, isMissing} from '../proof/missing-node.ts';
 import {betterPlaced} from '../placement/candidates.ts';
-import {claimOf, type Engine} from '../../state/state.ts';
+import {reportOf, type Engine} from '../../state/state.ts';
 import {checkPower, powerDueMs} from '../proof/power-check.ts';
 import {isAlive, type PeerRuntime} from '../../state/peer.ts';
 import type {ServiceRuntime} from '../../state/service.ts';
@@ -247,7 +247,7 @@ function whyFenceNeverSeen(
 function whyFenceReachable(engine: Engine, {service, peer, reading}: FencingCase): string | null {
   const {name, serviceClass} = service.config;
   if (proofRank(proofNeeded[serviceClass]) < proofRank('P2')) return null;
-  if (claimOf(service, peer)?.state !== 'STOP_FAILED') return null;
+  if (reportOf(service, peer)?.state !== 'STOP_FAILED') return null;
   if (!isWaitingFor(engine, service, ['peer-stop-failed'])) return null;
   // Do not fence if this node may be the faulty one.
   const {stalled, pingReachable} = reading().own;

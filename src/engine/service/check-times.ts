@@ -5,7 +5,7 @@
 
 import {intervalOf} from '../../config/service/repair-policy.ts';
 import type {ResourceConfig} from '../../config/types.ts';
-import {isDown} from '../../state/claims.ts';
+import {isDown} from '../../state/reports.ts';
 import type {ServiceRuntime} from '../../state/service.ts';
 
 /**

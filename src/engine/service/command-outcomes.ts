@@ -14,8 +14,7 @@
  * start of the service, so the command succeeds when node2 reports `web` as STARTED in epoch 8. If
  * node1 itself runs `web` in a later epoch, the switchover has failed.
  *
- * A `claim` is what a peer's heartbeats report about the service. A *clone* (`flex`) is a service
- * that runs on several nodes at once.
+ * A *clone* (`flex`) is a service that runs on several nodes at once.
  */
 
 import {isDisasterNode} from '../../config/times/sites.ts';
@@ -26,7 +25,7 @@ import {activeStates} from '../../base/common/words.ts';
 import {removed} from '../../ownership/own-conditions.ts';
 import {answer, reply} from '../../state/emit.ts';
 import type {ServiceRuntime} from '../../state/service.ts';
-import {claimOf, markDirty, type Engine, type CommandInProgress} from '../../state/state.ts';
+import {reportOf, markDirty, type Engine, type CommandInProgress} from '../../state/state.ts';
 import type {Answer} from '../../state/commands.ts';
 import {instanceOn} from '../../state/instances.ts';
 import {leftByRestart} from '../inventory/differences.ts';
@@ -189,18 +188,18 @@ function switchOutcome(
     return instanceSwitchOutcome(engine, service, command.target!);
   // A peer that reports a higher epoch than the command began with has started the service since.
   for (const peer of engine.peers.values()) {
-    const claim = claimOf(service, peer);
-    if (claim?.state === 'STARTED' && claim.epoch > command.epoch) {
+    const report = reportOf(service, peer);
+    if (report?.state === 'STARTED' && report.epoch > command.epoch) {
       // If this node is just checking whether it could take the service back (`ready.asked`), delay
       // the reply, so that a status shown right after the command includes the result.
       return service.ready.asked === null ? groupOutcome(engine, command, peer.name) : null;
     }
-    if (claim?.state === 'FROZEN_START' && claim.epoch > command.epoch) {
+    if (report?.state === 'FROZEN_START' && report.epoch > command.epoch) {
       return answer(exitCodes.done, `${name} runs on ${peer.name}, and was frozen meanwhile`);
     }
     // The other node took the service over, but then failed to stop it. The service may still run
     // there, so this node will not start it again automatically. Report the switch as failed.
-    if (claim?.state === 'STOP_FAILED' && claim.epoch > command.epoch) {
+    if (report?.state === 'STOP_FAILED' && report.epoch > command.epoch) {
       return answer(
         exitCodes.failed,
         `${name} is STOP_FAILED on ${peer.name}. To see why: ha explain ${name}`,

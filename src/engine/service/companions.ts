@@ -18,7 +18,7 @@ import {isDisasterNode} from '../../config/times/sites.ts';
 import {exitCodes} from '../../base/common/exit-codes.ts';
 import type {NodeName, ServiceName} from '../../base/common/ids.ts';
 import type {Cause} from '../../base/common/words.ts';
-import {announceService} from '../../state/claims.ts';
+import {announceService} from '../../state/reports.ts';
 import {answer, cause, reply} from '../../state/emit.ts';
 import {endHandOver, beginHandOver, cancelHandOverAndRestart} from './hand-over.ts';
 import {sendEvent} from './machine.ts';

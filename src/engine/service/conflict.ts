@@ -13,7 +13,7 @@
  */
 
 import type {Cause} from '../../base/common/words.ts';
-import {announceService} from '../../state/claims.ts';
+import {announceService} from '../../state/reports.ts';
 import {cause, notice, persistChanged, record} from '../../state/emit.ts';
 import type {PeerRuntime} from '../../state/peer.ts';
 import type {ServiceRuntime} from '../../state/service.ts';
@@ -51,18 +51,17 @@ export function resolveConflict(
     endAbsence(engine, service, reading);
     return yieldToRecord(engine, service);
   }
-  // `claim` is the other node's report about its instance.
-  const {peer, claim} = rival;
+  const {peer, report} = rival;
   // During a freeze, an operator may be moving the service by hand. So if one of the two instances
   // was started by hand, leave both running until the freeze ends.
-  const isByHand = service.isStartedByHand || !claim.owner;
+  const isByHand = service.isStartedByHand || !report.owner;
   if (isByHand && isUnderFreeze(engine, service)) return false;
   // A service of class `data` that runs on two nodes is frozen on both. The peer may have frozen
   // its instance already (FROZEN_START), so the test is "not STARTING" rather than "STARTED".
   if (
     service.config.serviceClass === 'data' &&
     service.state === 'STARTED' &&
-    claim.state !== 'STARTING'
+    report.state !== 'STARTING'
   ) {
     freezeSplitBrain(engine, service, peer);
     return true;
@@ -81,10 +80,10 @@ export function resolveConflict(
   if (service.plan?.aborted === true) return false;
   const why = cause(
     'higher-epoch',
-    `the service is also ${claim.state} on ${peer.name}, and that instance has priority. ` +
+    `the service is also ${report.state} on ${peer.name}, and that instance has priority. ` +
       'This node stops its own instance',
   );
-  giveWay(engine, service, claim.epoch, why);
+  giveWay(engine, service, report.epoch, why);
   return true;
 }
 

@@ -29,7 +29,7 @@ import {cause, notice, persistChanged, record} from '../../state/emit.ts';
 import {createFailback, type FailbackStatus} from '../../state/failback.ts';
 import {isAlive, acceptsNoServices, type PeerRuntime} from '../../state/peer.ts';
 import type {ServiceRuntime} from '../../state/service.ts';
-import {claimOf, type Engine, writable} from '../../state/state.ts';
+import {reportOf, type Engine, writable} from '../../state/state.ts';
 import {firstObstacle} from './hand-over.ts';
 import {whyNoAutomaticMove, isBusy} from './automatic-move.ts';
 
@@ -327,7 +327,7 @@ export function noteArrival(engine: Engine, service: ServiceRuntime, from: NodeN
 
 /** Returns true if the service left `peer` because of a drain or a shutdown, and not a failure. */
 function hasLeftOnPurpose(service: ServiceRuntime, peer: PeerRuntime): boolean {
-  const hasFailed = service.ready.heard.get(peer.name)?.claim.hasFailed === true;
+  const hasFailed = service.ready.heard.get(peer.name)?.report.hasFailed === true;
   return !hasFailed && (peer.left || (isAlive(peer) && (peer.leaving || peer.drained)));
 }
 
@@ -344,7 +344,7 @@ function isOperatorsChoice(engine: Engine, service: ServiceRuntime): boolean {
       (peer) =>
         isAlive(peer) &&
         !acceptsNoServices(peer) &&
-        claimOf(service, peer)?.state !== 'START_FAILED',
+        reportOf(service, peer)?.state !== 'START_FAILED',
     );
   }
   // Otherwise it must be a switchover that was not caused by a drain, by a shutdown, or by clients

@@ -35,7 +35,7 @@ import {hasSupportedRelease} from '../../state/peer-release.ts';
 import {isAlive, type PeerRuntime} from '../../state/peer.ts';
 import type {Turns} from '../../state/peer-fencing.ts';
 import type {ServiceRuntime} from '../../state/service.ts';
-import {claimOf, type Engine} from '../../state/state.ts';
+import {reportOf, type Engine} from '../../state/state.ts';
 import {longestCallsSinceHeartbeat, recoveryOf} from '../proof/call-times.ts';
 
 /**
@@ -168,7 +168,7 @@ export function lastOffMs(engine: Engine, peer: PeerRuntime): number {
  */
 export function turnsOf(engine: Engine, peer: PeerRuntime): 0 | 1 | 2 {
   const shared = sharedWith(engine, peer);
-  const ranThere = (service: ServiceRuntime): boolean => isActive(claimOf(service, peer)?.state);
+  const ranThere = (service: ServiceRuntime): boolean => isActive(reportOf(service, peer)?.state);
   const ownWeight = totalWeight(
     shared,
     (service) => isStartedOrStarting(service) && hasAcknowledged(service, peer),

@@ -9,7 +9,7 @@ import type {NodeName} from '../../base/common/ids.ts';
 import {ranHere} from './machine.ts';
 import {isAlive, isOff, type PeerRuntime} from '../../state/peer.ts';
 import type {ServiceRuntime} from '../../state/service.ts';
-import {claimOf, type Engine} from '../../state/state.ts';
+import {reportOf, type Engine} from '../../state/state.ts';
 import {activeStates} from '../../base/common/words.ts';
 
 /**
@@ -39,18 +39,17 @@ function mayStillRunOn(engine: Engine, service: ServiceRuntime, node: NodeName):
   const peer = engine.peers.get(node);
   if (peer === undefined) return false;
   if (service.config.nodes.includes(node) && mayStartByOldConfig(engine, peer)) return true;
-  // `claim` is the peer's last report about this service.
-  const claim = claimOf(service, peer);
+  const report = reportOf(service, peer);
   // The removed node has not reported this service to this daemon. Keep the node if the service
   // last ran there (`holders.last`, which is saved across restarts and changes when another node
   // runs the service). Drop it once it is reachable and has reported all its services (`complete`).
-  if (claim === undefined)
+  if (report === undefined)
     return service.holders.last === node && !(isAlive(peer) && peer.complete);
   // A removed node stays in the service's node list while it hands the service over, because only
   // its heartbeats say which node is to receive the service.
-  if (claim.handTo !== 0 && isAlive(peer)) return true;
+  if (report.handTo !== 0 && isAlive(peer)) return true;
   // A peer that does not know the state may still run the service if it started it last (`owner`).
-  return activeStates.includes(claim.state) || (claim.state === 'UNKNOWN' && claim.owner);
+  return activeStates.includes(report.state) || (report.state === 'UNKNOWN' && report.owner);
 }
 
 /**

@@ -17,7 +17,7 @@
 import {exitCodes} from '../../base/common/exit-codes.ts';
 import {siteNodes} from '../../config/times/sites.ts';
 import type {NodeName} from '../../base/common/ids.ts';
-import {announceService} from '../../state/claims.ts';
+import {announceService} from '../../state/reports.ts';
 import {whyDataStaysBehind} from '../../state/copies.ts';
 import {copyingOf, lacksCurrentReplica} from './replication-status.ts';
 import {TurnEvidence} from '../../ownership/evidence.ts';
@@ -33,7 +33,7 @@ import {
   whyAffinityForbids,
 } from '../placement/relations.ts';
 import {answer} from '../../state/emit.ts';
-import {claimOf, type Engine} from '../../state/state.ts';
+import {reportOf, type Engine} from '../../state/state.ts';
 import {clientsFirst} from '../placement/with-clients.ts';
 import {isAlive, type PeerRuntime} from '../../state/peer.ts';
 import type {ServiceRuntime} from '../../state/service.ts';
@@ -298,7 +298,7 @@ function whyStartRefused(engine: Engine, service: ServiceRuntime, target: NodeNa
 function whyNoCandidate(service: ServiceRuntime, peer: PeerRuntime): string {
   if (peer.state === 'left') return `${peer.name} has left`;
   if (!isAlive(peer)) return `${peer.name} is ${peer.state}`;
-  const {state = 'UNKNOWN', unable = false, handTo = 0} = claimOf(service, peer) ?? {};
+  const {state = 'UNKNOWN', unable = false, handTo = 0} = reportOf(service, peer) ?? {};
   const mode = peer.drained ? ', drained' : peer.frozen ? ', frozen' : '';
   const {name} = service.config;
   if (handTo !== 0) return `${peer.name} has just moved ${name} here: try again in a moment`;

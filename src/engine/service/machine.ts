@@ -13,7 +13,7 @@ import {serviceMachine, stateOf} from '../../fsm/service-machine.ts';
 import type {ServiceActor, ServiceInput} from '../../fsm/service-machine.ts';
 import type {ServiceEvent, ServiceIntent} from '../../fsm/types.ts';
 import {activeStates, type Cause, type ServiceState} from '../../base/common/words.ts';
-import {announceService, isDown} from '../../state/claims.ts';
+import {announceService, isDown} from '../../state/reports.ts';
 import {cause, notice, persistChanged, recordTransition} from '../../state/emit.ts';
 import {nextCheckMs} from './check-times.ts';
 import {beginStop} from './children-first.ts';

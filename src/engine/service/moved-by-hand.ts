@@ -22,7 +22,7 @@
 import type {ServiceProbe} from '../../failover/types.ts';
 import type {Cause} from '../../base/common/words.ts';
 import {traitsOf} from '../../drivers/traits.ts';
-import {claimsToRun} from '../../state/claims.ts';
+import {reportsRunning} from '../../state/reports.ts';
 import {cause, notice} from '../../state/emit.ts';
 import {isRunning} from './check-times.ts';
 import {askAllToProbe} from './probe-freshness.ts';
@@ -31,7 +31,7 @@ import {peerRunningService} from './whereabouts.ts';
 import {owesStop, wasStartedHere} from './owed-stop.ts';
 import {isAlive} from '../../state/peer.ts';
 import type {ServiceRuntime} from '../../state/service.ts';
-import {claimOf, type Engine} from '../../state/state.ts';
+import {reportOf, type Engine} from '../../state/state.ts';
 import {refuseUntilPeerProbe, hasProbed} from '../../ownership/fresh-probe.ts';
 import type {Refusal} from '../../ownership/refusal.ts';
 import {livingPeers} from '../../ownership/start-request.ts';
@@ -54,7 +54,7 @@ export function isUnderFreeze({facts}: Engine, {freeze}: ServiceRuntime): boolea
  */
 export function onFoundRunning(engine: Engine, service: ServiceRuntime): void {
   const peers = [...engine.peers.values()];
-  const other = peers.find((peer) => claimsToRun(service, peer));
+  const other = peers.find((peer) => reportsRunning(service, peer));
   const elsewhere =
     other === undefined ? '' : `; asking ${other.name} whether the service also runs there`;
   const detail = `the service is running here, although this daemon did not start it${elsewhere}`;
@@ -78,14 +78,14 @@ export function handleMovedAway(engine: Engine, service: ServiceRuntime): void {
   if (state !== 'STARTED' && state !== 'FROZEN_START') return;
   if (plan !== null || reprobe.owed !== null || probe === null || !isDownForSure(probe)) return;
   const owner = [...engine.peers.values()].find(
-    (peer) => isAlive(peer) && claimsToRun(service, peer) && hasProbed(service, peer),
+    (peer) => isAlive(peer) && reportsRunning(service, peer) && hasProbed(service, peer),
   );
   if (owner === undefined) return;
   const why = cause('found-stopped', `the service is down here, and runs on ${owner.name}`);
   notice(engine, 'info', service, why);
   // If the peer's daemon started the service, this was a takeover and not a manual move. The stop
   // then runs even if this node is frozen, as it would in a split brain (conflict.ts).
-  const isTakenOver = state === 'STARTED' && claimOf(service, owner)?.owner === true;
+  const isTakenOver = state === 'STARTED' && reportOf(service, owner)?.owner === true;
   markStopped(engine, service, {why, mayStop: isTakenOver || !isUnderFreeze(engine, service)});
 }
 

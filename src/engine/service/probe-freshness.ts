@@ -21,7 +21,7 @@
 
 import type {Frame, ProbeNumber} from '../../heartbeat/types.ts';
 import type {NodeName} from '../../base/common/ids.ts';
-import {announceService} from '../../state/claims.ts';
+import {announceService} from '../../state/reports.ts';
 import {persistChanged} from '../../state/emit.ts';
 import type {ServiceRuntime} from '../../state/service.ts';
 import type {PeerRuntime} from '../../state/peer.ts';
@@ -96,15 +96,15 @@ export function hearProbeRequests(
   service: ServiceRuntime,
   word: {
     readonly peer: PeerRuntime;
-    readonly claim: Frame['claims'][number];
+    readonly report: Frame['reports'][number];
     readonly heard: number;
   },
 ): void {
-  const {peer, claim, heard: acknowledgedSequence} = word;
-  hearRequest(engine, service, {peer, id: numberOf(claim.looks, peer.hash)});
+  const {peer, report, heard: acknowledgedSequence} = word;
+  hearRequest(engine, service, {peer, id: numberOf(report.looks, peer.hash)});
   // A peer that has acknowledged no heartbeat of this daemon cannot be answering its request.
   if (acknowledgedSequence !== 0)
-    hearAnswer(engine, service, {peer, id: numberOf(claim.looks, engine.hash)});
+    hearAnswer(engine, service, {peer, id: numberOf(report.looks, engine.hash)});
 }
 
 /** The id of a probe request, as a peer has sent it. It is 0 if the peer has sent none. */

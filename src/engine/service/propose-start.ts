@@ -17,7 +17,7 @@ import {exitCodes} from '../../base/common/exit-codes.ts';
 import {cause} from '../../state/emit.ts';
 import type {TurnEvidence} from '../../ownership/evidence.ts';
 import {placementText, whyConstraintsBlockStart, upNode} from '../placement/relations.ts';
-import {claimOf, type Engine} from '../../state/state.ts';
+import {reportOf, type Engine} from '../../state/state.ts';
 import type {ServiceRuntime} from '../../state/service.ts';
 import {refuseAutomaticSiteStart} from '../../ownership/other-site.ts';
 import {refuseIfOtherNodeFirst, orderNow} from './rank.ts';
@@ -242,7 +242,7 @@ function awaitOtherScores(
   election.waitsSinceMs ??= engine.nowMs;
   for (const peer of livingPeers(engine, service)) {
     if (!isCandidate(engine, service, peer)) continue;
-    if (claimOf(service, peer)?.state === 'START_READY') {
+    if (reportOf(service, peer)?.state === 'START_READY') {
       return no('better-placed-peer', `${peer.name} is about to be promoted`);
     }
     const waitMs =
@@ -314,7 +314,7 @@ function isBusy({state, handTo}: Instance): boolean {
 function instancesOf(engine: Engine, {name, nodes}: ServiceConfig): readonly Instance[] {
   return nodes.flatMap((node): readonly Instance[] => {
     const peer = engine.peers.get(node);
-    const one = peer === undefined ? engine.byName.get(name) : peer.claims.get(name);
+    const one = peer === undefined ? engine.byName.get(name) : peer.reports.get(name);
     if (one === undefined) return [];
     return peer === undefined || (isAlive(peer) && (isBusy(one) || !acceptsNoServices(peer)))
       ? [one]

@@ -18,7 +18,7 @@ import {withClients} from '../placement/with-clients.ts';
 import {cause} from '../../state/emit.ts';
 import {isAlive} from '../../state/peer.ts';
 import type {ServiceRuntime} from '../../state/service.ts';
-import {claimOf, type Engine} from '../../state/state.ts';
+import {reportOf, type Engine} from '../../state/state.ts';
 import {no, type Refusal} from '../../ownership/refusal.ts';
 import {lastOwner} from '../../ownership/epoch.ts';
 
@@ -40,11 +40,11 @@ export function refuseIfOtherNodeFirst(engine: Engine, service: ServiceRuntime):
       `this node is handing the service over to ${service.config.nodes[service.handTo - 1] ?? '?'}`,
     );
   }
-  // Look for a switchover in each peer's last report on the service (`claimOf`).
+  // Look for a switchover in each peer's last report on the service.
   const ownPosition = service.config.nodes.indexOf(engine.node) + 1;
   for (const node of service.config.nodes) {
     const peer = engine.peers.get(node);
-    const handTo = peer === undefined ? 0 : (claimOf(service, peer)?.handTo ?? 0);
+    const handTo = peer === undefined ? 0 : (reportOf(service, peer)?.handTo ?? 0);
     if (peer === undefined || handTo === 0 || !isAlive(peer)) continue;
     if (handTo === ownPosition) return null;
     return no(

@@ -12,9 +12,8 @@
  * 3. Once the service is down, `adoptNewNameIfDown` drops the old name. Until then, no other
  *    service may use the name `web` on this host (`findNameConflict`, `avoidTakenName`).
  *
- * The *epoch* counts the service's starts, like a term in Raft. A peer's `claim` is its last report
- * about the service. The *inventory* lists the resources that this node has started, and *triggers*
- * are the user's scripts that run around an action.
+ * The *epoch* counts the service's starts, like a term in Raft. The *inventory* lists the resources
+ * that this node has started, and *triggers* are the user's scripts that run around an action.
  */
 
 import {
@@ -26,7 +25,7 @@ import {
 import type {ClusterConfig, ServiceConfig} from '../../config/types.ts';
 import {hashName} from '../../base/common/hash.ts';
 import {serviceName, type ServiceName} from '../../base/common/ids.ts';
-import {announceService, forgetClaim, isDown, storePeerClaim} from '../../state/claims.ts';
+import {announceService, forgetReport, isDown, storePeerReport} from '../../state/reports.ts';
 import {cause, notice, persistChanged, record} from '../../state/emit.ts';
 import {hostConfigOf} from '../../state/renamed-services.ts';
 import {isAlive} from '../../state/peer.ts';
@@ -45,8 +44,8 @@ export function renameService(engine: Engine, service: ServiceRuntime, next: Ser
   // The state that is saved under the old name only points to the new name.
   const oldNameFacts = {...noFacts, epoch: service.epoch, renamedTo: to};
   // Take out the peers' reports about the service. They are put back under the new name below.
-  const claims = [...engine.peers.values()].map((peer) => [peer, peer.claims.get(from)] as const);
-  for (const [peer] of claims) forgetClaim(peer, from, service.hash);
+  const reports = [...engine.peers.values()].map((peer) => [peer, peer.reports.get(from)] as const);
+  for (const [peer] of reports) forgetReport(peer, from, service.hash);
   service.startedAs = startedAs(hostConfigOf(service), next, from);
   engine.byOldName.set(from, service).set(service.startedAs.name, service);
   engine.byName.delete(from);
@@ -60,7 +59,8 @@ export function renameService(engine: Engine, service: ServiceRuntime, next: Ser
   service.lastReport = null;
   engine.byName.set(to, service);
   engine.byHash.set(service.hash, service);
-  for (const [peer, claim] of claims) if (claim !== undefined) storePeerClaim(peer, service, claim);
+  for (const [peer, report] of reports)
+    if (report !== undefined) storePeerReport(peer, service, report);
   renameInMaps(engine, {from, to});
   renameInPendingWork(engine, {from, to});
   const why = cause('service-renamed', `${from} is now called ${to}`);

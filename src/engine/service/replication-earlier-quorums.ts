@@ -31,7 +31,7 @@ import {NodeLease} from '../../ownership/node-lease.ts';
 import {persistChanged} from '../../state/emit.ts';
 import type {PeerRuntime} from '../../state/peer.ts';
 import type {ServiceRuntime} from '../../state/service.ts';
-import {claimOf, type Engine} from '../../state/state.ts';
+import {reportOf, type Engine} from '../../state/state.ts';
 import {isNodeDown} from './replication-status.ts';
 
 /**
@@ -97,7 +97,7 @@ export function dropHarmlessEarlierQuorums(engine: Engine, service: ServiceRunti
  * takeover claim makes the write of the record fail.
  */
 function isTakingOver(service: ServiceRuntime, peer: PeerRuntime): boolean {
-  const state = claimOf(service, peer)?.state;
+  const state = reportOf(service, peer)?.state;
   return state === 'START_READY' || state === 'STARTING';
 }
 

@@ -47,7 +47,7 @@ import {
 import type {Grounds} from '../../failover/grounds.ts';
 import {settleDoubts} from '../../ownership/doubts.ts';
 import {NodeLease} from '../../ownership/node-lease.ts';
-import {announceService, isDown} from '../../state/claims.ts';
+import {announceService, isDown} from '../../state/reports.ts';
 import type {Copying} from '../../state/copies.ts';
 import {persistChanged} from '../../state/emit.ts';
 import type {ServiceRuntime} from '../../state/service.ts';

@@ -30,9 +30,9 @@
 import {isRival, type CopyRecord} from '../../base/common/copy-record.ts';
 import type {NodeName} from '../../base/common/ids.ts';
 import {NodeLease} from '../../ownership/node-lease.ts';
-import {isDown} from '../../state/claims.ts';
+import {isDown} from '../../state/reports.ts';
 import type {ServiceRuntime} from '../../state/service.ts';
-import {claimOf, type Engine} from '../../state/state.ts';
+import {reportOf, type Engine} from '../../state/state.ts';
 import {otherNodes} from '../proof/copy-reports.ts';
 import {isReachable} from './replication-status.ts';
 
@@ -57,7 +57,7 @@ export function nextEpochAndWriter(
   // If every other node is reachable and reports the service as down, this node's data is the
   // authoritative one, so it may replace a record of another primary.
   const reportsDown = (node: NodeName): boolean =>
-    isReachable(engine, node) && isDown(claimOf(service, engine.peers.get(node)!)?.state);
+    isReachable(engine, node) && isDown(reportOf(service, engine.peers.get(node)!)?.state);
   const isDownElsewhere =
     service.state === 'STARTED' && otherNodes(engine, service).every(reportsDown);
   // Normally this node continues its own record. Replacing a contested record or that of another

@@ -20,7 +20,7 @@ import {leasesOf} from '../../config/times/inequalities.ts';
 import {traitsOf} from '../../drivers/traits.ts';
 import type {TurnEvidence} from '../../ownership/evidence.ts';
 import type {NodeLease} from '../../ownership/node-lease.ts';
-import {isAlive, type PeerClaim, type PeerRuntime} from '../../state/peer.ts';
+import {isAlive, type PeerReport, type PeerRuntime} from '../../state/peer.ts';
 import type {ServiceRuntime} from '../../state/service.ts';
 import type {Engine} from '../../state/state.ts';
 
@@ -99,12 +99,12 @@ function toleratesSplitBrain({config}: ServiceRuntime): boolean {
 
 /**
  * Returns true if the service ran here before the peer started it, and has served clients without
- * interruption. `claim` is the peer's report about the service.
+ * interruption.
  */
 export function isSenior(
   engine: Engine,
   service: ServiceRuntime,
-  {peer, claim}: {readonly peer: PeerRuntime; readonly claim: PeerClaim},
+  {peer, report}: {readonly peer: PeerRuntime; readonly report: PeerReport},
 ): boolean {
   const {state, wasAway, isStartedByHand, config, sinceMs} = service;
   // Raise the epoch only once per conflict (`hasOutbid`). Otherwise two nodes that both consider
@@ -112,7 +112,7 @@ export function isSenior(
   if (state !== 'STARTED' || wasAway === true || isStartedByHand || service.hasOutbid === true)
     return false;
   // A peer whose instance is frozen would not stop it, so outbidding that peer is pointless.
-  if (!toleratesSplitBrain(service) || claim.state === 'FROZEN_START') return false;
+  if (!toleratesSplitBrain(service) || report.state === 'FROZEN_START') return false;
   // Storage and replication resources record the epoch of their start, so it must not change.
   const hasData = config.resources.some(
     (one) =>
@@ -120,10 +120,10 @@ export function isSenior(
       traitsOf(one).isCopy === true ||
       traitsOf(one).keepsCopy?.(one) === true,
   );
-  if (hasData || hasRoles(config) || claim.sinceMs <= sinceMs) return false;
+  if (hasData || hasRoles(config) || report.sinceMs <= sinceMs) return false;
   // If the peer's daemon already ran the service when we first saw it, the time of its start is
   // unknown. It then counts as the later one if it has sent clearly fewer heartbeats than we have.
   const {deadMs, beatMs} = engine.config.timing;
-  const wasKnown = claim.sinceMs - peer.daemonSinceMs >= deadMs;
+  const wasKnown = report.sinceMs - peer.daemonSinceMs >= deadMs;
   return wasKnown || engine.sequence - peer.appliedSequence >= deadMs / beatMs;
 }

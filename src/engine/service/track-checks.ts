@@ -14,7 +14,7 @@ import {actionMsMax} from '../../base/common/ending.ts';
 import {frozenBy} from '../../ownership/own-conditions.ts';
 import {no, type Refusal} from '../../ownership/refusal.ts';
 import {updateClientReachOf} from '../placement/client-reach.ts';
-import {announceService} from '../../state/claims.ts';
+import {announceService} from '../../state/reports.ts';
 import {cause, notice} from '../../state/emit.ts';
 import type {ServiceRuntime} from '../../state/service.ts';
 import type {Engine} from '../../state/state.ts';

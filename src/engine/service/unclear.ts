@@ -12,7 +12,7 @@ import type {ResourceProbe, ServiceProbe} from '../../failover/types.ts';
 import {cause, notice} from '../../state/emit.ts';
 import {isAlive, acceptsNoServices} from '../../state/peer.ts';
 import type {ServiceRuntime} from '../../state/service.ts';
-import {claimOf, type Engine} from '../../state/state.ts';
+import {reportOf, type Engine} from '../../state/state.ts';
 import {ranHere, sendEvent} from './machine.ts';
 import {isUnderFreeze} from './moved-by-hand.ts';
 import {peerRunningService} from './whereabouts.ts';
@@ -67,7 +67,7 @@ function isPeerWaitingToStart(engine: Engine, service: ServiceRuntime): boolean 
     peerRunningService(engine, service) === null &&
     [...engine.peers.values()].some(
       (peer) =>
-        isAlive(peer) && !acceptsNoServices(peer) && claimOf(service, peer)?.state === 'STOPPED',
+        isAlive(peer) && !acceptsNoServices(peer) && reportOf(service, peer)?.state === 'STOPPED',
     )
   );
 }

@@ -22,7 +22,7 @@ import {alarmOf, type Alarm} from '../../base/common/problem-codes.ts';
 import {activeStates, type Cause, type ServiceState} from '../../base/common/words.ts';
 import {isAlive} from '../../state/peer.ts';
 import type {ServiceRuntime} from '../../state/service.ts';
-import {claimOf, type Engine} from '../../state/state.ts';
+import {reportOf, type Engine} from '../../state/state.ts';
 import {needsOf} from '../placement/relations.ts';
 import {ordersAbout} from '../../state/order-record.ts';
 import {absences} from '../../base/common/outage.ts';
@@ -131,7 +131,7 @@ function isStateOnSomePeer(
   return service.config.nodes.some((node) => {
     const peer = peers.get(node);
     return (
-      peer !== undefined && isAlive(peer) && matches(claimOf(service, peer)?.state ?? 'UNKNOWN')
+      peer !== undefined && isAlive(peer) && matches(reportOf(service, peer)?.state ?? 'UNKNOWN')
     );
   });
 }

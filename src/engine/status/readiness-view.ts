@@ -16,7 +16,7 @@ import {isActiveHere, isOnlyTakeoverHindered} from '../readiness/report.ts';
 import {isAlive} from '../../state/peer.ts';
 import {heardChecks} from '../../state/readiness.ts';
 import type {ServiceRuntime} from '../../state/service.ts';
-import {claimOf, type Engine} from '../../state/state.ts';
+import {reportOf, type Engine} from '../../state/state.ts';
 import type {InstanceView} from '../../state/view-services.ts';
 import {isRoleCheck} from './role-view.ts';
 
@@ -31,9 +31,8 @@ export function readinessView(
   {node, inFull}: {readonly node: NodeName; readonly inFull: boolean},
 ): Pick<InstanceView, 'readiness'> {
   const peer = engine.peers.get(node);
-  // `peer` is undefined for this node itself. `claimOf` returns a peer's last report on the
-  // service.
-  const state = peer === undefined ? service.state : claimOf(service, peer)?.state;
+  // `peer` is undefined for this node itself.
+  const state = peer === undefined ? service.state : reportOf(service, peer)?.state;
   const reported = readyOn(engine, service, node);
   if (reported === null || state === undefined || isActiveHere({state})) return {};
   if (service.config.nodes.length < 2 || (peer !== undefined && !isAlive(peer))) return {};

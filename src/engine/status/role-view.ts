@@ -113,6 +113,6 @@ function peerRole(
   if (isUpState(state)) return {word: 'primary'};
   // A peer that reports `ready` or `behind` must have a running standby, because a node whose
   // instance is down reports neither.
-  const isUp = heard?.claim.word === 'ready' || heard?.claim.word === 'behind';
+  const isUp = heard?.report.word === 'ready' || heard?.report.word === 'behind';
   return isUp ? {word: 'standby', lag: null} : {word: 'unknown'};
 }

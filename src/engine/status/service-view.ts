@@ -2,9 +2,8 @@
  * Builds the status of one service on all its nodes.
  *
  * An *instance* is the service on one node, and a *clone* (`flex`) is a service that runs on
- * several nodes at once. A peer's `claim` is what its heartbeats report about the service. A `copy`
- * is a replica. A helper that returns a `Pick<...>` is spread into the larger view, and returns
- * `{}` if it has nothing to show.
+ * several nodes at once. A `copy` is a replica. A helper that returns a `Pick<...>` is spread into
+ * the larger view, and returns `{}` if it has nothing to show.
  */
 
 import {isUpState, needsOf, placementSummary} from '../placement/relations.ts';
@@ -12,7 +11,7 @@ import {strictNodesOf} from '../../config/times/strict-mode.ts';
 import type {NodeName, ServiceName} from '../../base/common/ids.ts';
 import {unguardedOn} from '../../state/guard.ts';
 import type {ServiceRuntime} from '../../state/service.ts';
-import {claimOf, type Engine} from '../../state/state.ts';
+import {reportOf, type Engine} from '../../state/state.ts';
 import {copyStates} from './copy-view.ts';
 import {readinessView} from './readiness-view.ts';
 import {noTakeoverView} from './takeover-view.ts';
@@ -112,20 +111,20 @@ function instanceView(engine: Engine, service: ServiceRuntime, node: NodeName): 
       local: node === engine.node ? localView(engine, service) : null,
     };
   }
-  const claim = claimOf(service, peer);
+  const report = reportOf(service, peer);
   // If the peer's readiness report does not say whether the service is unhealthy, infer it from a
   // failure of a service that is still up.
-  const reported = service.ready.heard.get(node)?.claim;
+  const reported = service.ready.heard.get(node)?.report;
   const saysUnwell =
-    reported?.isUnwell ?? (reported?.hasFailed === true && isUpState(claim?.state ?? 'UNKNOWN'));
+    reported?.isUnwell ?? (reported?.hasFailed === true && isUpState(report?.state ?? 'UNKNOWN'));
   // If a node is unreachable, its last report may be outdated, so the state is shown as unknown.
   const current = peer.state === 'alive' || peer.state === 'degraded' || peer.state === 'left';
   return {
     node,
-    state: current ? (claim?.state ?? 'UNKNOWN') : 'UNKNOWN',
+    state: current ? (report?.state ?? 'UNKNOWN') : 'UNKNOWN',
     stateAgeMs:
-      engine.nowMs - (current ? (claim?.sinceMs ?? peer.stateSinceMs) : peer.stateSinceMs),
-    epoch: claim?.epoch ?? 0,
+      engine.nowMs - (current ? (report?.sinceMs ?? peer.stateSinceMs) : peer.stateSinceMs),
+    epoch: report?.epoch ?? 0,
     owner: lastOwner(engine, service) === node,
     ...(unguardedOn(peer, service.config.name) === 'service' && {unguarded: true}),
     ...(isOut(engine, service, peer) && {isOut: true}),

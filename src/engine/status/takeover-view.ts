@@ -23,7 +23,7 @@ import {
 import type {Forecast, Measured} from '../readiness/forecast.ts';
 import {isActiveHere} from '../readiness/report.ts';
 import {usualStartMs} from '../readiness/start-times.ts';
-import {claimsToRun} from '../../state/claims.ts';
+import {reportsRunning} from '../../state/reports.ts';
 import {isAlive, acceptsNoServices, type PeerRuntime} from '../../state/peer.ts';
 import type {ServiceRuntime} from '../../state/service.ts';
 import type {Engine} from '../../state/state.ts';
@@ -215,9 +215,9 @@ function reportedUnproved(
   service: ServiceRuntime,
   peers: readonly PeerRuntime[],
 ): readonly boolean[] {
-  const passive = peers.filter((peer) => !claimsToRun(service, peer));
+  const passive = peers.filter((peer) => !reportsRunning(service, peer));
   if (!isActiveHere(service) && passive.length === peers.length) return [];
   return passive
     .filter((peer) => isAlive(peer) && !acceptsNoServices(peer))
-    .flatMap(({name}) => service.ready.heard.get(name)?.claim.isUnproved ?? []);
+    .flatMap(({name}) => service.ready.heard.get(name)?.report.isUnproved ?? []);
 }

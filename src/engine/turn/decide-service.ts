@@ -50,7 +50,7 @@ import {stopIfUnfit, tendChecks, trackingDueMs} from '../service/track-checks.ts
 import {resumeOrEndSuspended} from '../resources/suspension.ts';
 import {willSuspend} from '../proof/guard-abilities.ts';
 import type {NodeLease} from '../../ownership/node-lease.ts';
-import {claimOf, markDirty, type Engine} from '../../state/state.ts';
+import {reportOf, markDirty, type Engine} from '../../state/state.ts';
 import {startStandbyResources} from '../resources/standby.ts';
 import {isAlive, acceptsNoServices} from '../../state/peer.ts';
 import type {ServiceRuntime} from '../../state/service.ts';
@@ -343,23 +343,24 @@ function timeLeftForStopMs(
  */
 function endSwitchoverIfOver(engine: Engine, service: ServiceRuntime): void {
   // `handTo` is the target's position in `nodes`, counted from 1, or 0 if there is no switchover.
-  // `claim` below is the target's report on the service.
   if (service.handTo === 0 || service.state === 'STOPPING' || service.state === 'STARTED') return;
   const node = service.config.nodes[service.handTo - 1];
   const peer = node === undefined ? undefined : engine.peers.get(node);
-  const claim = peer === undefined ? undefined : claimOf(service, peer);
+  const report = peer === undefined ? undefined : reportOf(service, peer);
   const notStartedStates: readonly (ServiceState | undefined)[] = ['START_FAILED', 'FROZEN_STOP'];
   const hasOutcome =
-    notStartedStates.includes(claim?.state) || peerRunningService(engine, service) !== null;
+    notStartedStates.includes(report?.state) || peerRunningService(engine, service) !== null;
   const isTargetGone =
-    peer === undefined || !isAlive(peer) || (claim?.state === 'STOPPED' && acceptsNoServices(peer));
+    peer === undefined ||
+    !isAlive(peer) ||
+    (report?.state === 'STOPPED' && acceptsNoServices(peer));
   const hasTimedOut = service.handUntilMs !== null && engine.nowMs >= service.handUntilMs;
   const hasStopFailed = service.state === 'STOP_FAILED';
   // A target may report `unable` while it only waits for another service that is being moved
   // together with this one. So the target is given up only if the cause is a fault of the whole
   // node (`unfit`), such as a full state directory, or an instance that must not be promoted.
   const isTargetUnable =
-    claim?.unable === true && (peer?.unfit === true || isBarredOn(service, node!));
+    report?.unable === true && (peer?.unfit === true || isBarredOn(service, node!));
   if (!isTargetUnable && !hasOutcome && !isTargetGone && !hasTimedOut && !hasStopFailed) return;
   // If the start failed on the target, the usual rules normally bring the service back. They do not
   // if the target is at the other site, or if the service is a clone (`flex`) that only an operator
@@ -368,7 +369,7 @@ function endSwitchoverIfOver(engine: Engine, service: ServiceRuntime): void {
   const isManualClone =
     config.flex !== undefined && config.orchestrate !== 'ha' && service.state === 'STOPPED';
   const needsLocalRestart =
-    claim?.state === 'START_FAILED' && (isManualClone || isAcross(config, engine.node, node!));
+    report?.state === 'START_FAILED' && (isManualClone || isAcross(config, engine.node, node!));
   if (needsLocalRestart && !hasStopFailed) cancelHandOverAndRestart(engine, service);
   else endHandOver(engine, service);
   markDirty(engine, service);

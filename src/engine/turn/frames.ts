@@ -3,8 +3,8 @@
  * link, and three in quick succession after a change. It also decides when this node writes its
  * *slot*, its own area on each heartbeat disk, which renews its lease.
  *
- * A heartbeat carries this node's report on each service, called a *claim*. If there is no room for
- * all services, those that have changed come first, and `isPartial` is set.
+ * A heartbeat carries this node's report on each service. If there is no room for all services,
+ * those that have changed come first, and `isPartial` is set.
  *
  * Besides the regular heartbeat, there are three reasons to send:
  * - A change (*news*). Another module sets `engine.announce`, and the change is sent at once unless
@@ -20,12 +20,12 @@
  */
 
 import {encodeFrame} from '../../heartbeat/encode-frame.ts';
-import {claimsMax, recordBytes} from '../../heartbeat/layout.ts';
+import {reportsMax, recordBytes} from '../../heartbeat/layout.ts';
 import {encodeSlot} from '../../heartbeat/slot.ts';
-import type {Frame, OrdersPiece, OrdersReport, ServiceClaim} from '../../heartbeat/types.ts';
+import type {Frame, OrdersPiece, OrdersReport, ServiceReport} from '../../heartbeat/types.ts';
 import type {DiskId, LinkId} from '../../base/common/ids.ts';
 import {frameBytesMax} from '../../base/common/limits.ts';
-import {ownClaim, ownDigest} from '../../state/claims.ts';
+import {ownReport, ownDigest} from '../../state/reports.ts';
 import {isInGrace} from './stall.ts';
 import type {Engine, MediumRuntime, NewsRuntime} from '../../state/state.ts';
 import {guardFlags} from '../proof/guard-abilities.ts';
@@ -161,9 +161,9 @@ function nextBeat(engine: Engine): number {
 function sendOnProposedLinks(engine: Engine): void {
   // `extraLinks` lists those links.
   for (const link of engine.change.extraLinks) {
-    const services = selectServices(engine, claimsMax(frameBytesMax));
-    const claims = services.map((service) => ownClaim(engine, service));
-    const frame = nextFrame(engine, {hash: hashName(link.id)}, claims);
+    const services = selectServices(engine, reportsMax(frameBytesMax));
+    const reports = services.map((service) => ownReport(engine, service));
+    const frame = nextFrame(engine, {hash: hashName(link.id)}, reports);
     const {bytes} = encodeFrame(frame, {budgetBytes: frameBytesMax, auth: engine.auth});
     engine.out.push({type: 'send-beside', link, bytes});
   }
@@ -187,11 +187,11 @@ function sendOnLinks(engine: Engine, isFullReport: boolean): void {
     // Extra heartbeats that are sent only for the parcel can omit the services. This is safe once
     // our heartbeats are partial anyway, because the peers then expect services to be missing.
     const omitsServices = round > stateRounds && engine.isPartial;
-    const services = omitsServices ? [] : selectServices(engine, claimsMax(frameBytesMax));
-    const {claimsWritten, pieceWritten} = sendRound(engine, services, {orders, receipts});
-    noteClaimsSent(engine, services, claimsWritten);
+    const services = omitsServices ? [] : selectServices(engine, reportsMax(frameBytesMax));
+    const {reportsWritten, pieceWritten} = sendRound(engine, services, {orders, receipts});
+    noteReportsSent(engine, services, reportsWritten);
     const hasMorePieces = parcel !== null && notePieceSent(parcel, 'links', pieceWritten);
-    const areStatesSent = round >= stateRounds || claimsWritten >= engine.services.length;
+    const areStatesSent = round >= stateRounds || reportsWritten >= engine.services.length;
     if (areStatesSent && !(isFullReport && hasMorePieces)) break;
   }
 }
@@ -204,16 +204,16 @@ function sendRound(
   engine: Engine,
   services: readonly ServiceRuntime[],
   extras: Pick<Frame, 'orders' | 'receipts'>,
-): {readonly claimsWritten: number; readonly pieceWritten: number} {
-  const claims = services.map((service) => ownClaim(engine, service));
-  let fitted = {claimsWritten: 0, pieceWritten: 0};
+): {readonly reportsWritten: number; readonly pieceWritten: number} {
+  const reports = services.map((service) => ownReport(engine, service));
+  let fitted = {reportsWritten: 0, pieceWritten: 0};
   for (const medium of engine.media) {
     if (medium.kind !== 'link') continue;
-    const frame = nextFrame(engine, medium, claims);
+    const frame = nextFrame(engine, medium, reports);
     Object.assign(frame, extras, offReports(engine), engine.forecasts.fields);
     const encoded = encodeFrame(frame, {budgetBytes: frameBytesMax, auth: engine.auth});
     fitted = encoded;
-    engine.isPartial ||= encoded.claimsWritten < engine.services.length;
+    engine.isPartial ||= encoded.reportsWritten < engine.services.length;
     engine.out.push({type: 'send', link: medium.id as LinkId, bytes: encoded.bytes});
     medium.sentMs = engine.nowMs;
   }
@@ -242,19 +242,19 @@ function writeSlots(engine: Engine, untilMs: number): void {
     medium.nextWriteMs = engine.nowMs + disk.renewMs;
     // With `lease = short`, the end of the slot is reserved (see `padToEraseGuardRequest`).
     const slotBlocks = disk.slotBlocks - (hasShortLease(engine.config) ? requestBlocks : 0);
-    const services = selectServices(engine, slotBlocks * claimsMax(recordBytes));
-    const claims = services.map((service) => ownClaim(engine, service));
-    const frame = nextFrame(engine, medium, claims);
+    const services = selectServices(engine, slotBlocks * reportsMax(recordBytes));
+    const reports = services.map((service) => ownReport(engine, service));
+    const frame = nextFrame(engine, medium, reports);
     const due = parcelDue(engine);
     const orders = due && {piece: nextPiece(due.parcel, medium.id), isUrgent: due.isUrgent};
     const slot = encodeSlot(frame, {slotBlocks, auth: engine.auth, ...orders});
     if (due !== null) notePieceSent(due.parcel, medium.id, slot.pieceWritten);
-    // `claimsAtOnce` states fit into the slot's first record, and `claimsWritten` into the slot.
-    const {claimsWritten, claimsAtOnce} = slot;
+    // `reportsAtOnce` states fit into the slot's first record, and `reportsWritten` into the slot.
+    const {reportsWritten, reportsAtOnce} = slot;
     const bytes = padToEraseGuardRequest(engine, medium, slot.bytes);
-    engine.isPartial ||= claimsAtOnce < engine.services.length;
-    medium.isCramped = claimsWritten < engine.services.length;
-    if (hasNoLinks) noteClaimsSent(engine, services, claimsWritten);
+    engine.isPartial ||= reportsAtOnce < engine.services.length;
+    medium.isCramped = reportsWritten < engine.services.length;
+    if (hasNoLinks) noteReportsSent(engine, services, reportsWritten);
     const {sequence} = frame;
     engine.out.push({type: 'write-slot', disk: medium.id as DiskId, bytes, sequence});
   }
@@ -285,7 +285,7 @@ function padToEraseGuardRequest(
 function nextFrame(
   engine: Engine,
   medium: Pick<MediumRuntime, 'hash'>,
-  claims: readonly ServiceClaim[],
+  reports: readonly ServiceReport[],
 ): Frame {
   const {facts, config} = engine;
   engine.sequence += 1;
@@ -314,8 +314,8 @@ function nextFrame(
     // This is how late the engine is running, limited to the 16 bits of the field.
     decisionAgeMs: Math.min(65_535, Math.max(0, Math.round(engine.nowMs - engine.dueMs))),
     configDigest: config.digest,
-    claimsDigest: ownDigest(engine),
-    claimsTotal: engine.services.length,
+    reportsDigest: ownDigest(engine),
+    reportsTotal: engine.services.length,
     // When the daemon exits for maintenance (`keeping`), it has no lease to announce. The field
     // then carries the duration of the maintenance instead.
     leaseMs: engine.leaving === 'keeping' ? engine.keepMs : announcedLeaseMs(engine),
@@ -328,7 +328,7 @@ function nextFrame(
     peerPort: config.peerPort.get(engine.node) ?? 0,
     load: engine.load,
     heard: engine.peerView.heardList(engine.nowMs),
-    claims,
+    reports,
     ...guardFlags(engine),
     ...leaseFlags(engine),
     ...proposalReport(engine),
@@ -381,7 +381,7 @@ function selectServices(engine: Engine, count: number): readonly ServiceRuntime[
  * Records that the first `written` of `services` were sent, and schedules further heartbeats if
  * some changes still have to be repeated.
  */
-function noteClaimsSent(
+function noteReportsSent(
   engine: Engine,
   services: readonly ServiceRuntime[],
   written: number,

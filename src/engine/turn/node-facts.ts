@@ -98,7 +98,7 @@ function comparePeerFacts(facts: Comparison, engine: Engine, peer: PeerRuntime):
   facts.add(hasOrdersOf(standing, name)).add(standing.peers.get(name)?.merged);
   // If our states do not fit into one heartbeat, an acknowledgement counts only once the peer has
   // stopped asking for them.
-  facts.add(peer.lacksClaims && engine.isPartial);
+  facts.add(peer.lacksReports && engine.isPartial);
   // The evidence that the peer has stopped its services.
   facts.add(peer.left).add(peer.confirmedDead).add(peer.checkedMs);
   facts.add(fence.state).add(fence.attempt).add(fence.sinceMs);

@@ -21,16 +21,15 @@
  * When node2's heartbeat 16 later arrives over a slower link, step 4 ignores it.
  *
  * A heartbeat is *current* if it acknowledges a heartbeat of this daemon, which proves that it was
- * sent after this daemon started. A *claim* is a peer's report on one service. A *takeover claim*
- * is something else: the record by which this node announces a takeover on the *witness*, the etcd
- * server that stores the nodes' leases.
+ * sent after this daemon started. A *takeover claim* is something else: the record by which this
+ * node announces a takeover on the *witness*, the etcd server that stores the nodes' leases.
  */
 
 import type {Frame, Heard} from '../../heartbeat/types.ts';
 import type {DiskId, LinkId, NodeName} from '../../base/common/ids.ts';
 import {mayHoldRequest} from '../../base/common/lease-request.ts';
 import {discardTakeoverClaim} from '../proof/witness.ts';
-import {forgetClaims} from '../../state/claims.ts';
+import {forgetReports} from '../../state/reports.ts';
 import {cause, record} from '../../state/emit.ts';
 import {checkFenceAgainstHeartbeat} from '../proof/false-off.ts';
 import {forgetFence} from '../proof/fence-state.ts';
@@ -196,7 +195,7 @@ function beginIncarnation(engine: Engine, peer: PeerRuntime, incarnation: number
   forgetFence(peer);
   forgetPeerWritesSeen(peer);
   peer.complete = false;
-  forgetClaims(peer);
+  forgetReports(peer);
   forgetReach(engine, peer.name);
   peer.thirdNodeReports.clear();
   peer.guarded.clear();

@@ -1,17 +1,16 @@
 /**
  * Stores what a peer's newest heartbeat (a *frame*) says about that node and its services.
  *
- * A heartbeat may have room for only some of the peer's reports on its services (its *claims*). It
- * therefore also carries their total number and a checksum of all of them. The content is applied
- * in these steps:
+ * A heartbeat may have room for only some of the peer's reports on its services. It therefore also
+ * carries their total number and a checksum of all of them. The content is applied in these steps:
  * 1. `applyNodeFlags` stores what concerns the whole node, such as a freeze, a drain, a shutdown
  *    and its configuration digest.
- * 2. For each claim, `applyServiceReports` updates `holders`, which remembers where the service
+ * 2. For each report, `applyServiceReports` updates `holders`, which remembers where the service
  *    may still run, and whether it would *outlive* the peer's lease, that is, keep running after
- *    the lease has expired. The claim's optional parts go to the modules that use them.
- * 3. If the claim differs from the previous one, it is stored, and the service is queued for
+ *    the lease has expired. The report's optional parts go to the modules that use them.
+ * 3. If the report differs from the previous one, it is stored, and the service is queued for
  *    evaluation (`markDirty`).
- * 4. The checksum of the stored claims is compared with the peer's. If they match, this node knows
+ * 4. The checksum of the stored reports is compared with the peer's. If they match, this node knows
  *    the state of every service on the peer (`peer.complete`).
  *
  * For example, node2 has taken `web` over and reports it as STARTED in epoch 8, while node1 knows
@@ -22,9 +21,9 @@
  * process that suspends or stops a node's services when its lease expires.
  */
 
-import type {Frame, ServiceClaim} from '../../heartbeat/types.ts';
+import type {Frame, ServiceReport} from '../../heartbeat/types.ts';
 import {activeStates} from '../../base/common/words.ts';
-import {digestPart, forgetClaim, isSameReport, storePeerClaim} from '../../state/claims.ts';
+import {digestPart, forgetReport, isSameReport, storePeerReport} from '../../state/reports.ts';
 import {onPeerReplicaReport} from '../proof/adopt-records.ts';
 import {persistChanged} from '../../state/emit.ts';
 import {hearProbeRequests} from '../service/probe-freshness.ts';
@@ -57,7 +56,7 @@ export function applyNodeFlags(engine: Engine, peer: PeerRuntime, received: Rece
   peer.leaving = leaving;
   // `wantAll` asks us to send the states of all our services at once.
   engine.isResendRequested ||= flags.wantAll;
-  peer.lacksClaims = flags.wantAll;
+  peer.lacksReports = flags.wantAll;
   peer.decisionAgeMs = frame.decisionAgeMs;
   peer.configDigest = digestOf(frame);
   hearConfig(engine, peer, frame);
@@ -97,34 +96,34 @@ export function applyServiceReports(
   const {frame, heard} = received;
   const node = peer.name;
   const isCurrent = isCurrentFrame(received);
-  for (const claim of frame.claims) {
-    const service = engine.byHash.get(claim.service);
+  for (const reported of frame.reports) {
+    const service = engine.byHash.get(reported.service);
     if (service === undefined) continue;
     // Update `holders`, which remembers where the service may still be running. That is the peer
     // that last ran it, and any peer that has it frozen or failed to stop it (a *latch*). Each
     // method returns true if it has changed something that must be saved.
     const {holders, config} = service;
-    const report = {node, isCurrent, state: claim.state, isClone: config.flex !== undefined};
+    const report = {node, isCurrent, state: reported.state, isClone: config.flex !== undefined};
     if (holders.hearLatch(report)) persistChanged(engine, service);
     const isNewHolder = holders.hearHolder(report);
-    passOnOptionalParts(engine, service, {peer, claim, heard, isCurrent});
-    const hasOutlivingChanged = noteWhetherOutlivesLease(service, peer, claim, report);
+    passOnOptionalParts(engine, service, {peer, report: reported, heard, isCurrent});
+    const hasOutlivingChanged = noteWhetherOutlivesLease(service, peer, reported, report);
     // `isUnseen` means that this node began without saved state, and has not seen the service run.
-    const isFirstSeen = service.isUnseen && isCurrent && activeStates.includes(claim.state);
+    const isFirstSeen = service.isUnseen && isCurrent && activeStates.includes(reported.state);
     if (isFirstSeen) service.isUnseen = false;
     const mustSave = isNewHolder || hasOutlivingChanged || isFirstSeen;
     // Have `holds`, the resources that one service here still holds for another, checked again.
     engine.areHoldsStale ||= isNewHolder && engine.holds.length > 0;
     // The remaining steps are needed only if the report differs from the peer's previous one.
-    const known = peer.claims.get(service.config.name);
-    const hasSameFlags = known?.unable === claim.unable && known.unseen === claim.unseen;
-    if (hasSameFlags && isSameReport(known, claim)) {
+    const known = peer.reports.get(service.config.name);
+    const hasSameFlags = known?.unable === reported.unable && known.unseen === reported.unseen;
+    if (hasSameFlags && isSameReport(known, reported)) {
       if (mustSave) persistChanged(engine, service);
       continue;
     }
-    const {state, epoch, owner, handTo, unable, unseen} = claim;
+    const {state, epoch, owner, handTo, unable, unseen} = reported;
     const sinceMs = known?.state === state ? known.sinceMs : engine.nowMs;
-    storePeerClaim(peer, service, {
+    storePeerReport(peer, service, {
       state,
       epoch,
       owner,
@@ -139,7 +138,7 @@ export function applyServiceReports(
     const isNewEpoch = epoch > service.epoch;
     if (isNewEpoch) {
       cedeOwnership(service, epoch);
-      engine.claimsDigest = null;
+      engine.reportsDigest = null;
     }
     if (isNewEpoch || mustSave) persistChanged(engine, service);
     // A node that is about to start a service waits for our acknowledgement, so send a heartbeat at
@@ -148,15 +147,15 @@ export function applyServiceReports(
     if (known?.state !== state) wakeRelated(engine, service.config.name);
     markDirty(engine, service);
   }
-  if (peer.claims.size > frame.claimsTotal) forgetRemovedServices(engine, peer, frame);
-  peer.claimsTotal = frame.claimsTotal;
-  peer.claimsDigest = frame.claimsDigest;
+  if (peer.reports.size > frame.reportsTotal) forgetRemovedServices(engine, peer, frame);
+  peer.reportsTotal = frame.reportsTotal;
+  peer.reportsDigest = frame.reportsDigest;
   // We have all of the peer's reports if our checksum of them matches the one that it sent.
-  peer.complete = peer.knownDigest === frame.claimsDigest;
+  peer.complete = peer.knownDigest === frame.reportsDigest;
 }
 
 /**
- * Passes the optional parts of a claim to the modules that use them. They concern probe requests,
+ * Passes the optional parts of a report to the modules that use them. They concern probe requests,
  * replication, dependent services, client reachability, readiness, and the candidacy for primary.
  */
 function passOnOptionalParts(
@@ -164,17 +163,17 @@ function passOnOptionalParts(
   service: ServiceRuntime,
   arrived: {
     readonly peer: PeerRuntime;
-    readonly claim: ServiceClaim;
+    readonly report: ServiceReport;
     readonly heard: ReceivedFrame['heard'];
     readonly isCurrent: boolean;
   },
 ): void {
-  const {peer, claim, heard, isCurrent} = arrived;
-  hearProbeRequests(engine, service, {peer, claim, heard});
-  onPeerReplicaReport(engine, service, {peer, claim, isCurrent});
-  storePeerReach(engine, service, {peer, word: claim.reach});
-  hearReady(engine, service, {node: peer.name, claim: claim.ready});
-  if (claim.bid !== undefined) storePeerBid(engine, service, peer.name, claim.bid);
+  const {peer, report, heard, isCurrent} = arrived;
+  hearProbeRequests(engine, service, {peer, report, heard});
+  onPeerReplicaReport(engine, service, {peer, report, isCurrent});
+  storePeerReach(engine, service, {peer, word: report.reach});
+  hearReady(engine, service, {node: peer.name, report: report.ready});
+  if (report.bid !== undefined) storePeerBid(engine, service, peer.name, report.bid);
 }
 
 /**
@@ -184,10 +183,10 @@ function passOnOptionalParts(
 function noteWhetherOutlivesLease(
   {holders, config}: ServiceRuntime,
   peer: PeerRuntime,
-  claim: ServiceClaim,
+  reported: ServiceReport,
   report: Report,
 ): boolean {
-  if (claim.unguarded === true) peer.guarded.delete(config.name);
+  if (reported.unguarded === true) peer.guarded.delete(config.name);
   else if (peer.guard === 'partial') peer.guarded.add(config.name);
   const reason = unguardedOn(peer, config.name);
   // `hearOutlasting` tracks each instance of a service that runs on several nodes (a clone), and
@@ -207,14 +206,14 @@ function forgetRemovedServices(engine: Engine, peer: PeerRuntime, frame: Frame):
   const dropped = engine.services.filter(
     ({config, hash}) =>
       config.removed === true &&
-      peer.claims.has(config.name) &&
-      !frame.claims.some(({service}) => service === hash),
+      peer.reports.has(config.name) &&
+      !frame.reports.some(({service}) => service === hash),
   );
-  const parts = dropped.map(({config, hash}) => digestPart(hash, peer.claims.get(config.name)!));
+  const parts = dropped.map(({config, hash}) => digestPart(hash, peer.reports.get(config.name)!));
   const rest = parts.reduce((sum, part) => (sum - part) >>> 0, peer.knownDigest);
-  if (rest !== frame.claimsDigest) return;
+  if (rest !== frame.reportsDigest) return;
   for (const service of dropped) {
-    forgetClaim(peer, service.config.name, service.hash);
+    forgetReport(peer, service.config.name, service.hash);
     markDirty(engine, service);
   }
 }

@@ -17,8 +17,7 @@
  * dead time has passed, possibly by way of `degraded`, and to `dead` once node2 has fenced it.
  * `silent` alone does not prove that node1 has stopped its services.
  *
- * A *stall* is a period in which this daemon did not run. `peer.claims` holds the peer's last
- * report on each service.
+ * A *stall* is a period in which this daemon did not run.
  */
 
 import type {ReasonCode} from '../../base/common/reasons.ts';
@@ -139,7 +138,7 @@ function lastKnownServices(engine: Engine, peer: PeerRuntime): Record<string, un
   if (peer.state !== 'silent' && peer.state !== 'dead') return {};
   const ageMs = heardAgeMs(engine, peer);
   if (ageMs === null) return {};
-  const ran = [...peer.claims].filter(([, {state}]) =>
+  const ran = [...peer.reports].filter(([, {state}]) =>
     ['STARTING', 'STARTED', 'FROZEN_START'].includes(state),
   );
   const heard = {heardAgeMs: Math.round(ageMs)};

@@ -16,10 +16,10 @@ export function frameOrder(bytes: Uint8Array): number {
 }
 
 /**
- * Splits a result of `frameOrder`: `lifeOf` returns the daemon's incarnation, and `sequenceOf` the
- * heartbeat's sequence number.
+ * Splits a result of `frameOrder`: `incarnationOf` returns the daemon's incarnation, and
+ * `sequenceOf` the heartbeat's sequence number.
  */
-export function lifeOf(order: number): number {
+export function incarnationOf(order: number): number {
   return Math.floor(order / framesMax);
 }
 

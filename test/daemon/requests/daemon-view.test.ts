@@ -6,7 +6,7 @@ import {healthy, takeoverWaiting} from '../../status/views.ts';
 test('the alarms of another node are shown only while it is heard', () => {
   const alarm = {code: 'IMPAIRED', severity: 'warning', text: '', remedies: [], ageMs: 0} as const;
   const shell = {
-    life: {version: '0.3.0', pid: 1, startedAt: '', configDirectory: '/etc/ha'},
+    identity: {version: '0.3.0', pid: 1, startedAt: '', configDirectory: '/etc/ha'},
     config: configOf(defaultShape),
     wallMs: 0,
     loopLag: {p99Ms: 1, maxMs: 2},

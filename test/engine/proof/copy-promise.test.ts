@@ -61,11 +61,11 @@ function dropPromise(standby: Machine): void {
   standby.garble = (bytes) => {
     const frame = decodeFrame(bytes, auth);
     if (!frame.ok) throw new Error(frame.error);
-    const claims = frame.value.claims.map(({copy, ...claim}) => ({
-      ...claim,
+    const reports = frame.value.reports.map(({copy, ...report}) => ({
+      ...report,
       copy: {record: copy!.record, isUnsure: false, follows: false},
     }));
-    return encodeFrame({...frame.value, claims}, {auth, budgetBytes: 1_200}).bytes;
+    return encodeFrame({...frame.value, reports}, {auth, budgetBytes: 1_200}).bytes;
   };
 }
 

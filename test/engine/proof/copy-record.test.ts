@@ -199,11 +199,11 @@ describe.each(fenced)('with fencing as the proof, and the record on the %s', (_,
     two.garble = (bytes) => {
       const frame = decodeFrame(bytes, auth);
       if (!frame.ok) throw new Error(frame.error);
-      const claims = frame.value.claims.map(({copy, ...claim}) => ({
-        ...claim,
+      const reports = frame.value.reports.map(({copy, ...report}) => ({
+        ...report,
         copy: {record: copy!.record, isUnsure: false, follows: false},
       }));
-      return encodeFrame({...frame.value, claims}, {auth, budgetBytes: 1_200}).bytes;
+      return encodeFrame({...frame.value, reports}, {auth, budgetBytes: 1_200}).bytes;
     };
     two.hasStore = false;
     site.run(1_500);
@@ -324,8 +324,8 @@ describe('a peer that announces no record', () => {
     machine.garble = (bytes) => {
       const frame = decodeFrame(bytes, auth);
       if (!frame.ok) throw new Error(frame.error);
-      const claims = frame.value.claims.map(({copy: _copy, ...claim}) => claim);
-      return encodeFrame({...frame.value, claims}, {auth, budgetBytes: 1_200}).bytes;
+      const reports = frame.value.reports.map(({copy: _copy, ...report}) => report);
+      return encodeFrame({...frame.value, reports}, {auth, budgetBytes: 1_200}).bytes;
     };
   }
 

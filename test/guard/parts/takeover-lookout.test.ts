@@ -23,9 +23,9 @@ const only = (name: ServiceName, state: ServiceState) => (one: ServiceName) =>
 
 /** node2's slot, in which `web` runs. Its state is on a later page. */
 function slot(sequence: number): Uint8Array {
-  const claims = claimsOf(60);
-  claims[59] = {...claims[59]!, service: hashName(web), state: 'STARTED'};
-  const frame = frameOf({medium: hashName(disk), sequence, claims});
+  const reports = claimsOf(60);
+  reports[59] = {...reports[59]!, service: hashName(web), state: 'STARTED'};
+  const frame = frameOf({medium: hashName(disk), sequence, reports});
   return encodeSlot(frame, {slotBlocks: 4, auth}).bytes;
 }
 

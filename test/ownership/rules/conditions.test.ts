@@ -17,7 +17,7 @@ import {
   ago,
   asked,
   broken,
-  claim,
+  report,
   confirmed,
   disk,
   diskless,
@@ -170,11 +170,11 @@ cases('a service with the same thing', unrivalled, sharing(), {
   'must be probed here': ['waiting-for-probe', owesProbe(db)],
   'is about to start here': ['claimed-twice', dbHere({state: 'START_READY'})],
   'runs on the peer': ['claimed-twice', dbSays('STARTED')],
-  'is unknown on the peer': ['peer-state-unknown', (s) => s.peer.claims.delete(db)],
+  'is unknown on the peer': ['peer-state-unknown', (s) => s.peer.reports.delete(db)],
   'is about to start there': ['claimed-twice', dbSays('START_READY')],
   'is first by its name': ['claimed-twice', here({state: 'START_READY'}), dbSays('START_READY')],
-  'is being moved': ['claimed-twice', claim({handTo: 1}, node2, db)],
-  'ran on a node that is out': [null, dbSays('STARTED'), claim({handTo: 1}, node2, db), silent()],
+  'is being moved': ['claimed-twice', report({handTo: 1}, node2, db)],
+  'ran on a node that is out': [null, dbSays('STARTED'), report({handTo: 1}, node2, db), silent()],
   'may run on a silent node': ['peer-not-proven-dead', diskless, silent()],
   'has a weaker proof than this one needs': [
     'claimed-twice',
@@ -194,7 +194,7 @@ cases('a service with the same thing', unrivalled, sharing(), {
 
 cases('the service with the first name', asDb(unrivalled), [sharing(), says('START_READY')], {
   'goes on once it has announced its start': [null, dbHere({state: 'START_READY'})],
-  'goes on if it was handed over': [null, claim({handTo: 1}, node2, db)],
+  'goes on if it was handed over': [null, report({handTo: 1}, node2, db)],
   'yields before that': ['claimed-twice'],
 });
 
@@ -231,12 +231,12 @@ cases('a shared thing may come back', unshared, sharing(), {
   'if it has never gone': [null, dbSays('STARTED'), probed('up')],
   'not while the rival is busy here': ['claimed-twice', dbHere({sidePlan: {}})],
   'beside a silent peer that had stopped it': [null, diskless, silent()],
-  'beside a peer that has not reported it': [null, (s) => s.peer.claims.delete(db)],
+  'beside a peer that has not reported it': [null, (s) => s.peer.reports.delete(db)],
   'not if the service was found running': ['peer-not-proven-dead', diskless, silent(), found],
 });
 
 const runs = (node: typeof node2, epoch: number, owner = true): Twist =>
-  claim({state: 'STARTED', epoch, owner}, node);
+  report({state: 'STARTED', epoch, owner}, node);
 
 cases(
   'the other node that runs it',

@@ -2,7 +2,7 @@
 
 import {outSince} from '../../../src/ownership/late-write.ts';
 import {cases, db, node2, type Scene, type Twist} from './scene.ts';
-import {ago, claim, fenced, here, left, noClaim, peer, says, silent} from './twists.ts';
+import {ago, report, fenced, here, left, noClaim, peer, says, silent} from './twists.ts';
 
 const out = (scene: Scene) => outSince(scene.engine, scene.peer);
 const notOut = {};
@@ -47,7 +47,7 @@ cases('every write is a sign of life', out, [silent(), inState], {
   'if nobody has started the service after the peer': [notOut, says('STARTED')],
   'if the peer has started the service with a higher epoch': [
     notOut,
-    claim({state: 'STARTED', epoch: 2}),
+    report({state: 'STARTED', epoch: 2}),
   ],
   'if the peer did not run the service that was started': [notOut, here({epoch: 2})],
   'if the peer has never reported on that service': [notOut, noClaim, here({epoch: 2})],

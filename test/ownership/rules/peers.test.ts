@@ -18,7 +18,7 @@ import {Holders} from '../../../src/state/holders.ts';
 import {mergeRows} from '../../../src/state/order-record.ts';
 import {cases, node1, node2, node3, node4, now, sceneOf, web} from './scene.ts';
 import type {Scene, Twist} from './scene.ts';
-import {ago, asked, claim, confirmed, diskless, etcd, fence, fenced, freeze} from './twists.ts';
+import {ago, asked, report, confirmed, diskless, etcd, fence, fenced, freeze} from './twists.ts';
 import {heard, here, left, marked, member, newOrders, noClaim, on, ordered} from './twists.ts';
 import {
   broken,
@@ -183,13 +183,13 @@ cases('a silent disaster node', passed, [{web: {drp: [2]}}, silent()], {
     three,
     says('STARTED'),
     ofClass('address'),
-    claim({handTo: 1}, node3),
+    report({handTo: 1}, node3),
   ],
   'yields nothing else to an order': ['proof-too-weak', says('STARTED'), ordered()],
   'needs a proof for its own site': [['node2 P2'], three, {web: {drp: [2, 3]}, self: node3}],
 });
 
-const ranOn2 = claim({owner: true});
+const ranOn2 = report({owner: true});
 const unheard = peer({wasEverConnected: false});
 
 cases(

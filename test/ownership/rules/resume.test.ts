@@ -4,7 +4,7 @@ import {rulesOf} from '../../../src/fsm/service-machine.ts';
 import {StartRequest} from '../../../src/ownership/start-request.ts';
 import {digestOf} from '../../../src/state/peer-release.ts';
 import {cases, db, node1, node2, node3, node4, now, web, type Scene, type Twist} from './scene.ts';
-import {ago, broken, claim, copying, disk, etcd, file, heard, here, left} from './twists.ts';
+import {ago, broken, report, copying, disk, etcd, file, heard, here, left} from './twists.ts';
 import {majority, noClaim, noLease, on, own, peer, recorded, reports, says} from './twists.ts';
 import {member, restarted, row, sharing, silent, stillSlot, three} from './twists.ts';
 import {fenced, saved, trusted, witness} from './twists.ts';
@@ -27,9 +27,9 @@ const older = (word: string): Twist => [
 
 cases('beside a living peer a service', refusal, suspended, {
   'resumes': [null],
-  'resumes if the peer has run it earlier': [null, claim({owner: true})],
-  'not if the peer has used the same epoch': ['higher-epoch', claim({owner: true, epoch: 2})],
-  'resumes if the peer only knows that epoch': [null, claim({epoch: 2})],
+  'resumes if the peer has run it earlier': [null, report({owner: true})],
+  'not if the peer has used the same epoch': ['higher-epoch', report({owner: true, epoch: 2})],
+  'resumes if the peer only knows that epoch': [null, report({epoch: 2})],
   'not if the peer runs it': ['higher-epoch', says('STARTED')],
   'not if this node is no owner any more': ['higher-epoch', here({owner: false})],
   'resumes beside a claim in etcd, by the word of one peer': [
@@ -55,7 +55,7 @@ cases('beside a living peer a service', refusal, suspended, {
     disk({writeMs: null, bornMs: now}),
     heard({echoMs: null}),
   ],
-  'not if the peer has lost its state': ['outcome-unknown', claim({unseen: true})],
+  'not if the peer has lost its state': ['outcome-unknown', report({unseen: true})],
   'not if the daemon of the peer has restarted since': ['outcome-unknown', restarted(10_000)],
   'resumes if that daemon was heard before the deadline': [null, restarted(10_001)],
   'resumes beside a new daemon if the witness has no claim': [null, restarted(1_000), witness],
@@ -91,7 +91,7 @@ cases('beside a living peer a service', refusal, suspended, {
     'outcome-unknown',
     three,
     peer({ackSequence: 99}),
-    claim({unseen: true}, node3),
+    report({unseen: true}, node3),
   ],
   'resumes without the word of the other site': [
     null,
@@ -115,15 +115,20 @@ cases('beside a silent peer, by the disk, it', refusal, [suspended, silent()], {
   'resumes if the slot is older than the deadline': [null, says('START_READY')],
   'not if the slot has a claim': [unknown, lateSlot, says('START_READY')],
   'resumes if it has none': [null, lateSlot],
-  'resumes if the peer had not probed yet': [null, lateSlot, says('UNKNOWN'), claim({epoch: 2})],
-  'resumes if the peer had run it earlier': [null, lateSlot, says('UNKNOWN'), claim({owner: true})],
+  'resumes if the peer had not probed yet': [null, lateSlot, says('UNKNOWN'), report({epoch: 2})],
+  'resumes if the peer had run it earlier': [
+    null,
+    lateSlot,
+    says('UNKNOWN'),
+    report({owner: true}),
+  ],
   'not by the slot of a new daemon': [unknown, lateSlot, restarted(10_000)],
   'not by a disk that was restored since': [unknown, trusted({brokenMs: ago(10_000)})],
   'resumes by one that was restored before': [null, trusted({brokenMs: ago(10_001)})],
   'not by a disqualified disk': ['disk-unreadable', trusted({disqualified: 'it lags'})],
   'not by an unverified disk': ['disk-unreadable', trusted({verified: new Set()})],
   'not without a report': [unknown, lateSlot, noClaim],
-  'not by a peer without its state': [unknown, lateSlot, claim({unseen: true})],
+  'not by a peer without its state': [unknown, lateSlot, report({unseen: true})],
   'not by a part of a report': [unknown, lateSlot, peer({complete: false})],
   'not by a peer with other files': ['config-skew', lateSlot, peer({isSkewed: true})],
   'not by a peer whose release is too old': [unknown, tooOld],
@@ -246,7 +251,7 @@ const clone = (max: number): Twist => ({
   web: {flex: {min: 1, target: max, max}},
 });
 const waits = (node: typeof node1, ms: number): Twist =>
-  claim({state: 'UNKNOWN', owner: true, sinceMs: ago(ms)}, node);
+  report({state: 'UNKNOWN', owner: true, sinceMs: ago(ms)}, node);
 
 cases('an instance of a clone', refusal, [suspended, clone(1)], {
   'resumes beside fewer than the limit': [null, clone(2), says('STARTED', node1)],
@@ -258,9 +263,9 @@ cases('an instance of a clone', refusal, [suspended, clone(1)], {
   'waits if that is no owner': [
     'peer-state-unknown',
     waits(node1, 5_000),
-    claim({owner: false}, node1),
+    report({owner: false}, node1),
   ],
   'waits for one that comes later': ['peer-state-unknown', waits(node3, 5_000)],
   'waits for a report': ['peer-state-unknown', noClaim],
-  'resumes beside a stopped owner': [null, claim({owner: true}, node1)],
+  'resumes beside a stopped owner': [null, report({owner: true}, node1)],
 });

@@ -133,7 +133,7 @@ function meet({config, services, trust}: Engine, peer: PeerRuntime): void {
     leaseMs: config.disks[0]?.leaseMs ?? 0,
     ackSequence: 100,
     appliedSequence: 100,
-    lacksClaims: false,
+    lacksReports: false,
     lastSignOfLifeMs: now - 100,
     proven: true,
     wasEverConnected: true,
@@ -141,7 +141,7 @@ function meet({config, services, trust}: Engine, peer: PeerRuntime): void {
   });
   for (const {verified} of trust.values()) verified.add(peer.name);
   const stopped = {state: 'STOPPED', epoch: 1, owner: false, handTo: 0, unable: false} as const;
-  for (const service of services) peer.claims.set(service.config.name, {...stopped, sinceMs: 0});
+  for (const service of services) peer.reports.set(service.config.name, {...stopped, sinceMs: 0});
 }
 
 function joinWitness({witness, peers}: Engine): void {

@@ -16,7 +16,7 @@ import {
   ago,
   asked,
   broken,
-  claim,
+  report,
   confirmed,
   copying,
   disk,
@@ -130,7 +130,7 @@ cases(
   here({owner: true}),
   {
     'beside a standby': [null],
-    'not after a takeover': ['higher-epoch', claim({owner: true, epoch: 2})],
+    'not after a takeover': ['higher-epoch', report({owner: true, epoch: 2})],
     'not beside a silent node that may have taken over': ['disk-unreadable', silent(), broken()],
     'not in a stall': ['stalled', stalled],
     'not without a lease': ['no-right', (s) => s.service.lease.noteLost(true)],
@@ -189,8 +189,8 @@ cases('a permit gives the epoch and the grounds', takenOver, [], {
     silent(),
     marked(0xffff_fff1),
   ],
-  'after a run on a living peer': [[2, {...agreed, behind: true}], claim({owner: true})],
-  'after a run on a silent one': [[3, byLease], claim({owner: true}), silent()],
+  'after a run on a living peer': [[2, {...agreed, behind: true}], report({owner: true})],
+  'after a run on a silent one': [[3, byLease], report({owner: true}), silent()],
   'after a run here': [[2, agreed], here({owner: true})],
 });
 
@@ -279,15 +279,15 @@ cases('after the start of another node', ceded, here({owner: true, state: 'START
 cases('the last owner', (s) => epoch.lastOwner(s.engine, s.service), [], {
   'is nobody by default': [null],
   'is this node': [node1, here({owner: true}), {web: {nodes: [2, 1]}}],
-  'is the peer': [node2, claim({owner: true})],
-  'is not one of an earlier epoch': [null, claim({owner: true, epoch: 0})],
+  'is the peer': [node2, report({owner: true})],
+  'is not one of an earlier epoch': [null, report({owner: true, epoch: 0})],
   'is nobody for a clone': [null, clone, here({owner: true})],
 });
 
 cases('the service was handed over', (s) => epoch.handedBy(s.engine, s.service)?.name ?? null, [], {
-  'by a peer that names this node': [node2, claim({handTo: 1})],
-  'not by one that names another': [null, claim({handTo: 2})],
-  'not by a silent one': [null, claim({handTo: 1}), silent()],
+  'by a peer that names this node': [node2, report({handTo: 1})],
+  'not by one that names another': [null, report({handTo: 2})],
+  'not by a silent one': [null, report({handTo: 1}), silent()],
   'not without a report': [null, noClaim],
 });
 
@@ -312,7 +312,7 @@ cases('the state is sound', broke, inState('STOPPED'), {
   'with a repair of it': [null, plan('start', true)],
   'with a start of what runs': [null, inState('STARTED'), plan('start')],
   'with the epoch of a peer': [null],
-  'not with a higher one': ['assertion', claim({epoch: 2})],
+  'not with a higher one': ['assertion', report({epoch: 2})],
   'not with a lease that is lost later': [
     'assertion',
     (s) => s.service.lease.noteStopped({nowMs: now + 1, deadMs: 1}),

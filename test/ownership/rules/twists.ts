@@ -9,7 +9,7 @@ import type {Claim} from '../../../src/config/service/rivals.ts';
 import type {ClusterConfig, ServiceConfig} from '../../../src/config/types.ts';
 import type {CopyKind, Feed, HeardCopies} from '../../../src/state/copies.ts';
 import type {MediumTrust} from '../../../src/state/medium-trust.ts';
-import type {PeerClaim, PeerRuntime} from '../../../src/state/peer.ts';
+import type {PeerReport, PeerRuntime} from '../../../src/state/peer.ts';
 import type {NodeFacts} from '../../../src/state/saved-state.ts';
 import type {ServiceRuntime} from '../../../src/state/service.ts';
 import type {Engine, MediumRuntime} from '../../../src/state/state.ts';
@@ -52,11 +52,11 @@ export const peer = (change: Some<PeerRuntime>, node = node2): Twist =>
   set(({engine}) => engine.peers.get(node)!, change);
 export const fence = (change: Some<PeerRuntime['fence']>): Twist =>
   set((scene) => scene.peer.fence, change);
-export const claim = (change: Some<PeerClaim>, node = node2, name: ServiceName = web): Twist =>
-  set(({engine}) => engine.peers.get(node)!.claims.get(name)!, change);
+export const report = (change: Some<PeerReport>, node = node2, name: ServiceName = web): Twist =>
+  set(({engine}) => engine.peers.get(node)!.reports.get(name)!, change);
 export const says = (state: ServiceState, node = node2, name = web): Twist =>
-  claim({state}, node, name);
-export const noClaim: Twist = (scene) => scene.peer.claims.clear();
+  report({state}, node, name);
+export const noClaim: Twist = (scene) => scene.peer.reports.clear();
 export const heard = (change: Some<Hearing>, node = node2): Twist =>
   set(({hearings}) => hearings.get(node)!, change);
 /** The link is hb#1, and the disks follow. */

@@ -23,12 +23,12 @@ const comparedWithinMs = 10_000;
 
 type Stamped = EventRecord & {readonly atMs: number; readonly incarnation: number};
 
-class Life {
+class Incarnation {
   readonly records: Stamped[] = [];
   /** Time that the monotonic clock has missed, through drift or while the machine was paused. */
   readonly missed: {readonly fromMs: number; readonly ms: number}[] = [];
   /** The lives whose times are known relative to this one, including this one. */
-  group: Life[] = [this];
+  group: Incarnation[] = [this];
   /** The time at which the monotonic clock was 0, on the common clock of the group. */
   originMs = 0;
 
@@ -49,7 +49,7 @@ class Life {
   }
 
   /** Moves this life and its group by `ms`, and makes them part of the group of `other`. */
-  join(other: Life, ms: number): void {
+  join(other: Incarnation, ms: number): void {
     for (const life of this.group) {
       life.originMs += ms;
       life.group = other.group;
@@ -66,26 +66,26 @@ export function onOneClock(
   records: readonly EventRecord[],
   reader: string,
 ): readonly EventRecord[] {
-  const lives = new Map<string, Life>();
-  const lifeOf = (node: string, incarnation: unknown): Life => {
+  const lives = new Map<string, Incarnation>();
+  const incarnationOf = (node: string, incarnation: unknown): Incarnation => {
     const key = `${node} ${word(incarnation)}`;
-    return lives.get(key) ?? lives.set(key, new Life()).get(key)!;
+    return lives.get(key) ?? lives.set(key, new Incarnation()).get(key)!;
   };
   const stamped = records.filter(isStamped);
-  for (const record of stamped) lifeOf(record.node, record.incarnation).records.push(record);
+  for (const record of stamped) incarnationOf(record.node, record.incarnation).records.push(record);
   // The reader's node comes first, and the newest life of each node before the older ones.
-  const isOwn = (life: Life): number => Number(life.records[0]!.node === reader);
+  const isOwn = (life: Incarnation): number => Number(life.records[0]!.node === reader);
   const newestFirst = [...lives.values()].toReversed().sort((a, b) => isOwn(b) - isOwn(a));
   for (const {kind, node, incarnation, atMs, data} of stamped) {
     const {peer, peerIncarnation, monotonicAheadMs: aheadMs} = data;
     if (kind !== 'clock' || typeof aheadMs !== 'number') continue;
     equate(
-      [lifeOf(node, incarnation), atMs],
-      [lifeOf(word(peer), peerIncarnation), atMs + aheadMs],
+      [incarnationOf(node, incarnation), atMs],
+      [incarnationOf(word(peer), peerIncarnation), atMs + aheadMs],
     );
   }
   for (const [index, later] of newestFirst.entries()) bridge(newestFirst[index + 1], later);
-  const wall = new Life();
+  const wall = new Incarnation();
   for (const life of newestFirst) {
     if (life.group === wall.group) continue;
     const {atMs} = life.records.at(-1)!;
@@ -96,7 +96,7 @@ export function onOneClock(
     records.map((record) => {
       if (!isStamped(record)) return record;
       const writtenMs = Date.parse(record.at);
-      const foundMs = lifeOf(record.node, record.incarnation).timeAt(record.atMs);
+      const foundMs = incarnationOf(record.node, record.incarnation).timeAt(record.atMs);
       const bestMs = Math.abs(foundMs - writtenMs) < correctionMsMin ? writtenMs : foundMs;
       const ms = Math.round(Math.max(bestMs, reachedMs.get(record.node) ?? bestMs));
       reachedMs.set(record.node, ms);
@@ -106,7 +106,7 @@ export function onOneClock(
   );
 }
 
-type Reading = readonly [life: Life, monotonicMs: number];
+type Reading = readonly [life: Incarnation, monotonicMs: number];
 
 /** Makes two readings of monotonic clocks the same moment. */
 function equate([one, oneMs]: Reading, [other, otherMs]: Reading): void {
@@ -122,7 +122,7 @@ function equate([one, oneMs]: Reading, [other, otherMs]: Reading): void {
  * later life, it is not known whether it was right before or after the step. The shorter pause
  * between the lives is the more plausible one, unless it is negative.
  */
-function bridge(earlier: Life | undefined, later: Life): void {
+function bridge(earlier: Incarnation | undefined, later: Incarnation): void {
   const [last, first] = [earlier?.records.at(-1), later.records[0]!];
   if (earlier === undefined || last?.node !== first.node || earlier.group === later.group) return;
   const endMs = earlier.lastBaseMs() + last.atMs;

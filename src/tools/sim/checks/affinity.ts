@@ -5,7 +5,7 @@
 
 import type {ServiceConfig} from '../../../config/types.ts';
 import type {NodeName, ServiceName} from '../../../base/common/ids.ts';
-import {isDown} from '../../../state/claims.ts';
+import {isDown} from '../../../state/reports.ts';
 import type {Observer, Turn} from '../observer.ts';
 import {noteJudged} from './coverage.ts';
 import type {Ledger} from './ledger.ts';

@@ -7,7 +7,7 @@
 
 import type {NodeName, ServiceName} from '../../../base/common/ids.ts';
 import {tiesToChildren, tiesToParents, type Tie} from '../../../config/service/order.ts';
-import {isDown} from '../../../state/claims.ts';
+import {isDown} from '../../../state/reports.ts';
 import type {RecordEntry} from '../../../state/effects.ts';
 import type {Observer, Turn} from '../observer.ts';
 import type {Contact} from './contact.ts';

@@ -12,7 +12,7 @@ import type {NodeName, ServiceName} from '../../../base/common/ids.ts';
 import type {ServiceState} from '../../../base/common/words.ts';
 import type {DaemonEvent, Heard, Observer, Turn} from '../observer.ts';
 import type {DurableEffect} from '../storage.ts';
-import {frameOrder, lifeOf, sequenceOf} from '../frame-order.ts';
+import {frameOrder, incarnationOf, sequenceOf} from '../frame-order.ts';
 import type {World} from '../world.ts';
 import {PairMap} from './pair-map.ts';
 
@@ -310,14 +310,14 @@ export class Ledger implements Observer {
   }
 
   #toldOf(node: NodeName, order: number): Made | undefined {
-    return this.#made.get(node)?.get(lifeOf(order))?.[sequenceOf(order)];
+    return this.#made.get(node)?.get(incarnationOf(order))?.[sequenceOf(order)];
   }
 
   #noteMade(node: NodeName, order: number, made: Made): void {
     const lives = this.#made.get(node) ?? new Map<number, Made[]>();
     this.#made.set(node, lives);
-    const frames = lives.get(lifeOf(order)) ?? [];
-    lives.set(lifeOf(order), frames);
+    const frames = lives.get(incarnationOf(order)) ?? [];
+    lives.set(incarnationOf(order), frames);
     frames[sequenceOf(order)] = made;
   }
 

@@ -6,7 +6,7 @@
 import type {NodeName, ServiceName} from '../../../base/common/ids.ts';
 import {parentOf} from '../../../config/options/placement.ts';
 import type {ServiceConfig} from '../../../config/types.ts';
-import {isDown} from '../../../state/claims.ts';
+import {isDown} from '../../../state/reports.ts';
 import type {Command} from '../../../state/commands.ts';
 import type {Observer} from '../observer.ts';
 import type {Contact} from './contact.ts';
@@ -39,7 +39,7 @@ export const noPlace: readonly Excuse<AtService>[] = [
   },
 ];
 
-const claimsToBeUp = (state?: string): boolean => state === 'STARTED' || state === 'FROZEN_START';
+const reportsUp = (state?: string): boolean => state === 'STARTED' || state === 'FROZEN_START';
 
 export class NumberKept implements Observer {
   readonly #ledger: Ledger;
@@ -81,7 +81,7 @@ export class NumberKept implements Observer {
     }
     const placed = states.filter((state) => !isDown(state) && state !== 'START_READY');
     const outside = living.filter(
-      (node) => !nodes.includes(node) && claimsToBeUp(ledger.state(node, name)?.state),
+      (node) => !nodes.includes(node) && reportsUp(ledger.state(node, name)?.state),
     );
     if (placed.length + outside.length >= flex.target) return [];
     const text = 'the service lacks an instance, although this node could run it';

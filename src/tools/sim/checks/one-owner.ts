@@ -5,7 +5,7 @@
 
 import type {ServiceName} from '../../../base/common/ids.ts';
 import type {ServiceConfig} from '../../../config/types.ts';
-import {isDown} from '../../../state/claims.ts';
+import {isDown} from '../../../state/reports.ts';
 import type {Machine} from '../machine.ts';
 import type {Observer, Turn} from '../observer.ts';
 import {heldBy} from '../texts/samples.ts';

@@ -1,25 +1,25 @@
 /**
- * Manages the report (`claim`) that each node sends about each of its services in its heartbeats,
- * and the checksum of these reports. The checksum tells a peer whether it has all current reports.
- * It is a sum over all services, so it is cheap to update when one service changes. All nodes
- * compute it in the same way.
+ * Manages the report that each node sends about each of its services in its heartbeats, and the
+ * checksum of these reports. The checksum tells a peer whether it has all current reports. It is a
+ * sum over all services, so it is cheap to update when one service changes. All nodes compute it in
+ * the same way.
  *
  * A report's `epoch` grows with each start of the service, like a term in Raft, and `owner` is true
  * on the node that made that start. `handTo` is the target of a switchover, or 0 if there is none.
  */
 
-import type {ServiceClaim} from '../heartbeat/types.ts';
+import type {ServiceReport} from '../heartbeat/types.ts';
 import {mix32} from '../base/common/hash.ts';
 import type {ServiceName} from '../base/common/ids.ts';
 import type {Reach} from '../base/common/reach.ts';
 import {serviceStates, type ServiceState} from '../base/common/words.ts';
 import {trackFault} from './tracking.ts';
-import type {PeerClaim, PeerRuntime} from './peer.ts';
+import type {PeerReport, PeerRuntime} from './peer.ts';
 import type {ServiceRuntime} from './service.ts';
-import {announceCopies, claimOf, type Engine} from './state.ts';
+import {announceCopies, reportOf, type Engine} from './state.ts';
 
 /** The parts of a report that the checksum covers. */
-export type ChecksummedReport = Pick<ServiceClaim, 'state' | 'epoch' | 'owner' | 'handTo'>;
+export type ChecksummedReport = Pick<ServiceReport, 'state' | 'epoch' | 'owner' | 'handTo'>;
 
 const stateNumber = new Map<ServiceState, number>(
   serviceStates.map((state, index) => [state, index]),
@@ -50,9 +50,9 @@ export function isSameReport(left: ChecksummedReport, right: ChecksummedReport):
  * Returns what this node reports about a service. The result is the same object until the report
  * changes.
  */
-export function ownClaim(engine: Engine, service: ServiceRuntime): ServiceClaim {
+export function ownReport(engine: Engine, service: ServiceRuntime): ServiceReport {
   const {lastReport} = service;
-  // Collect the fields that the checksum does not cover (see `ServiceClaim`):
+  // Collect the fields that the checksum does not cover (see `ServiceReport`):
   // - `looks`: the probe requests and answers.
   // - `reach`: whether clients can reach this node.
   // - `ready`: whether this node could take the service over.
@@ -129,11 +129,11 @@ function isUnable({nowMs, config}: Engine, service: ServiceRuntime): boolean {
 
 /** Returns the checksum of everything that this node reports. */
 export function ownDigest(engine: Engine): number {
-  if (engine.claimsDigest !== null) return engine.claimsDigest;
+  if (engine.reportsDigest !== null) return engine.reportsDigest;
   let digest = 0;
   for (const service of engine.services)
     digest = (digest + digestPart(service.hash, service)) >>> 0;
-  engine.claimsDigest = digest;
+  engine.reportsDigest = digest;
   return digest;
 }
 
@@ -144,7 +144,7 @@ export function ownDigest(engine: Engine): number {
 export function announceService(engine: Engine, service: ServiceRuntime): void {
   service.announceLeft = announceCopies;
   engine.guard.changed.add(service.config.name);
-  engine.claimsDigest = null;
+  engine.reportsDigest = null;
   engine.announce = true;
 }
 
@@ -157,30 +157,34 @@ export function isDown(state: ServiceState | undefined): boolean {
  * Returns true if the peer reports that it runs the service, even if its last probe is old. Always
  * false for a clone, which may run on several nodes, so that a peer's instance is no conflict.
  */
-export function claimsToRun(service: ServiceRuntime, peer: PeerRuntime): boolean {
+export function reportsRunning(service: ServiceRuntime, peer: PeerRuntime): boolean {
   if (service.config.flex !== undefined) return false;
-  const state = claimOf(service, peer)?.state;
+  const state = reportOf(service, peer)?.state;
   return state === 'STARTED' || state === 'STARTING' || state === 'FROZEN_START';
 }
 
 /** Stores a peer's report about a service, and updates the checksum of that peer's reports. */
-export function storePeerClaim(peer: PeerRuntime, service: ServiceRuntime, claim: PeerClaim): void {
-  forgetClaim(peer, service.config.name, service.hash);
-  peer.claims.set(service.config.name, claim);
-  peer.knownDigest = (peer.knownDigest + digestPart(service.hash, claim)) >>> 0;
+export function storePeerReport(
+  peer: PeerRuntime,
+  service: ServiceRuntime,
+  report: PeerReport,
+): void {
+  forgetReport(peer, service.config.name, service.hash);
+  peer.reports.set(service.config.name, report);
+  peer.knownDigest = (peer.knownDigest + digestPart(service.hash, report)) >>> 0;
 }
 
 /** Removes a peer's report about one service, and subtracts it from that peer's checksum. */
-export function forgetClaim(peer: PeerRuntime, name: ServiceName, hash: number): void {
-  const known = peer.claims.get(name);
+export function forgetReport(peer: PeerRuntime, name: ServiceName, hash: number): void {
+  const known = peer.reports.get(name);
   if (known === undefined) return;
-  peer.claims.delete(name);
+  peer.reports.delete(name);
   peer.knownDigest = (peer.knownDigest - digestPart(hash, known)) >>> 0;
 }
 
 /** Removes all reports of a peer. */
-export function forgetClaims(peer: PeerRuntime): void {
-  peer.claims.clear();
+export function forgetReports(peer: PeerRuntime): void {
+  peer.reports.clear();
   peer.knownDigest = 0;
 }
 
@@ -191,6 +195,6 @@ export function forgetClaims(peer: PeerRuntime): void {
  * states. False if `sequence` is 0, which means "not sent yet".
  */
 export function hasReceivedStates(engine: Engine, peer: PeerRuntime, sequence: number): boolean {
-  if (engine.isPartial && peer.lacksClaims) return false;
+  if (engine.isPartial && peer.lacksReports) return false;
   return sequence > 0 && peer.ackSequence >= sequence;
 }

@@ -7,8 +7,7 @@
  * owner's slot. An owner that wants to resume first renews its lease in its slot, and then reads
  * the other slots. Because both write before they read, at least one of them sees the other.
  *
- * witness.ts has the equivalent for the witness. Note that `claimOf` is unrelated to takeover
- * claims: it returns what a peer last reported about a service.
+ * witness.ts has the equivalent for the witness.
  *
  * A node's slot also shows whether it has the short lease (`lease = short`) or has requested the
  * long one. `ownLease.unaware` lists the disks that may still show our lease as short.
@@ -16,11 +15,11 @@
  * An *epoch* numbers the starts of a service, like a term in Raft.
  */
 
-import {isDown} from '../state/claims.ts';
+import {isDown} from '../state/reports.ts';
 import {isTooOld} from '../state/peer-release.ts';
 import type {PeerRuntime} from '../state/peer.ts';
 import type {ServiceRuntime} from '../state/service.ts';
-import {claimOf, type Engine} from '../state/state.ts';
+import {reportOf, type Engine} from '../state/state.ts';
 
 import {isUnbrokenSince} from './medium-trust.ts';
 import {readsSlotOf} from './slot-trust.ts';
@@ -76,7 +75,7 @@ export function hasRunSince(engine: Engine, peer: PeerRuntime, sinceMs: number):
  * A start that has already ended needs no check here, because it would show as a higher epoch.
  */
 function reportsNoStart(service: ServiceRuntime, peer: PeerRuntime): boolean {
-  const report = claimOf(service, peer);
+  const report = reportOf(service, peer);
   // The report is useless if the peer may have lost its saved state (`unseen`), if we lack some of
   // its reports (not `complete`), or if it may have a different configuration (`isSkewed`).
   if (report === undefined || report.unseen === true || !peer.complete || peer.isSkewed)
