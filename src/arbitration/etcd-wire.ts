@@ -4,7 +4,10 @@
  * whole response is invalid.
  */
 
-import {confirmedPositionField, copyRecordField} from '../base/common/copy-record-field.ts';
+import {
+  confirmedPositionField,
+  replicationRecordField,
+} from '../base/common/replication-record-field.ts';
 import {choice, entries, object, optional, parseJson, readOrNull} from '../base/common/fields.ts';
 import type {NodeName, ServiceName} from '../base/common/ids.ts';
 import type {WitnessQuestion, WitnessRow, MarkEntry, MemberEntry} from './witness.ts';
@@ -342,8 +345,8 @@ function nodeEntry(value: Json): NodeEntry {
   return {life: numberIn(value, 'life') ?? 0, nonce: numberIn(value, 'nonce') ?? 0};
 }
 
-const storedCopies = entries(
-  object({record: optional(copyRecordField), starts: optional(choice([true]))}),
+const storedReplication = entries(
+  object({record: optional(replicationRecordField), starts: optional(choice([true]))}),
 );
 
 /**
@@ -354,7 +357,7 @@ const storedCopies = entries(
 function memberEntry(value: Json): MemberEntry {
   const {held, keeping, config, left} = value;
   const extraMs = numberIn(value, 'extraMs');
-  const copies = readOrNull(storedCopies, value['copies']);
+  const copies = readOrNull(storedReplication, value['copies']);
   const confirmed = readOrNull(entries(entries(confirmedPositionField)), value['confirmed']);
   const isList = Array.isArray(held) && held.every((name) => typeof name === 'string');
   return {

@@ -13,7 +13,7 @@
  */
 
 import type {ConfirmedPosition} from '../base/common/confirmed-position.ts';
-import type {CopyRecord} from '../base/common/copy-record.ts';
+import type {ReplicationRecord} from '../base/common/replication-record.ts';
 import type {NodeName, ServiceName} from '../base/common/ids.ts';
 
 /**
@@ -58,15 +58,15 @@ export interface MemberEntry {
   /** Set if the daemon has shut down cleanly. */
   readonly left?: true;
   /** By the name of each service with copies. */
-  readonly copies?: Readonly<Record<string, StoredCopies>>;
+  readonly copies?: Readonly<Record<string, StoredReplication>>;
   /** The newest confirmed positions, by the name of the service and the id of its instance. */
   readonly confirmed?: Readonly<Record<string, Readonly<Record<string, ConfirmedPosition>>>>;
   /** Set by the reader if a release before 0.6 has written the entry. It is never stored. */
   readonly isTooOld?: true;
 }
 
-export interface StoredCopies {
-  readonly record?: CopyRecord;
+export interface StoredReplication {
+  readonly record?: ReplicationRecord;
   /** Set while the node is about to start the service, or starts it. */
   readonly starts?: true;
 }

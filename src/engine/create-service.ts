@@ -22,8 +22,8 @@ import {factsOf, noFacts} from '../state/facts.ts';
 import type {ServiceRuntime, StartedAs} from '../state/service.ts';
 import {createFailback} from '../state/failback.ts';
 import {createReady} from '../state/readiness.ts';
-import {savedCopies} from './create-copies.ts';
-import {updateCopyReport} from './proof/copy-reports.ts';
+import {savedReplication} from './create-replication.ts';
+import {updateReplicaReport} from './proof/replica-reports.ts';
 import {LeaseHold} from '../state/lease-hold.ts';
 import {Announcement} from '../state/announcement.ts';
 import {Holders} from '../state/holders.ts';
@@ -114,7 +114,7 @@ export function addService(
     interrupted: interruptedPlan(engine, entry.service, facts),
     leftover: null,
     sidePlan: null,
-    ...savedCopies(engine, entry.service, facts),
+    ...savedReplication(engine, entry.service, facts),
     holders: new Holders(facts),
     isUnseen: entry.facts === undefined || facts.unseen === true,
     stoppedByOperator: new Set(facts.held),
@@ -142,7 +142,7 @@ export function addService(
     ...nothingPending,
   };
   registerService(engine, service);
-  updateCopyReport(engine, service);
+  updateReplicaReport(engine, service);
   return service;
 }
 

@@ -38,7 +38,7 @@ import {createGuard} from '../state/guard.ts';
 import type {ServiceRuntime} from '../state/service.ts';
 import {chooseNames, renameOrders} from './orders/follow-renames.ts';
 import {createStanding} from '../state/standing.ts';
-import {adoptMedia} from './media/saved-trust.ts';
+import {adoptStores} from './stores/saved-trust.ts';
 import {createOwnLease} from './proof/own-lease.ts';
 import {Stall} from '../state/stall.ts';
 import {refreshHolds} from './inventory/holds.ts';
@@ -50,7 +50,7 @@ import {savedFacts, addService} from './create-service.ts';
 export function buildEngine(options: EngineOptions): Engine {
   const engine = emptyEngine(options);
   for (const name of options.config.nodes) if (name !== options.node) addPeer(engine, name);
-  adoptMedia(engine);
+  adoptStores(engine);
   recordStart(engine, options);
   addFirstServices(engine, options);
   return engine;

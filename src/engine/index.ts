@@ -129,11 +129,11 @@ export function runningEpoch(engine: Engine, name: ServiceName): number | null {
 export function lastPrimaryOf(engine: Engine, name: ServiceName): LastRun | null {
   const service = engine.byName.get(name);
   if (service === undefined) return null;
-  const {replica, copies, state} = service;
+  const {replica, replication, state} = service;
   // A start that is in progress here may already have rewritten the record, so use the one from
   // before it.
   const record =
-    state === 'STARTING' && copies.start !== null ? copies.start.before : replica.record;
+    state === 'STARTING' && replication.start !== null ? replication.start.before : replica.record;
   if (record === null || record.isBlank === true) return null;
   const {writer: node, epoch} = record;
   const isHere = runningEpoch(engine, name) !== null;

@@ -12,8 +12,8 @@ import type {ClusterConfig, ServiceConfig} from '../config/types.ts';
 import {exitCodes} from '../base/common/exit-codes.ts';
 import type {ServiceName} from '../base/common/ids.ts';
 import {createWitness} from './proof/witness.ts';
-import {adoptMedia} from './media/saved-trust.ts';
-import {acceptWitness} from './media/witness-access.ts';
+import {adoptStores} from './stores/saved-trust.ts';
+import {acceptWitness} from './stores/witness-access.ts';
 import {endLastLease} from './proof/last-node.ts';
 import {planTests} from './proof/fence-test.ts';
 import {announceService, forgetReport, storePeerReport, isDown} from '../state/reports.ts';
@@ -75,7 +75,7 @@ export function onReload(engine: Engine, config: ClusterConfig): void {
   reloadPeers(engine, config);
   // Match the tracked disks and witness to the configuration, accept a witness that was rebuilt or
   // restored, and test the fence devices again.
-  adoptMedia(engine);
+  adoptStores(engine);
   acceptWitness(engine);
   for (const peer of engine.peers.values()) planTests(engine, peer);
   renameServices(engine, before);

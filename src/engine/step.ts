@@ -79,7 +79,7 @@ import {onWatchdog} from './proof/watchdog-reports.ts';
 import {driveWatchdog, watchdogDueMs} from './proof/watchdog.ts';
 import type {ServiceRuntime} from '../state/service.ts';
 import {onDiskState} from './turn/disk-state.ts';
-import {saveTrustIfDue} from './media/saved-trust.ts';
+import {saveTrustIfDue} from './stores/saved-trust.ts';
 import {onConfigChangeInput, advanceConfigChange} from './change/change.ts';
 import {beginFailbacks} from './commands/failback.ts';
 import {onPoolersPaused, releasePauses} from './commands/pause-poolers.ts';
@@ -87,7 +87,7 @@ import {tendPlannedMoves} from './commands/planned-moves.ts';
 import {checkInvariants} from '../ownership/invariants.ts';
 import {doubtRecordsIfLeaseLost} from './proof/adopt-records.ts';
 import {savePositions} from './proof/confirmed-positions.ts';
-import {onCopied} from './service/replication-quorum.ts';
+import {onCopied} from './service/replication-sync-set.ts';
 import {refreshForecasts} from './readiness/forecast.ts';
 
 /** Runs one step for the input, and returns its effects. */

@@ -3,7 +3,7 @@
  * facts, a driver decides whether it may force a command, for example the import of a ZFS pool.
  */
 
-import type {CopyRecord} from '../base/common/copy-record.ts';
+import type {ReplicationRecord} from '../base/common/replication-record.ts';
 import type {NodeName} from '../base/common/ids.ts';
 import type {ProofClass} from '../base/common/proof.ts';
 import type {Roles} from '../base/common/roles.ts';
@@ -35,7 +35,7 @@ export interface Grounds {
   /** For a probe: true if it is a check of the timetable, which decides no start or stop. */
   readonly regular?: boolean;
   /** For a start, and a probe of the writer: the record by which it may confirm writes. */
-  readonly record?: CopyRecord;
+  readonly record?: ReplicationRecord;
   /** For a start: true if `record` lists the former primary as a synchronous standby. */
   readonly awaitsFormerPrimary?: boolean;
   /**

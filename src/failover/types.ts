@@ -6,7 +6,7 @@
 
 import type {DataPosition} from '../base/common/confirmed-position.ts';
 import type {KeptCopy} from '../base/common/overwrite.ts';
-import type {CopyRecord, Quorum} from '../base/common/copy-record.ts';
+import type {ReplicationRecord, SyncSet} from '../base/common/replication-record.ts';
 import type {ResourceConfig, ServiceConfig} from '../config/types.ts';
 import type {ProbeState, ResourceState} from '../base/common/words.ts';
 import type {Client} from '../base/common/clients.ts';
@@ -281,8 +281,8 @@ export interface ProbeOutcome {
   readonly behind?: true;
   /** The opposite, said by a script that keeps copies. If it says neither, its last word holds. */
   readonly shared?: true;
-  /** In place of these two, from a writer that can name its copies: see copy-record.ts. */
-  readonly quorum?: Quorum;
+  /** In place of these two, from a writer that can name its copies: see replication-record.ts. */
+  readonly quorum?: SyncSet;
   /**
    * From a primary: how far its confirmed writes reach. With synchronous replication, every replica
    * that could be promoted without `--force` has the data up to here on its disk. The probe that
@@ -382,7 +382,7 @@ export interface DriverContext extends Grounds {
  * promotion has succeeded. `done` gets the record, by which the driver may confirm commits from
  * then on, or null if the record does not count in time.
  */
-export type RequestRecord = (done: (record: CopyRecord | null) => void) => void;
+export type RequestRecord = (done: (record: ReplicationRecord | null) => void) => void;
 
 /** The data that a driver gets when it is asked whether its resource could start. */
 export interface ReadyContext extends DriverContext {

@@ -26,7 +26,7 @@ import {readOrders} from './orders-report.ts';
 import {readBids} from './bids.ts';
 import {readHeld} from './held-report.ts';
 import {readReceipts} from './receipts.ts';
-import {readCopies} from './copy-reports.ts';
+import {readReplicaReports} from './replica-reports.ts';
 import {readPositions} from './position-reports.ts';
 import {readForecasts} from './forecasts.ts';
 import {readStarts} from './start-times.ts';
@@ -159,7 +159,7 @@ export function parseFrame(header: FrameHeader): Frame | DropReason {
   const reports = readReports(view, {start: reportsAt, count: reportsCount}, extensions);
   if (reports === null) return 'malformed';
   if (extensions.bidsAt !== null) readBids(view, extensions.bidsAt, reports);
-  if (extensions.copiesAt !== null) readCopies(view, extensions.copiesAt, reports);
+  if (extensions.copiesAt !== null) readReplicaReports(view, extensions.copiesAt, reports);
   if (extensions.confirmedAt !== null) readPositions(view, extensions.confirmedAt, reports);
   return {
     sender: header.sender,

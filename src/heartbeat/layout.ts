@@ -113,11 +113,11 @@ export const heldReportBytes = 8;
 export const heldReportsMax = 12;
 
 /**
- * Extension `copies`: for each report with a `CopyReport`, its place, flags, `acks` and the number
- * of copies (1 byte each), then epoch, version, writer and each copy (4 each).
+ * Extension `copies`: for each report with a `ReplicaReport`, its place, flags, `acks` and the
+ * number of copies (1 byte each), then epoch, version, writer and each copy (4 each).
  */
 export const extensionCopies = 0x800d;
-export const copyReportBytes = 16;
+export const replicaReportBytes = 16;
 export const copyBit = {
   record: 1,
   unsure: 2,

@@ -102,7 +102,7 @@ export interface ServiceReport {
   /** Only for a service with a promotable resource. */
   readonly bid?: Bid;
   /** Only for a service with copies. */
-  readonly copy?: CopyReport;
+  readonly replica?: ReplicaReport;
   /** The newest confirmed positions that the sender knows. Absent if it knows none. */
   readonly confirmed?: readonly PositionReport[];
 }
@@ -115,8 +115,8 @@ export interface PositionReport {
 }
 
 /** What the sender knows about the copies of a service. */
-export interface CopyReport {
-  /** Its newest `CopyRecord`, with hashName of each node. */
+export interface ReplicaReport {
+  /** Its newest `ReplicationRecord`, with hashName of each node. */
   readonly record: {
     readonly epoch: number;
     readonly version: number;

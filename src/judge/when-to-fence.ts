@@ -47,14 +47,14 @@ function isToBeFenced({peer, serviceClass, takeover}: JudgeInput): boolean {
 
 /** Returns true if this node, rather than the peer, may be the one that has lost contact. */
 function mayBeCutOff({own}: JudgeInput, lease: RuleDecision | null): boolean {
-  return own.isolated || own.pingReachable === false || lacksMedium(lease);
+  return own.isolated || own.pingReachable === false || lacksStore(lease);
 }
 
 /**
  * Returns true if the decision from all leases says that this node cannot use its shared disks or
  * the witness.
  */
-export function lacksMedium(lease: RuleDecision | null): boolean {
+export function lacksStore(lease: RuleDecision | null): boolean {
   return lease?.reason === 'disk-unreadable' || lease?.reason === 'arbiter-unreachable';
 }
 

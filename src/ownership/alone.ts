@@ -19,7 +19,7 @@ import {isExcludedAsDead} from './quorum.ts';
 import {slotDoubt} from './slot-trust.ts';
 
 /** Returns true if a majority of the shared disks works, or if the witness works. */
-export function hasMedium({media, config, witness}: Engine): boolean {
+export function hasStore({media, config, witness}: Engine): boolean {
   const working = media.filter(({kind, fault}) => kind === 'disk' && fault === null);
   return (
     working.length * 2 > config.disks.length || (config.witness !== null && witness.fault === null)
@@ -36,7 +36,7 @@ export function isAlone(engine: Engine): boolean {
   if (mayAppearToHaveShortLease(engine)) return false;
   // Shortly after a stall of the daemon, a fault of a medium is ignored: an access that was in
   // progress during the stall has timed out, even if the medium works.
-  return hasMedium(engine) || engine.nowMs < engine.guard.stallGraceUntilMs;
+  return hasStore(engine) || engine.nowMs < engine.guard.stallGraceUntilMs;
 }
 
 /**
@@ -51,14 +51,14 @@ function mayAppearToHaveShortLease({config, media, ownLease}: Engine): boolean {
   const written = config.disks.length - media.filter(isUnwritten).length;
   const mayShowOldLease =
     hasShortLease(config) && config.disks.length > 0 && 2 * written <= config.disks.length;
-  return mayShowOldLease || mediumMayShowShortLease({config, ownLease});
+  return mayShowOldLease || storeMayShowShortLease({config, ownLease});
 }
 
 /**
  * Returns true if a shared disk or the witness may still show this node's lease as short, because
  * it has not confirmed a request for the long lease.
  */
-export function mediumMayShowShortLease({
+export function storeMayShowShortLease({
   config,
   ownLease,
 }: Pick<Engine, 'config' | 'ownLease'>): boolean {
@@ -86,5 +86,5 @@ function isSeenOff(engine: Engine, peer: PeerRuntime): boolean {
  */
 export function confirmationsReplaceLease(engine: Engine): boolean {
   for (const peer of engine.peers.values()) if (!isExcludedAsDead(engine, peer)) return false;
-  return !hasMedium(engine);
+  return !hasStore(engine);
 }

@@ -28,7 +28,7 @@
  * It finds that it was dropped, and is not promoted.
  */
 
-import {isComplete} from '../base/common/copy-record.ts';
+import {isComplete} from '../base/common/replication-record.ts';
 import type {NodeName} from '../base/common/ids.ts';
 import {isLeasedByMajority} from '../config/times/inequalities.ts';
 import {isAlive, type PeerRuntime} from '../state/peer.ts';
@@ -83,7 +83,7 @@ export function refuseIfNewerDataMayExist(
  */
 export function settleDoubts(engine: Engine, service: ServiceRuntime): void {
   const {replica, config} = service;
-  const check = {engine, service, copying: replica.copyingOf(config)!};
+  const check = {engine, service, scheme: replica.schemeOf(config)!};
   for (const name of replica.doubts.keys()) {
     const peer = engine.peers.get(name);
     if (peer?.state !== 'dead' && peer?.state !== 'left') continue;
@@ -101,13 +101,13 @@ export function hasLostSavedState(
   service: ServiceRuntime,
   node: NodeName,
 ): boolean {
-  const {copies, replica, config} = service;
-  const report = copies.heard.get(node);
-  const copying = replica.copyingOf(config);
+  const {replication, replica, config} = service;
+  const report = replication.heard.get(node);
+  const scheme = replica.schemeOf(config);
   // A mirror (DRBD, HAST) needs no saved state, because its two halves compare the metadata on
   // their disks.
-  if (report === undefined || copying === null || copying.kind === 'mirror') return false;
-  if (!replicatesToUs({engine, service, copying}, node) || isOutsideAllRecords(service, node))
+  if (report === undefined || scheme === null || scheme.kind === 'mirror') return false;
+  if (!replicatesToUs({engine, service, scheme}, node) || isOutsideAllRecords(service, node))
     return false;
   return report.isUnsure || (report.record === null && replica.record !== null);
 }
@@ -120,12 +120,12 @@ export function hasLostSavedState(
  * a stall of our own daemon, the doubt arises only when the stall ends.
  */
 function majorityRulesOutWrites(check: PromotionCheck, name: NodeName): boolean {
-  const {engine, service, copying} = check;
+  const {engine, service, scheme} = check;
   const {cause, sinceMs} = service.replica.doubts.get(name)!;
-  if (!isLeasedByMajority(engine.config) || copying.kind !== 'awaited') return false;
+  if (!isLeasedByMajority(engine.config) || scheme.kind !== 'awaited') return false;
   const remembers = (peer: PeerRuntime): boolean =>
     isAlive(peer) &&
-    service.copies.heard.get(peer.name)?.isUnsure === false &&
+    service.replication.heard.get(peer.name)?.isUnsure === false &&
     hasRunSince(engine, peer, sinceMs - engine.config.timing.deadMs);
   const others = [...engine.peers.values()].filter((peer) => peer.name !== name);
   return cause === 'lapsed' && others.every(remembers);
@@ -133,15 +133,15 @@ function majorityRulesOutWrites(check: PromotionCheck, name: NodeName): boolean 
 
 /**
  * Returns true if the node is named neither in the current record, nor in an earlier one
- * that another node may still act on (`earlierQuorums`). Its replica can then have been promoted
+ * that another node may still act on (`earlierSyncSets`). Its replica can then have been promoted
  * only with `--force`.
  */
 function isOutsideAllRecords(service: ServiceRuntime, node: NodeName): boolean {
-  const {replica, copies} = service;
+  const {replica, replication} = service;
   return (
     replica.record !== null &&
     !namesNode(replica.record, node) &&
-    !copies.earlierQuorums.some((quorum) => quorum.copies.includes(node))
+    !replication.earlierSyncSets.some((syncSet) => syncSet.copies.includes(node))
   );
 }
 
@@ -150,10 +150,10 @@ function isOutsideAllRecords(service: ServiceRuntime, node: NodeName): boolean {
  * names no replica. Another replica can then have been promoted only with `--force`, and
  * asynchronous replication accepts the loss of writes in any case.
  */
-function wasAloneAsynchronously({engine, service, copying}: PromotionCheck): boolean {
-  const {replica, copies} = service;
+function wasAloneAsynchronously({engine, service, scheme}: PromotionCheck): boolean {
+  const {replica, replication} = service;
   const isAlone = replica.record?.writer === engine.node && replica.record.acks === 0;
-  return !copying.isSynchronous && isAlone && copies.earlierQuorums.length === 0;
+  return !scheme.isSynchronous && isAlone && replication.earlierSyncSets.length === 0;
 }
 
 /**
@@ -168,7 +168,7 @@ function refuseIfStateMayBeRestored(
 ): Refusal | null {
   const {engine, service} = check;
   const {config, startedMs: sinceMs} = engine;
-  if (service.copies.primaryBoot === engine.bootId) return null;
+  if (service.replication.primaryBoot === engine.bootId) return null;
   const hasStore = config.disks.length > 0 || config.witness !== null || isLeasedByMajority(config);
   for (const peer of gone) {
     const {name} = peer;
@@ -187,9 +187,9 @@ const unreachableSinceStart = (name: NodeName): string =>
  * Returns true if the local replica would need the writes that were made on node `name`. Scheduled
  * transfers from the disaster site do not count, because other-site.ts covers that site.
  */
-function replicatesToUs({engine, service, copying}: PromotionCheck, name: NodeName): boolean {
-  if (copying.kind === 'scheduled' && service.config.drpnodes.includes(name)) return false;
-  return copying.feeds.some((feed) => feed.reaches(name, engine.node));
+function replicatesToUs({engine, service, scheme}: PromotionCheck, name: NodeName): boolean {
+  if (scheme.kind === 'scheduled' && service.config.drpnodes.includes(name)) return false;
+  return scheme.feeds.some((feed) => feed.reaches(name, engine.node));
 }
 
 /** Returns true if the node is in the service's `nodes`. */
@@ -207,12 +207,12 @@ function wasInRecord(service: ServiceRuntime, name: NodeName): boolean {
 }
 
 /** Returns the doubt about the node if it could hide a confirmed write, and null otherwise. */
-function doubtAbout({service: {replica}, copying}: PromotionCheck, name: NodeName): Doubt | null {
+function doubtAbout({service: {replica}, scheme}: PromotionCheck, name: NodeName): Doubt | null {
   const doubt = replica.doubts.get(name) ?? null;
   if (doubt === null || doubt.cause === 'unheard') return doubt;
   // A doubt about the primary matters only if commits wait for the replicas (`awaited`). With the
   // other kinds of replication, a takeover loses the writes that had not arrived in any case.
-  if (replica.record?.writer === name) return copying.kind === 'awaited' ? doubt : null;
+  if (replica.record?.writer === name) return scheme.kind === 'awaited' ? doubt : null;
   return doubt.cause === 'lapsed' ? doubt : null;
 }
 
@@ -223,7 +223,7 @@ function doubtAbout({service: {replica}, copying}: PromotionCheck, name: NodeNam
 function refuseIfPeerMayBeAhead(check: PromotionCheck, peer: PeerRuntime): Refusal | null {
   const {name} = peer;
   const doubt = doubtAbout(check, name);
-  if (doubt?.cause === 'unheard') return refuseUnlessMediumShowsAll(check, peer);
+  if (doubt?.cause === 'unheard') return refuseUnlessStoreShowsAll(check, peer);
   if (peer.left) return null;
   const wasWithoutLease = doubt?.cause === 'lapsed';
   if (mayHaveStartedAlone(check, peer, wasWithoutLease))
@@ -234,14 +234,14 @@ function refuseIfPeerMayBeAhead(check: PromotionCheck, peer: PeerRuntime): Refus
 }
 
 /**
- * Decides about a peer that has been unreachable since this daemon started, as after a blackout.
- * If the peer was bound to store its records (store-promise.ts), the medium stands in for its
- * report. The medium must be the one that the previous daemon knew, and must have lost nothing.
+ * Decides about a peer that has been unreachable since this daemon started, as after a blackout. If
+ * the peer was bound to store its records (store-promise.ts), the store stands in for its report.
+ * The store must be the one that the previous daemon knew, and must have lost nothing.
  */
-function refuseUnlessMediumShowsAll(check: PromotionCheck, peer: PeerRuntime): Refusal | null {
+function refuseUnlessStoreShowsAll(check: PromotionCheck, peer: PeerRuntime): Refusal | null {
   const {engine, service} = check;
   const {name} = peer;
-  const isBound = service.copies.storePromise.isRelied && usesStorePromise(engine, service);
+  const isBound = service.replication.storePromise.isRelied && usesStorePromise(engine, service);
   if (!isBound || hasOtherConfig(engine, peer))
     return bringBackRefusal(name, unreachableSinceStart(name));
   const unread = refuseIfRecordUnread(check, peer, {cause: 'unheard', sinceMs: engine.startedMs});
@@ -287,5 +287,5 @@ function witnessEntryOf({engine, service}: PromotionCheck, name: NodeName) {
 function storesRecords(check: PromotionCheck, name: NodeName): boolean {
   const {config} = check.engine;
   const hasEntry = config.witness === null || witnessEntryOf(check, name) !== undefined;
-  return isLeasedByMajority(config) || (check.service.copies.heard.has(name) && hasEntry);
+  return isLeasedByMajority(config) || (check.service.replication.heard.has(name) && hasEntry);
 }

@@ -34,7 +34,7 @@ import {pingReachable} from '../state/ping.ts';
 import {judgedBurst} from '../base/common/limits.ts';
 import {isEndingOutdated} from './outdated-endings.ts';
 import {shortEvidence} from './short-lease.ts';
-import {distrustOf} from './medium-trust.ts';
+import {distrustOf} from './store-trust.ts';
 import {slotDoubt} from './slot-trust.ts';
 import {hasOtherConfig} from './skew.ts';
 import {isFrozenThere} from './directives-rule.ts';

@@ -4,7 +4,7 @@
  *
  * Each replicated service has a replication record. It names the last primary (`writer`) and the
  * replicas (`copies`) that have its confirmed writes, and so decides which replica may be promoted.
- * A primary can drop a standby by storing a new record on a medium: the heartbeat disks and the
+ * A primary can drop a standby by storing a new record on a store: the heartbeat disks and the
  * witness (an etcd server), or a majority of the nodes. A `Doubt` says since when that may have
  * happened unnoticed.
  *
@@ -18,7 +18,7 @@ import {isAlive, type PeerRuntime} from '../state/peer.ts';
 import type {Doubt} from '../state/replica.ts';
 import type {MediumRuntime} from '../state/state.ts';
 import {takeoverClaimAgainst} from './witness.ts';
-import {isUnbrokenSince, witnessVouches} from './medium-trust.ts';
+import {isUnbrokenSince, witnessVouches} from './store-trust.ts';
 import {no, type Refusal} from './refusal.ts';
 import {readsSlotOf} from './slot-trust.ts';
 import {type PromotionCheck, bringBackRefusal} from './promotion-check.ts';
@@ -35,11 +35,11 @@ export function refuseIfRecordUnread(
   const {config, nowMs, viewSinceMs, witness} = question.engine;
   const {name} = peer;
   const detail = `${name} may have gone on alone, and what it has stored for the cluster`;
-  // The media that are in use now cannot show what was stored before a reload set them up.
+  // The stores that are in use now cannot show what was stored before a reload set them up.
   if (Math.max(viewSinceMs, witness.bornMs) > sinceMs)
     return bringBackRefusal(name, `${detail} was not read before the cluster was changed`);
-  // If a medium was replaced or restored since the doubt arose, the record may be lost. The other
-  // media cannot stand in for it, because they may have been restored too without showing it.
+  // If a store was replaced or restored since the doubt arose, the record may be lost. The other
+  // stores cannot stand in for it, because they may have been restored too without showing it.
   const broken = [...question.engine.trust.keys()].find(
     (id) => !isUnbrokenSince(question.engine, id, sinceMs),
   );
@@ -59,7 +59,7 @@ export function refuseIfRecordUnread(
 /**
  * Returns true if this node has read the peer's last stored record. A record is written to the
  * disks AND to the witness, so reading either is enough. The read must have happened AFTER the peer
- * became unreachable or went off, and the medium must not have been replaced or restored since
+ * became unreachable or went off, and the store must not have been replaced or restored since
  * `sinceMs`.
  */
 function hasReadLastRecord(question: PromotionCheck, peer: PeerRuntime, sinceMs: number): boolean {
@@ -88,7 +88,7 @@ function hasReadLastRecord(question: PromotionCheck, peer: PeerRuntime, sinceMs:
 function hasHeardMajority({engine: {peers}, service}: PromotionCheck, peer: PeerRuntime): boolean {
   const knowing = [...peers.values()].filter((one) => {
     // A reachable node counts, unless it has lost its saved state (`isUnsure`).
-    if (isAlive(one)) return service.copies.heard.get(one.name)?.isUnsure !== true;
+    if (isAlive(one)) return service.replication.heard.get(one.name)?.isUnsure !== true;
     // A node that was already off when the peer's last heartbeat arrived has stored nothing since,
     // so it counts too.
     return (

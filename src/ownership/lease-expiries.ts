@@ -22,7 +22,7 @@ import type {DiskConfig} from '../config/types.ts';
 import type {NodeName} from '../base/common/ids.ts';
 import type {LeasesLeft} from '../state/own-leases.ts';
 import {witnessLeaseEndMs} from './witness.ts';
-import {whyNoLease} from './medium-trust.ts';
+import {whyNoLease} from './store-trust.ts';
 import {quorumLeaseEndMs, isExcludedAsDead} from './quorum.ts';
 import type {Engine} from '../state/state.ts';
 

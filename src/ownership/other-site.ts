@@ -142,7 +142,7 @@ export function epochsUnheard(
   const {config} = service;
   // A forced promotion of a replica needs extra epochs even within one site, because its record of
   // the replicas must be newer than any record that this node may have missed.
-  const isForcedPromotion = service.pendingStart.isForced && service.copies.sent !== null;
+  const isForcedPromotion = service.pendingStart.isForced && service.replication.sent !== null;
   // A peer at the other site needs no extra epochs if it has shut down cleanly (`left`), because we
   // then know its last epoch.
   const isUnheard = over.some(

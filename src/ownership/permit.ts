@@ -155,7 +155,7 @@ function claimRevisionOf(engine: Engine, stoppedPeers: readonly StoppedPeer[]): 
  * The result is false if the last owner is unreachable, although the replica may lack writes then
  * too, because nothing could be fetched from that node. The start condition `copyWhole` handles
  * that case before a permit is issued: without `--force`, it refuses a replica that is not known to
- * be up to date (`refuseUnsafePromotion` in copies.ts).
+ * be up to date (`refuseUnsafePromotion` in promotion.ts).
  */
 function mayLackLatestWrites(engine: Engine, service: ServiceRuntime): boolean {
   const last = service.replica.ahead ?? lastOwner(engine, service);

@@ -7,7 +7,7 @@
 
 import {exitCodes} from '../base/common/exit-codes.ts';
 import type {NodeName} from '../base/common/ids.ts';
-import type {Copying} from '../state/copies.ts';
+import type {ReplicationScheme} from '../state/replication.ts';
 import type {ServiceRuntime} from '../state/service.ts';
 import type {Engine} from '../state/state.ts';
 import {no, asLocalRefusal, type Refusal} from './refusal.ts';
@@ -16,7 +16,7 @@ import {no, asLocalRefusal, type Refusal} from './refusal.ts';
 export interface PromotionCheck {
   readonly engine: Engine;
   readonly service: ServiceRuntime;
-  readonly copying: Copying;
+  readonly scheme: ReplicationScheme;
 }
 
 /** Builds the refusal for a start that could lose data. */

@@ -21,7 +21,7 @@
  * `promisesToRead` is what it announces, and `mayContinueWithoutUs` is what the primary may still
  * be relying on.
  *
- * The record is stored on a medium (the heartbeat disks or the witness), or on a majority of the
+ * The record is stored on a store (the heartbeat disks or the witness), or on a majority of the
  * nodes.
  */
 
@@ -55,7 +55,7 @@ export function hasPromisedToRead(
   peer: PeerRuntime,
 ): boolean {
   // `heard` holds each peer's last report about the replicas, and `readsStore` is its promise.
-  const report = service.copies.heard.get(peer.name);
+  const report = service.replication.heard.get(peer.name);
   return report?.readsStore === true && report.record?.writer === engine.node;
 }
 
@@ -75,9 +75,9 @@ function usesLeaseAndStoredRecord({config}: Engine, service: ServiceRuntime): bo
 /**
  * Returns true if this node currently intends to read the stored record before it takes over from
  * `writer`. Either choice is safe, because `promisesToRead` announces it to the primary. A takeover
- * that can rest on an expired lease alone needs the medium anyway, so it always reads. If the peer
- * can be fenced instead, this node intends to read only while the medium works, so that a failed
- * medium does not block the takeover.
+ * that can rest on an expired lease alone needs the store anyway, so it always reads. If the peer
+ * can be fenced instead, this node intends to read only while the store works, so that a failed
+ * store does not block the takeover.
  */
 function willReadRecord(engine: Engine, service: ServiceRuntime, writer: PeerRuntime): boolean {
   return usesLeaseAndStoredRecord(engine, service) || canReadRecord(engine, service, writer);
@@ -94,7 +94,7 @@ export function mayContinueWithoutUs(
   service: ServiceRuntime,
   peer: PeerRuntime,
 ): boolean {
-  const {sent, hasPromised} = service.copies;
+  const {sent, hasPromised} = service.replication;
   if (willReadRecord(engine, service, peer)) return true;
   if (!hasPromised || sent === null) return false;
   // `sent.word` is the report in our own heartbeats. The promise is in effect if that report still
@@ -114,7 +114,7 @@ export function mayContinueWithoutUs(
 function canReadRecord(engine: Engine, service: ServiceRuntime, peer: PeerRuntime): boolean {
   const {config, witness} = engine;
   // The kind `awaited` means that commits wait for the standbys.
-  if (service.replica.copyingOf(service.config)?.kind !== 'awaited') return false;
+  if (service.replica.schemeOf(service.config)?.kind !== 'awaited') return false;
   if (!leavesByStore(config, service.config)) return false;
   // The witness works, and the peer has an entry there.
   if (witness.fault === null && witness.rows.get(peer.name)?.member != null) return true;

@@ -26,7 +26,7 @@ import {holdsWitnessLease} from './witness.ts';
 import {findsNoClaim, hasRunSince} from './takeover-claim.ts';
 import {hasLostSavedState} from './doubts.ts';
 import type {TurnEvidence} from './evidence.ts';
-import {isUnbrokenSince, witnessVouches} from './medium-trust.ts';
+import {isUnbrokenSince, witnessVouches} from './store-trust.ts';
 import {peersOf} from './instance.ts';
 import {contenders} from './needs-lease.ts';
 import {witnessKnowsLongLease} from './lease-expiries.ts';

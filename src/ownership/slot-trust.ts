@@ -18,7 +18,7 @@ import type {DiskConfig} from '../config/types.ts';
 import {type Engine, type MediumRuntime} from '../state/state.ts';
 import type {PeerRuntime, SlotTrust} from '../state/peer.ts';
 import {cause, notice, record} from '../state/emit.ts';
-import {disqualifiedFor, distrustOf} from './medium-trust.ts';
+import {disqualifiedFor, distrustOf} from './store-trust.ts';
 import {remember} from './epoch.ts';
 
 /** Restores from the saved state which of the node's slots were found to be stuck. */
@@ -32,7 +32,7 @@ export function savedSlots({facts}: Engine, node: NodeName): Map<DiskId, SlotTru
 /**
  * Returns why the peer's slot on this disk proves nothing, or null if it can be relied on. Besides
  * a stuck slot, the reason can be that the disk has failed the test of whether all nodes read the
- * same data, or has not passed it yet (medium-trust.ts).
+ * same data, or has not passed it yet (store-trust.ts).
  */
 export function slotDoubt(engine: Engine, peer: PeerRuntime, disk: DiskId): string | null {
   return (

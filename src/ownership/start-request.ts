@@ -26,7 +26,7 @@ import {
 } from './own-conditions.ts';
 import {refuseUnacknowledgedInstance, checkPeersAllowStart} from './instance.ts';
 import {hasClaimed} from './takeover-claim.ts';
-import {refuseUnsafePromotion} from './copies.ts';
+import {refuseUnsafePromotion} from './promotion.ts';
 import {
   refuseIfRunElsewhere,
   refuseIfChangedOrShared,
@@ -200,13 +200,13 @@ function copyWhole({engine, service, stoppedPeers}: StartRequest): Refusal | nul
 function acknowledged({engine, service, stoppedPeers}: StartRequest): Refusal | null {
   // A takeover on an expired lease (proof P2, or P3 with a watchdog) must first be stored on the
   // shared disks or the witness (etcd), together with this node's report on its replica
-  // (`copies.sent`). The former owner may only have been cut off, and learns of the takeover from
-  // there.
+  // (`replication.sent`). The former owner may only have been cut off, and learns of the takeover
+  // from there.
   const isByLease = stoppedPeers.some(({verdict: {proof}}) => proof === 'P2' || proof === 'P3');
-  if (isByLease && (!hasClaimed(engine, service) || service.copies.sent?.stored === 'no')) {
+  if (isByLease && (!hasClaimed(engine, service) || service.replication.sent?.stored === 'no')) {
     return no('unacknowledged', 'the disk or the witness does not know of this start yet');
   }
-  // With any other proof, the start must be stored for a peer that relies on the medium.
+  // With any other proof, the start must be stored for a peer that relies on the store.
   const relying = service.pendingStart.isForced ? null : peerAwaitingStore(engine, service);
   if (relying !== null) return no('unacknowledged', unstoredText(relying));
   const late = livingPeers(engine, service).filter(

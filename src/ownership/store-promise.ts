@@ -2,15 +2,15 @@
  * Implements a node's promise to store its replication record before it confirms writes without a
  * peer (docs/reference/rules.md). This promise lets a node start alone after a blackout.
  *
- * A new daemon knows only the record that it has saved and those on the *medium*, that is, on the
- * heartbeat disks and the witness. A peer that could not reach the medium may have outlived this
- * node and continued alone, and the medium would look exactly as it does after a blackout. So the
- * medium is evidence only about a peer that was obliged to write to it. For example:
- * 1. node1 can use the medium, and announces the promise in its heartbeats (`storesFirst`).
+ * A new daemon knows only the record that it has saved and those on the *store*, that is, on the
+ * heartbeat disks and the witness. A peer that could not reach the store may have outlived this
+ * node and continued alone, and the store would look exactly as it does after a blackout. So the
+ * store is evidence only about a peer that was obliged to write to it. For example:
+ * 1. node1 can use the store, and announces the promise in its heartbeats (`storesFirst`).
  * 2. node2 saves that it relies on the promise, and announces that too (`reliesOnStore`).
- * 3. If both lose power, node2's next daemon trusts the medium to show node1's last record.
+ * 3. If both lose power, node2's next daemon trusts the store to show node1's last record.
  *
- * A node that cannot use the medium must still be able to continue alone after fencing its peer:
+ * A node that cannot use the store must still be able to continue alone after fencing its peer:
  * 4. node1 withdraws the promise, but remains bound by it.
  * 5. node2 saves that it no longer relies on the promise. Only when that is on its disk does it
  *    stop announcing `reliesOnStore`, which releases node1.
@@ -20,16 +20,16 @@
  * opposite promise, with which a standby undertakes to read the record.
  */
 
-import type {CopyRecord} from '../base/common/copy-record.ts';
+import type {ReplicationRecord} from '../base/common/replication-record.ts';
 import type {NodeName} from '../base/common/ids.ts';
 import {isLeasedByMajority, leavesByStore} from '../config/times/inequalities.ts';
 import type {PeerRuntime} from '../state/peer.ts';
 import type {ServiceRuntime} from '../state/service.ts';
 import type {Engine} from '../state/state.ts';
 
-/** Returns true if the service replicates synchronously, and stores its records on a medium. */
+/** Returns true if the service replicates synchronously, and stores its records on a store. */
 export function usesStorePromise({config}: Engine, service: ServiceRuntime): boolean {
-  const isAwaited = service.replica.copyingOf(service.config)?.kind === 'awaited';
+  const isAwaited = service.replica.schemeOf(service.config)?.kind === 'awaited';
   return isAwaited && leavesByStore(config, service.config) && !isLeasedByMajority(config);
 }
 
@@ -42,21 +42,21 @@ export function canStoreRecord({config, media, witness}: Engine): boolean {
 }
 
 /** Returns true if the record names the node as the primary or as a replica. */
-export function namesNode(record: CopyRecord | null, node: NodeName): boolean {
+export function namesNode(record: ReplicationRecord | null, node: NodeName): boolean {
   return record !== null && (record.writer === node || record.copies.includes(node));
 }
 
 /**
  * Returns a peer for whose sake this node must store its present report before it starts the
  * service or stops waiting for a standby. Returns null if the report is stored, or if no peer
- * relies on the medium.
+ * relies on the store.
  */
 export function peerAwaitingStore(engine: Engine, service: ServiceRuntime): PeerRuntime | null {
-  const {copies, config} = service;
-  if (copies.sent?.stored !== 'no' || !usesStorePromise(engine, service)) return null;
-  const {releasedBy, excluded} = copies.storePromise;
+  const {replication, config} = service;
+  if (replication.sent?.stored !== 'no' || !usesStorePromise(engine, service)) return null;
+  const {releasedBy, excluded} = replication.storePromise;
   const mayRely = (peer: PeerRuntime): boolean => {
-    // An operator's confirmation is meant to work without the medium.
+    // An operator's confirmation is meant to work without the store.
     if (peer.confirmedDead !== null) return false;
     return !releasedBy.has(peer.name) && !excluded.nodes.includes(peer.name);
   };

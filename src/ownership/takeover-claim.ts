@@ -21,7 +21,7 @@ import type {PeerRuntime} from '../state/peer.ts';
 import type {ServiceRuntime} from '../state/service.ts';
 import {reportOf, type Engine} from '../state/state.ts';
 
-import {isUnbrokenSince} from './medium-trust.ts';
+import {isUnbrokenSince} from './store-trust.ts';
 import {readsSlotOf} from './slot-trust.ts';
 
 /**

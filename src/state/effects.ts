@@ -27,7 +27,7 @@ import type {Cause} from '../base/common/words.ts';
 import type {NodeFacts, ServiceFacts} from './saved-state.ts';
 import type {OwnLink} from '../config/cluster/own-link.ts';
 import type {Roles} from '../base/common/roles.ts';
-import type {CopyRecord} from '../base/common/copy-record.ts';
+import type {ReplicationRecord} from '../base/common/replication-record.ts';
 import type {Answer} from './commands.ts';
 
 /** One decision of the engine, which the daemon carries out. */
@@ -87,7 +87,7 @@ export type Effect =
       /** True if `record` names no replica. */
       readonly alone?: boolean;
       /** Says which replicas must have a write before the primary may acknowledge it. */
-      readonly record?: CopyRecord;
+      readonly record?: ReplicationRecord;
       /** For a promotable service, which node is the primary, or is being promoted or demoted. */
       readonly roles?: Roles;
     }
@@ -135,7 +135,7 @@ export type Effect =
       readonly type: 'give-record';
       readonly plan: PlanId;
       readonly service: ServiceName;
-      readonly record: CopyRecord;
+      readonly record: ReplicationRecord;
     }
   /**
    * Asks the daemon to read all queued packets. The result is the input `drained`. This has nothing

@@ -62,17 +62,17 @@ export function factsOf(service: ServiceRuntime, bootId: string): ServiceFacts {
  * Returns the data to save about the service's replicas. That is the replication record, which says
  * which replicas are up to date, with its flags.
  */
-function copiesOf({replica, copies}: ServiceRuntime): Partial<ServiceFacts> {
+function copiesOf({replica, replication}: ServiceRuntime): Partial<ServiceFacts> {
   const {record, isUnsure} = replica;
-  const openTo = [...new Set(copies.earlierQuorums.flatMap((quorum) => quorum.copies))];
+  const openTo = [...new Set(replication.earlierSyncSets.flatMap((syncSet) => syncSet.copies))];
   const marks = {
     ...(isUnsure && {unsure: true as const}),
-    ...(copies.earlierQuorums.length > 0 && {open: true as const}),
+    ...(replication.earlierSyncSets.length > 0 && {open: true as const}),
     ...(openTo.length > 0 && {openTo}),
-    ...(copies.isReloaded && {reloaded: true as const}),
-    ...(copies.storePromise.isRelied && {relies: true as const}),
-    ...(copies.primaryBoot !== null && {primaryBoot: copies.primaryBoot}),
-    ...(copies.positions.known && {positions: copies.positions.known}),
+    ...(replication.isReloaded && {reloaded: true as const}),
+    ...(replication.storePromise.isRelied && {relies: true as const}),
+    ...(replication.primaryBoot !== null && {primaryBoot: replication.primaryBoot}),
+    ...(replication.positions.known && {positions: replication.positions.known}),
   };
   return record === null ? {} : {copies: {record, ...marks}};
 }

@@ -32,8 +32,8 @@ import type {GuardReport} from '../guard/types.ts';
 import type {DiskId, LinkId, NodeName, ResourceId, ServiceName} from '../base/common/ids.ts';
 import type {NodeLoad} from '../base/common/node-load.ts';
 import type {AgedCheck, Check, Transfers} from '../base/common/readiness.ts';
-import type {DiskAccess} from './medium-trust.ts';
-import type {Copied} from '../base/common/copy-record.ts';
+import type {DiskAccess} from './store-trust.ts';
+import type {Copied} from '../base/common/replication-record.ts';
 import type {Command} from './commands.ts';
 
 /** One event that the daemon passes to the engine. */

@@ -5,17 +5,17 @@
  * is, on the shared disks or the witness, or on a majority of the nodes.
  */
 
-import type {CopyRecord} from '../base/common/copy-record.ts';
+import type {ReplicationRecord} from '../base/common/replication-record.ts';
 import type {NodeName} from '../base/common/ids.ts';
 import type {ServiceConfig} from '../config/types.ts';
-import type {Copying} from './copies.ts';
+import type {ReplicationScheme} from './replication.ts';
 
 /** Returns how a service replicates its data, or null if it has no replicas. */
-export type CopyingOf = (config: ServiceConfig) => Copying | null;
+export type SchemeOf = (config: ServiceConfig) => ReplicationScheme | null;
 
 /** The record that this node considers the newest. */
 export interface Belief {
-  readonly record: CopyRecord | null;
+  readonly record: ReplicationRecord | null;
   /**
    * True if the record names this node for a period that this node's saved state knows nothing
    * about. The state, and perhaps the data, was then lost or restored from a backup.
@@ -47,20 +47,20 @@ export interface Doubt {
 /** The newest record of one service, and this node's doubts about whether a newer one exists. */
 export class Replica {
   /** Derives the kind of replication from the resource types. */
-  readonly copyingOf: CopyingOf;
+  readonly schemeOf: SchemeOf;
   readonly #node: NodeName;
   #belief: Belief;
   #doubts: Map<NodeName, Doubt>;
 
   /** `node` is this node. It begins with a doubt about each of the peers in `unheard`. */
-  constructor(node: NodeName, copyingOf: CopyingOf, belief: Belief, unheard: readonly NodeName[]) {
-    this.copyingOf = copyingOf;
+  constructor(node: NodeName, schemeOf: SchemeOf, belief: Belief, unheard: readonly NodeName[]) {
+    this.schemeOf = schemeOf;
     this.#node = node;
     this.#belief = belief;
     this.#doubts = new Map(unheard.map((name) => [name, {cause: 'unheard', sinceMs: -Infinity}]));
   }
 
-  get record(): CopyRecord | null {
+  get record(): ReplicationRecord | null {
     return this.#belief.record;
   }
 
@@ -134,14 +134,14 @@ export class Replica {
    * reported its record, which is the newest one. Call this after that record was passed to
    * `believe`.
    */
-  hearWriter(): void {
+  hearPrimary(): void {
     for (const [node, {cause}] of this.#doubts) if (cause !== 'leased') this.#doubts.delete(node);
     if (this.isUnsure) this.#belief = {...this.#belief, isUnsure: false};
   }
 
   /** Returns an independent copy of this object. */
   copy(): Replica {
-    const copy = new Replica(this.#node, this.copyingOf, this.#belief, []);
+    const copy = new Replica(this.#node, this.schemeOf, this.#belief, []);
     copy.#doubts = new Map(this.#doubts);
     return copy;
   }

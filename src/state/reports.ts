@@ -16,7 +16,7 @@ import {serviceStates, type ServiceState} from '../base/common/words.ts';
 import {trackFault} from './tracking.ts';
 import type {PeerReport, PeerRuntime} from './peer.ts';
 import type {ServiceRuntime} from './service.ts';
-import {announceCopies, reportOf, type Engine} from './state.ts';
+import {announceRepeats, reportOf, type Engine} from './state.ts';
 
 /** The parts of a report that the checksum covers. */
 export type ChecksummedReport = Pick<ServiceReport, 'state' | 'epoch' | 'owner' | 'handTo'>;
@@ -57,7 +57,7 @@ export function ownReport(engine: Engine, service: ServiceRuntime): ServiceRepor
   // - `reach`: whether clients can reach this node.
   // - `ready`: whether this node could take the service over.
   // - `bid`: this node's score for a promotion.
-  // - `copy`: this node's replication report.
+  // - `replica`: this node's replication report.
   // - `confirmed`: the confirmed positions of the service's databases.
   // - `keeps`: the service has parents. Without this flag, a peer of release 0.6 would change
   //   its default of `parents_down` to `stop`, permanently.
@@ -67,8 +67,8 @@ export function ownReport(engine: Engine, service: ServiceRuntime): ServiceRepor
   const reach = reachToSend(service);
   const ready = service.ready.sent;
   const bid = service.ready.election?.bids.get(engine.node);
-  const copy = service.copies.sent?.word;
-  const confirmed = service.copies.positions.sent;
+  const replica = service.replication.sent?.word;
+  const confirmed = service.replication.positions.sent;
   const keeps = service.config.placement.parents.length > 0;
   const isSame =
     lastReport?.unable === unable &&
@@ -77,7 +77,7 @@ export function ownReport(engine: Engine, service: ServiceRuntime): ServiceRepor
     lastReport.looks === looks &&
     lastReport.reach === reach &&
     lastReport.ready === ready &&
-    lastReport.copy === copy &&
+    lastReport.replica === replica &&
     lastReport.confirmed === confirmed &&
     lastReport.bid === bid;
   // A service is unguarded if it might keep running here after this node's lease has expired.
@@ -99,7 +99,7 @@ export function ownReport(engine: Engine, service: ServiceRuntime): ServiceRepor
     ...(keeps && {keeps}),
     ...(service.isUnseen && {unseen: true as const}),
     ...(bid && {bid}),
-    ...(copy && {copy}),
+    ...(replica && {replica}),
     ...(confirmed && {confirmed}),
   };
   return service.lastReport;
@@ -142,7 +142,7 @@ export function ownDigest(engine: Engine): number {
  * service has changed.
  */
 export function announceService(engine: Engine, service: ServiceRuntime): void {
-  service.announceLeft = announceCopies;
+  service.announceLeft = announceRepeats;
   engine.guard.changed.add(service.config.name);
   engine.reportsDigest = null;
   engine.announce = true;

@@ -44,7 +44,7 @@ export function rolesOf({node: own, peers}: Engine, service: ServiceRuntime): Ro
 }
 
 /** Returns the confirmed positions that this node knows, as a field of the roles. */
-export function positionsOf({copies: {positions}}: ServiceRuntime): Pick<Roles, 'positions'> {
+export function positionsOf({replication: {positions}}: ServiceRuntime): Pick<Roles, 'positions'> {
   return positions.known === undefined ? {} : {positions: positions.known};
 }
 

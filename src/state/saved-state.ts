@@ -9,9 +9,9 @@
 import type {NodeName, ResourceId, ServiceName, DiskId} from '../base/common/ids.ts';
 import type {OwnLink} from '../config/cluster/own-link.ts';
 import type {HoldElsewhere} from './inventory.ts';
-import type {MediumFacts} from './medium-trust.ts';
+import type {StoreFacts} from './store-trust.ts';
 import type {KnownPositions} from '../base/common/confirmed-position.ts';
-import type {CopyRecord} from '../base/common/copy-record.ts';
+import type {ReplicationRecord} from '../base/common/replication-record.ts';
 
 /** A freeze as it is stored and shown: who set it, why, since when and until when. */
 export interface FreezeInfo {
@@ -70,13 +70,15 @@ export interface ServiceFacts {
    * - `unsure`: this node's saved state was lost or restored (see `Belief`).
    * - `open`: this node made the record, and another node may still act on an earlier one.
    * - `openTo`: the replicas that those earlier records name. If it is absent, they may name any.
-   * - `reloaded`: the local instance has crashed, and may have lost writes (see `CopiesRuntime`).
+   * - `reloaded`: the local instance has crashed, and may have lost writes (see
+   *   `ReplicationRuntime`).
    * - `relies`: all peers are bound to store any newer record (see `StorePromise`).
-   * - `primaryBoot`: the boot in which this node has last been the primary (see `CopiesRuntime`).
+   * - `primaryBoot`: the boot in which this node has last been the primary (see
+   *   `ReplicationRuntime`).
    * - `positions`: the confirmed positions of the service's databases (see `Positions`).
    */
   readonly copies?: {
-    readonly record: CopyRecord;
+    readonly record: ReplicationRecord;
     readonly unsure?: true;
     readonly open?: true;
     readonly openTo?: readonly NodeName[];
@@ -186,7 +188,7 @@ export interface NodeFacts {
   /** The nodes that an operator has confirmed dead, and that have not returned. May be absent. */
   readonly confirmed?: readonly Confirmation[];
   /** What is known about each shared disk, each bucket and the witness. May be absent. */
-  readonly media?: readonly MediumFacts[];
+  readonly media?: readonly StoreFacts[];
   /**
    * The peers whose heartbeat on a shared disk stayed unchanged while their network heartbeats
    * arrived, which suggests that the disk is not really shared. May be absent.

@@ -24,7 +24,7 @@ import type {FailbackRuntime} from './failback.ts';
 import type {TrackingRuntime} from './tracking.ts';
 import type {ReadyRuntime} from './readiness.ts';
 import type {FreezeInfo} from './saved-state.ts';
-import type {CopiesRuntime} from './copies.ts';
+import type {ReplicationRuntime} from './replication.ts';
 import type {Replica} from './replica.ts';
 import type {LeaseHold} from './lease-hold.ts';
 import type {Announcement} from './announcement.ts';
@@ -130,7 +130,7 @@ export interface ServiceRuntime {
   /** The newest replication record, which names the last primary and its up-to-date replicas. */
   readonly replica: Replica;
   /** What this node and its peers report about their replicas. */
-  readonly copies: CopiesRuntime;
+  readonly replication: ReplicationRuntime;
   /** The peers on which the service may still be running. */
   readonly holders: Holders;
   /**

@@ -37,12 +37,12 @@ import type {GuardRuntime} from './guard.ts';
 import type {ChangeRuntime} from './change.ts';
 import type {Standing} from './standing.ts';
 import type {Stall} from './stall.ts';
-import type {MediumTrust} from './medium-trust.ts';
+import type {StoreTrust} from './store-trust.ts';
 import type {Hold} from './inventory.ts';
 import type {Frame} from '../heartbeat/types.ts';
 
 /** After a change, the new state is sent three times: at once, after 5 ms and after 20 ms. */
-export const announceCopies = 3;
+export const announceRepeats = 3;
 
 /**
  * An operator's command in progress, whose client is waiting for the result.
@@ -211,7 +211,7 @@ export interface Engine {
   /** The network links and shared disks that carry heartbeats. */
   media: MediumRuntime[];
   /** How far each shared disk, each bucket and the witness can be trusted, by its id. */
-  readonly trust: Map<string, MediumTrust>;
+  readonly trust: Map<string, StoreTrust>;
   services: ServiceRuntime[];
   readonly byName: Map<ServiceName, ServiceRuntime>;
   readonly byHash: Map<number, ServiceRuntime>;

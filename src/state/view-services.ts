@@ -3,9 +3,9 @@
  * converted to JSON, and all ages are in ms.
  *
  * An *instance* is a service on one node, and a *clone* (`flex`) is a service that runs on several
- * nodes at once. A `copy` is a replica. An *order* is a directive that all nodes store, such as a
- * freeze. The *epoch* grows with each start of the service. A *proof* is the evidence that an
- * unreachable node has stopped the service.
+ * nodes at once. An *order* is a directive that all nodes store, such as a freeze. The *epoch*
+ * grows with each start of the service. A *proof* is the evidence that an unreachable node has
+ * stopped the service.
  */
 
 import type {ServiceClass} from '../config/types.ts';

@@ -1,7 +1,7 @@
 /** The note of `ha check` for a replicated pair without a heartbeat disk, bucket or witness. */
 
 import {expect, test} from 'vitest';
-import {noMediumNotes} from '../../src/config/check/no-medium.ts';
+import {noStoreNotes} from '../../src/config/check/no-store.ts';
 import {accept, parse, twoLinks, withDisk} from './support.ts';
 
 const database = '[app#1]\ntype = postgresql\ndata = /var/lib/pgsql/data\npassword_file = /pw\n';
@@ -16,7 +16,7 @@ const fences = (action: string): string =>
 const fenced = twoLinks + fences('reboot');
 
 const notesOf = (cluster: string, service = database) =>
-  noMediumNotes(accept({'cluster.conf': cluster, 'db.conf': service}));
+  noStoreNotes(accept({'cluster.conf': cluster, 'db.conf': service}));
 
 test.each([
   ['PostgreSQL with fencing', fenced, database],

@@ -2,7 +2,7 @@
 
 import {expect, test} from 'vitest';
 import {nodeName} from '../../src/base/common/ids.ts';
-import {noMediumNotes} from '../../src/config/check/no-medium.ts';
+import {noStoreNotes} from '../../src/config/check/no-store.ts';
 import {strictModeNotes} from '../../src/config/check/strict-mode.ts';
 import {lostProtection} from '../../src/config/times/protection.ts';
 import {commitsNeedNode} from '../../src/config/times/strict-mode.ts';
@@ -29,7 +29,7 @@ test.each([
 
 test('a strict pair is not told that fencing or a witness would release its commits', () => {
   const codesOf = (texts: ReturnType<typeof files>) =>
-    [...parse(texts).findings, ...noMediumNotes(accept(texts))].map(({code}) => code);
+    [...parse(texts).findings, ...noStoreNotes(accept(texts))].map(({code}) => code);
   expect(codesOf(files(pair, ''))).toContain('HA_CONF_FENCE_STANDBY');
   expect(codesOf(files(pair))).not.toContain('HA_CONF_FENCE_STANDBY');
   expect(codesOf(files(pair))).not.toContain('HA_CONF_NO_MEDIUM');

@@ -3,7 +3,7 @@
 import {describe, expect, it} from 'vitest';
 import {nodeName} from '../../src/base/common/ids.ts';
 import {view} from '../../src/engine/index.ts';
-import {isUnbrokenSince} from '../../src/ownership/medium-trust.ts';
+import {isUnbrokenSince} from '../../src/ownership/store-trust.ts';
 import {Site} from './site.ts';
 
 const node1 = nodeName('node1');

@@ -16,7 +16,7 @@ export const copies: readonly Defect[] = [
   },
   {
     name: 'a primary drops a fenced standby before the medium has the new record',
-    file: 'engine/service/replication-earlier-quorums.ts',
+    file: 'engine/service/replication-earlier-sets.ts',
     find: 'peerAwaitingStore(engine, service) !== null;',
     replace: 'false;',
     by: {scenario: 'blackout-after-unstored-record'},
@@ -31,34 +31,34 @@ export const copies: readonly Defect[] = [
   {
     name: 'a node that boots alone trusts the medium although its peer was released',
     file,
-    find: 'service.copies.storePromise.isRelied && usesStorePromise',
+    find: 'service.replication.storePromise.isRelied && usesStorePromise',
     replace: 'usesStorePromise',
     by: {scenario: 'blackout-after-withdrawn-promise'},
   },
   {
     name: 'a node releases its peer before the end of its reliance is on disk',
-    file: 'engine/proof/copy-reports.ts',
-    find: 'service.copies.storePromise.mayBeSaved &&',
-    replace: 'service.copies.storePromise.isRelied &&',
+    file: 'engine/proof/replica-reports.ts',
+    find: 'service.replication.storePromise.mayBeSaved &&',
+    replace: 'service.replication.storePromise.isRelied &&',
     by: {scenario: 'blackout-withdrawal-not-saved'},
   },
   {
     name: 'an agent goes by a record that no other node has learned',
     file,
-    find: ' && isAlone && copies.earlierQuorums.length === 0;',
+    find: ' && isAlone && replication.earlierSyncSets.length === 0;',
     replace: ' && isAlone;',
     by: {scenario: 'copy-of-agent-alone-unheard'},
   },
   {
     name: 'a new primary commits alone before the former one can know the record',
     file: 'engine/service/replication-switchover.ts',
-    find: 'if (copies.earlierQuorums.length > 0) return;',
+    find: 'if (replication.earlierSyncSets.length > 0) return;',
     replace: '',
     by: {test: 'test/sim/switchover-record.test.ts', title: 'no write is lost'},
   },
   {
     name: 'a primary that wakes up commits alone although its standby is taking over',
-    file: 'engine/service/replication-earlier-quorums.ts',
+    file: 'engine/service/replication-earlier-sets.ts',
     find: ' && !isTakingOver(service, peer);',
     replace: ';',
     by: {scenario: 'copy-primary-wakes-in-takeover'},
@@ -66,8 +66,8 @@ export const copies: readonly Defect[] = [
   {
     name: 'a primary whose clock stood still replaces the record of its successor',
     file: 'engine/proof/adopt-records.ts',
-    find: 'copies.isSuperseded = true;',
-    replace: 'copies.isSuperseded = false;',
+    find: 'replication.isSuperseded = true;',
+    replace: 'replication.isSuperseded = false;',
     by: {scenario: 'pause-with-stopped-clock-taken-over'},
   },
   {
@@ -95,8 +95,8 @@ export const copies: readonly Defect[] = [
   {
     name: 'a lone primary trusts its saved state after a reboot, although that may be restored',
     file: 'ownership/doubts.ts',
-    find: 'service.copies.primaryBoot === engine.bootId',
-    replace: 'service.copies.primaryBoot !== null',
+    find: 'service.replication.primaryBoot === engine.bootId',
+    replace: 'service.replication.primaryBoot !== null',
     by: {test: restoredTest, title: 'but not after a reboot'},
   },
   {

@@ -7,7 +7,7 @@ const by = {from: 7_000_000, seeds: 270};
 export const media: readonly Defect[] = [
   {
     name: 'medium: a read that lacks a confirmed write of the peer passes the test',
-    file: 'engine/media/receipts.ts',
+    file: 'engine/stores/receipts.ts',
     find: 'if (position < receipt.position)',
     replace: 'if (position < 0)',
     by,
@@ -15,7 +15,7 @@ export const media: readonly Defect[] = [
   },
   {
     name: 'medium: a replaced or restored medium is taken for the original',
-    file: 'engine/media/history.ts',
+    file: 'engine/stores/history.ts',
     find: 'trust.replaced = why;',
     replace: "if (why !== '') return;",
     by,
@@ -39,7 +39,7 @@ export const media: readonly Defect[] = [
   },
   {
     name: 'medium: a write counts before it has been read back',
-    file: 'heartbeat/medium/round.ts',
+    file: 'heartbeat/store/round.ts',
     find: 'this.#history.noteAcknowledged(bytes);',
     replace: "this.#history.noteAcknowledged(bytes); report({type: 'wrote', isAsked: false});",
     by,

@@ -21,7 +21,7 @@ import {Store} from '../../src/heartbeat/io/bucket/store.ts';
 import {HmacAuthenticator} from '../../src/heartbeat/io/hmac-auth.ts';
 import {parseKeyFile} from '../../src/base/host/key-file.ts';
 import {recordBytes} from '../../src/heartbeat/layout.ts';
-import {BucketSlots} from '../../src/heartbeat/medium/bucket-slots.ts';
+import {BucketSlots} from '../../src/heartbeat/store/bucket-slots.ts';
 import {account, createFront, inMemory} from '../emulators/bucket/front.ts';
 import {keepStored} from './promised.ts';
 

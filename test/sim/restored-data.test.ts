@@ -25,7 +25,7 @@ function play(stage: Stage, story: string): void {
 }
 
 const known = (stage: Stage, node: string) =>
-  stage.engine(node).services[0]!.copies.positions.known!['app#1']!;
+  stage.engine(node).services[0]!.replication.positions.known!['app#1']!;
 const primaries = (stage: Stage) => [...stage.serving.values()].flat();
 
 describe('an advancing position', () => {

@@ -6,7 +6,7 @@ import {moments} from '../../src/tools/sim/copies/copy.ts';
 import {drawCopies} from '../../src/tools/sim/copy-faults.ts';
 import {drawHiccups} from '../../src/tools/sim/hiccups.ts';
 import {drawMeddling} from '../../src/tools/sim/meddling.ts';
-import {drawMediumRun} from '../../src/tools/sim/medium-runs.ts';
+import {drawStoreRun} from '../../src/tools/sim/store-runs.ts';
 import {parseAction} from '../../src/tools/sim/parse-action.ts';
 import {parseScenario, playScenario} from '../../src/tools/sim/scenario.ts';
 import {drawSchedule} from '../../src/tools/sim/swarm.ts';
@@ -39,7 +39,7 @@ describe('the scenario', () => {
   });
 
   it('reads every action that a schedule prints', () => {
-    const draws = [drawSchedule, drawWorkday, drawHiccups, drawCopies, drawMeddling, drawMediumRun];
+    const draws = [drawSchedule, drawWorkday, drawHiccups, drawCopies, drawMeddling, drawStoreRun];
     for (let seed = 1; seed <= 200; seed += 1) {
       const schedules = draws.map((draw) => draw(seed, {nodes: null}));
       for (const {action} of schedules.flatMap(({actions}) => actions)) {

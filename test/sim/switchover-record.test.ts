@@ -87,7 +87,7 @@ test('without a medium, commits wait until the former primary has received the r
   stage.do('cut * node2>node1');
   runUntil(stage, () => target(stage).state === 'STARTED');
   expect(gotRecord(stage)).toBe(false);
-  expect(target(stage).copies.earlierQuorums).toMatchObject([{copies: ['node1']}]);
+  expect(target(stage).replication.earlierSyncSets).toMatchObject([{copies: ['node1']}]);
   stage.do('heal * node2>node1');
   stage.run(5_000);
   expectWrites(stage, 'node2');

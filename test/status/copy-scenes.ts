@@ -1,17 +1,17 @@
 /** The service `db` with a copy on three nodes. node1 wrote last, and node2 is asked. */
 
-import type {Quorum} from '../../src/base/common/copy-record.ts';
+import type {SyncSet} from '../../src/base/common/replication-record.ts';
 import {nodeName} from '../../src/base/common/ids.ts';
 import type {AgedCheck} from '../../src/base/common/readiness.ts';
-import {compareCopies, type CopyFacts} from '../../src/engine/status/compare-copies.ts';
+import {compareReplicas, type ReplicaFacts} from '../../src/engine/status/compare-replicas.ts';
 import type {DaemonView} from '../../src/operator/control/daemon-view.ts';
 import type {ServiceView} from '../../src/state/view-services.ts';
 import {healthy, local, node, other, own, peerNode, service} from './views.ts';
 
 export const [n1, n2, n3] = [nodeName('node1'), nodeName('node2'), nodeName('node3')];
 
-export interface Scene extends Partial<Omit<CopyFacts, 'record' | 'nodes' | 'checks'>> {
-  readonly quorum: Quorum | null;
+export interface Scene extends Partial<Omit<ReplicaFacts, 'record' | 'nodes' | 'checks'>> {
+  readonly quorum: SyncSet | null;
   /** The checks of a node. Without any, node1 is off. */
   readonly node1?: readonly AgedCheck[];
   readonly node2?: readonly AgedCheck[];
@@ -32,15 +32,15 @@ export const aged = (ms: number): AgedCheck => ({
   copy: {writer: n1, isWhole: true, lacks: {ms}},
 });
 
-export function copiesOf(scene: Scene): ReturnType<typeof compareCopies> {
-  const {quorum, node1, node2 = [], node3 = [], ...rest} = scene;
+export function copiesOf(scene: Scene): ReturnType<typeof compareReplicas> {
+  const {quorum: syncSet, node1, node2 = [], node3 = [], ...rest} = scene;
   const checks = new Map([
     [n2, node2],
     [n3, node3],
   ]);
   if (node1 !== undefined) checks.set(n1, node1);
-  return compareCopies({
-    record: quorum && {epoch: 3, version: 1, writer: n1, ...quorum},
+  return compareReplicas({
+    record: syncSet && {epoch: 3, version: 1, writer: n1, ...syncSet},
     kind: 'awaited',
     doubt: null,
     isDisputed: false,

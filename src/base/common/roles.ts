@@ -4,7 +4,7 @@
  */
 
 import type {ConfirmedPosition, KnownPositions} from './confirmed-position.ts';
-import type {CopyRecord} from './copy-record.ts';
+import type {ReplicationRecord} from './replication-record.ts';
 import {resourceId, type NodeName, type ResourceId} from './ids.ts';
 
 export type Part = 'instance' | 'primary';
@@ -19,7 +19,7 @@ export interface Roles {
   /** Proved off, or shut down. A node that is only silent is in neither list. */
   readonly out: readonly NodeName[];
   /** The newest record that this node knows. A writer confirms by `Grounds.record` instead. */
-  readonly record?: CopyRecord;
+  readonly record?: ReplicationRecord;
   /** The newest confirmed position that this node knows. Data that lacks it is not the newest. */
   readonly confirmed?: ConfirmedPosition;
   /**

@@ -6,7 +6,7 @@ import {saveAddressesIn} from '../../base/host/remote-host.ts';
 import type {BucketAccess, ClusterConfig} from '../../config/types.ts';
 import {portOf} from '../../heartbeat/io/bucket/port.ts';
 import {Store} from '../../heartbeat/io/bucket/store.ts';
-import {tryStore} from '../../heartbeat/medium/bucket-trial.ts';
+import {tryStore} from '../../heartbeat/store/bucket-trial.ts';
 import type {Invocation} from '../command-line/invocation.ts';
 import {daemonView} from './guard-facts.ts';
 import {loadConfiguration} from './load-config.ts';

@@ -4,7 +4,7 @@
  */
 
 import {hungFindings} from '../../operator/forecast/hung.ts';
-import {noMediumNotes} from '../../config/check/no-medium.ts';
+import {noStoreNotes} from '../../config/check/no-store.ts';
 import {strictModeNotes} from '../../config/check/strict-mode.ts';
 import type {Inequality} from '../../config/times/inequalities.ts';
 import {draftCluster} from '../../config/draft.ts';
@@ -69,7 +69,7 @@ export async function check(invocation: Invocation): Promise<number> {
     ? {line: null, findings: [], leaseLines: []}
     : await assess(invocation, {config, node, weak: weakNodes}, view);
   const ofParents = config === null ? [] : parentsNotes(config);
-  const advisers = [hungFindings, noMediumNotes, strictModeNotes];
+  const advisers = [hungFindings, noStoreNotes, strictModeNotes];
   const advice = config === null ? [] : advisers.flatMap((findingsOf) => findingsOf(config));
   const ofCloud = config === null ? [] : await foreignAddressFindings(config, {node, view});
   const ofHost = [...ofGuard, ...ofParents, ...ofCloud, ...(await ofPoolers(config, node))];

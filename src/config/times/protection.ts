@@ -116,7 +116,7 @@ function ofProofs(
   const {disks, witness, quorum, fences, watchdogs} = config;
   const proofs = proofsOf(config, {nodes: mainNodes(service)});
   const hasLease = proofs.has('P2') || proofs.has('P3');
-  const leaseMedia = disks.length + (witness === null ? 0 : 1);
+  const leaseStores = disks.length + (witness === null ? 0 : 1);
   const ofNodes = stay.flatMap((node): readonly Measure[] => {
     const devices = fences.filter((one) => one.node === node);
     const isVerified = devices.every(({method}) => method.kind === 'agent' || method.status);
@@ -135,7 +135,7 @@ function ofProofs(
       'no watchdog ensures that an unreachable node was reset',
       proofs.has('P3'),
     ]),
-    ...only(hasLease, ['fewer disks and witnesses hold the lease', leaseMedia]),
+    ...only(hasLease, ['fewer disks and witnesses hold the lease', leaseStores]),
     ['no_quorum is weaker', quorumPolicies.indexOf(quorum?.policy)],
     ['a failed stop waits for an operator', config.stopFailed === 'fence'],
     ...ofNodes,

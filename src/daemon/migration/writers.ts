@@ -5,12 +5,12 @@
 
 import {unlink} from 'node:fs/promises';
 import {join} from 'node:path';
-import {allOf} from '../../base/common/copy-record.ts';
+import {allOf} from '../../base/common/replication-record.ts';
 import {anyText, count, isObject, object, parseJson, readOrNull} from '../../base/common/fields.ts';
 import {nodeName, serviceName, type NodeName, type ServiceName} from '../../base/common/ids.ts';
 import {err, messageOf, ok, type HaError, type Result} from '../../base/common/result.ts';
 import type {ClusterConfig} from '../../config/types.ts';
-import {copyingOf} from '../../engine/create-copies.ts';
+import {schemeOf} from '../../engine/create-replication.ts';
 import {noFacts} from '../../state/facts.ts';
 import type {ServiceFacts} from '../../state/saved-state.ts';
 import {storedText} from '../files/stored-text.ts';
@@ -40,7 +40,7 @@ export async function withWriters(
   if (writers === null) return unchanged;
   if (!writers.ok) {
     const names = config.services
-      .filter((one) => copyingOf(one) !== null && mayHaveRunUnrecorded(saved.get(one.name)))
+      .filter((one) => schemeOf(one) !== null && mayHaveRunUnrecorded(saved.get(one.name)))
       .map(({name}) => name);
     return names.length === 0 ? unchanged : err(refusal(pathIn(state), writers.error, names));
   }

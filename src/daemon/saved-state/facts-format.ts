@@ -33,7 +33,10 @@ import {
   orNull,
   readOrNull,
 } from '../../base/common/fields.ts';
-import {confirmedPositionField, copyRecordField} from '../../base/common/copy-record-field.ts';
+import {
+  confirmedPositionField,
+  replicationRecordField,
+} from '../../base/common/replication-record-field.ts';
 
 /** The content of `facts.json`. */
 export interface StoredFacts {
@@ -171,7 +174,7 @@ const serviceFacts = object({
   held: ifFits(mapped(rids, (all) => all.slice(0, resourcesMax))),
   copies: ifFits(
     object({
-      record: copyRecordField,
+      record: replicationRecordField,
       unsure: isSet,
       open: isSet,
       openTo: ifFits(list(node)),

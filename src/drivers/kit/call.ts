@@ -34,7 +34,7 @@ import {instanceOf, type Roles} from '../../base/common/roles.ts';
 import type {AgentNews} from '../../base/common/agent-news.ts';
 import type {ActContext} from './context.ts';
 import type {Ran} from './outcome.ts';
-import type {Copied} from '../../base/common/copy-record.ts';
+import type {Copied} from '../../base/common/replication-record.ts';
 
 /** What drivers need to know about this node. */
 export interface DriverHost {

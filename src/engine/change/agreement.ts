@@ -19,7 +19,7 @@ import {isLeasedByMajority} from '../../config/times/inequalities.ts';
 import type {ClusterConfig} from '../../config/types.ts';
 import {proposalSteps, type ProposalReport} from '../../heartbeat/types.ts';
 import type {NodeName} from '../../base/common/ids.ts';
-import {hasMedium} from '../../ownership/alone.ts';
+import {hasStore} from '../../ownership/alone.ts';
 import {isReportOnDisks} from '../../ownership/deadline.ts';
 import {isEndingOutdated} from '../../ownership/outdated-endings.ts';
 import {hasQuorum, isAnswering, isExcludedAsDead} from '../../ownership/quorum.ts';
@@ -186,7 +186,7 @@ function whyDecisionUnstored(engine: Engine, proposal: Proposal): Awaited['why']
     isReportOnDisks(engine, proposal.decidedMs ?? Infinity) ||
     (config.witness !== null && isMemberWritten(engine));
   if (isStored) return null;
-  if (hasMedium(engine)) return 'answer';
+  if (hasStore(engine)) return 'answer';
   // The write is impossible. That blocks the change only if a member that is down may return, and
   // could then take over on an expired lease or because this node lacks the quorum.
   const mayReturn = downPeers.some(

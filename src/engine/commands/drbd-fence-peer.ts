@@ -6,7 +6,7 @@
  */
 
 import {exitCodes} from '../../base/common/exit-codes.ts';
-import {refuseUnsafePromotion} from '../../ownership/copies.ts';
+import {refuseUnsafePromotion} from '../../ownership/promotion.ts';
 import {answer, record, reply} from '../../state/emit.ts';
 import {TurnEvidence, noteJudged} from '../../ownership/evidence.ts';
 import {cancelHandOverAndRestart} from '../service/hand-over.ts';
@@ -66,8 +66,8 @@ export function vouch(
  */
 function noteReplicationCut(engine: Engine, service: ServiceRuntime): void {
   if (service.state === 'STOPPING') cancelHandOverAndRestart(engine, service);
-  if (service.copies.isInterrupted) return;
-  service.copies.isInterrupted = true;
+  if (service.replication.isInterrupted) return;
+  service.replication.isInterrupted = true;
   // Probe now, unless an action is running. Every action ends with a probe anyway.
   if (service.plan === null) probeAfterRunning(engine, service);
 }

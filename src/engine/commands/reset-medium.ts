@@ -8,7 +8,7 @@ import {exitCodes} from '../../base/common/exit-codes.ts';
 import {answer, reply} from '../../state/emit.ts';
 import type {Engine} from '../../state/state.ts';
 import type {CommandSender} from '../../state/commands.ts';
-import {breakHistory} from '../media/history.ts';
+import {breakHistory} from '../stores/history.ts';
 
 /**
  * Clears this node's objections to the medium `id`, and forgets what it has verified about it. The

@@ -20,7 +20,7 @@
  *   promotion even if the newest record lists our replica.
  *
  * A peer's report on a service is processed in these steps:
- * 1. Remember its replication part in `copies.heard`.
+ * 1. Remember its replication part in `replication.heard`.
  * 2. Adopt its record if that is newer than ours, and set `isUnsure` if the gap between the two
  *    suggests a restored state (`adoptIfNewer`, `suggestsRestoredState`).
  * 3. End our doubt about the peer. If the peer is allowed to drop our replica from the record
@@ -31,12 +31,10 @@
  * For example, the primary node1 drops node2 from the record while node2 is rebooting. node2's new
  * daemon begins with a doubt about node1. It adopts the record from node1's next heartbeat, and so
  * learns that its own replica must not be promoted.
- *
- * A "quorum" in this file is the set of replicas that a record lists, not the cluster's quorum.
  */
 
-import {allOf, isNewer, isRival} from '../../base/common/copy-record.ts';
-import type {CopyRecord} from '../../base/common/copy-record.ts';
+import {allOf, isNewer, isRival} from '../../base/common/replication-record.ts';
+import type {ReplicationRecord} from '../../base/common/replication-record.ts';
 import type {NodeName} from '../../base/common/ids.ts';
 import {isLeasedByMajority} from '../../config/times/inequalities.ts';
 import type {ServiceReport} from '../../heartbeat/types.ts';
@@ -44,13 +42,13 @@ import {hasLostSavedState} from '../../ownership/doubts.ts';
 import {mayContinueWithoutUs, promisesToRead} from '../../ownership/read-promise.ts';
 import {NodeLease} from '../../ownership/node-lease.ts';
 import {announceService} from '../../state/reports.ts';
-import type {HeardCopies} from '../../state/copies.ts';
+import type {HeardReplica} from '../../state/replication.ts';
 import {persistChanged} from '../../state/emit.ts';
 import type {PeerRuntime} from '../../state/peer.ts';
 import type {ServiceRuntime} from '../../state/service.ts';
 import {markDirty, type Engine} from '../../state/state.ts';
 import {adoptPositions, hearPositions} from './confirmed-positions.ts';
-import {runs, otherNodes, updateCopyReport, fromWire} from './copy-reports.ts';
+import {runs, otherNodes, updateReplicaReport, fromWire} from './replica-reports.ts';
 import {hearStorePromise} from './store-promises.ts';
 import {settleAllDoubts} from './stored-records.ts';
 
@@ -69,19 +67,19 @@ export function onPeerReplicaReport(
   },
 ): void {
   const {peer, report: reported, isCurrent} = arrived;
-  const {replica, copies, config} = service;
-  const before = {isInDoubt: replica.mayHaveMissed(), report: copies.heard.get(peer.name)};
+  const {replica, replication, config} = service;
+  const before = {isInDoubt: replica.mayHaveMissed(), report: replication.heard.get(peer.name)};
   // Only a heartbeat with a new sequence number is news, because an unchanged disk slot is read
   // repeatedly.
   const isNewHeartbeat = isCurrent && peer.lastSignOfLifeMs === engine.nowMs;
   const report = decodeReport(engine, service, arrived);
   const doubtUpdate = doubtUpdateFor(engine, service, peer, report);
   // A service without replication needs only step 3.
-  if (replica.copyingOf(config) === null)
+  if (replica.schemeOf(config) === null)
     return isNewHeartbeat ? replica.hear(peer.name, doubtUpdate) : undefined;
   // Step 1: remember the report.
-  if (report === undefined) copies.heard.delete(peer.name);
-  else copies.heard.set(peer.name, report);
+  if (report === undefined) replication.heard.delete(peer.name);
+  else replication.heard.set(peer.name, report);
   // Step 2: adopt the peer's record and confirmed positions if they are newer.
   const record = report?.record ?? null;
   const isWriter = isCurrent && record?.writer === peer.name;
@@ -100,8 +98,9 @@ export function onPeerReplicaReport(
   // have been waiting for this report.
   const isSame = JSON.stringify(before.report) === JSON.stringify(report);
   const isPromiseAnnounced =
-    promisesToRead(engine, service) === (copies.sent?.word.readsStore === true);
-  const mayHaveAwaitedReport = before.isInDoubt || copies.earlierQuorums.length > 0 || wasUnsure;
+    promisesToRead(engine, service) === (replication.sent?.word.readsStore === true);
+  const mayHaveAwaitedReport =
+    before.isInDoubt || replication.earlierSyncSets.length > 0 || wasUnsure;
   // A late report of a peer that has left renews a doubt, which only an evaluation settles again.
   const isLate = peer.state === 'left' && replica.doubts.has(peer.name);
   if (!isSame || !isPromiseAnnounced || mayHaveAwaitedReport || isLate) markDirty(engine, service);
@@ -112,8 +111,8 @@ function decodeReport(
   engine: Engine,
   service: ServiceRuntime,
   {report: reported, isCurrent}: {readonly report: ServiceReport; readonly isCurrent: boolean},
-): HeardCopies | undefined {
-  const report = reported.copy && fromWire(engine, service, reported.copy);
+): HeardReplica | undefined {
+  const report = reported.replica && fromWire(engine, service, reported.replica);
   // With `readsStore`, a node promises to read the record from the disks or the witness before any
   // takeover. Ignore that promise if the report may be old, because the peer may have withdrawn it
   // in a heartbeat to our previous daemon.
@@ -129,7 +128,7 @@ function doubtUpdateFor(
   engine: Engine,
   service: ServiceRuntime,
   peer: PeerRuntime,
-  report: HeardCopies | undefined,
+  report: HeardReplica | undefined,
 ): {readonly nowMs: number; readonly isLeased: boolean} {
   const mayMakeRecords = report !== undefined && service.config.nodes.includes(peer.name);
   const mayDropUs = mayMakeRecords && mayContinueWithoutUs(engine, service, peer);
@@ -141,11 +140,11 @@ function doubtUpdateFor(
  * has just reported, agrees with ours. It does not agree if ours is newer, or if the two are
  * rivals, which name different primaries for the same epoch.
  */
-function confirmRecord(engine: Engine, service: ServiceRuntime, record: CopyRecord): void {
+function confirmRecord(engine: Engine, service: ServiceRuntime, record: ReplicationRecord): void {
   const {replica} = service;
   if (isNewer(replica.record!, record) || isRival(replica.record!, record)) return;
   const wasUnsure = replica.isUnsure;
-  replica.hearWriter();
+  replica.hearPrimary();
   if (wasUnsure) persistChanged(engine, service);
 }
 
@@ -156,10 +155,10 @@ function confirmRecord(engine: Engine, service: ServiceRuntime, record: CopyReco
 function adoptIfNewer(
   engine: Engine,
   service: ServiceRuntime,
-  record: CopyRecord,
+  record: ReplicationRecord,
   {isLive = false}: {readonly isLive?: boolean},
 ): void {
-  const {replica, copies} = service;
+  const {replica, replication} = service;
   const own = replica.record;
   if (!isNewer(record, own) || isRival(record, own)) return;
   // A gap is not held against this node if the running primary itself reports the record.
@@ -167,17 +166,17 @@ function adoptIfNewer(
   replica.believe({record, isUnsure});
   const replacesOwn = own?.writer === engine.node && record.writer !== engine.node;
   if (replacesOwn && service.state === 'STARTED' && new NodeLease(engine).appliesTo(service))
-    copies.isSuperseded = true;
-  // `earlierQuorums` lists the replica sets of earlier records on which another node might still
+    replication.isSuperseded = true;
+  // `earlierSyncSets` lists the replica sets of earlier records on which another node might still
   // base a promotion. If the adopted record names this node as the primary, this node has forgotten
   // its own records, so assume the worst.
-  copies.earlierQuorums =
-    record.writer === engine.node ? singleNodeQuorums(otherNodes(engine, service)) : [];
+  replication.earlierSyncSets =
+    record.writer === engine.node ? singleNodeSyncSets(otherNodes(engine, service)) : [];
   // Repeat the readiness check, because the drivers assess their replicas against the last primary.
   if (!isLive && own?.epoch !== record.epoch) service.ready.dueMs = 0;
   persistChanged(engine, service);
   // Announce the record at once, because the primary waits until this node sends it too.
-  if (updateCopyReport(engine, service)) announceService(engine, service);
+  if (updateReplicaReport(engine, service)) announceService(engine, service);
   markDirty(engine, service);
 }
 
@@ -189,7 +188,7 @@ function adoptIfNewer(
 function suggestsRestoredState(
   engine: Engine,
   service: ServiceRuntime,
-  record: CopyRecord,
+  record: ReplicationRecord,
 ): boolean {
   const {record: own, doubts} = service.replica;
   // Nothing was written under the record of a failed first start (`isBlank`).
@@ -209,7 +208,11 @@ function suggestsRestoredState(
  * is false if the record is of a start on this very node, because the node has then forgotten a run
  * in which it may have written data.
  */
-function isDirectSuccessor({node}: Engine, own: CopyRecord | null, record: CopyRecord): boolean {
+function isDirectSuccessor(
+  {node}: Engine,
+  own: ReplicationRecord | null,
+  record: ReplicationRecord,
+): boolean {
   if (own === null) return false;
   // Version 0 marks a record that the primary did not make itself, so it shows no gap.
   if (record.version === 0 && record.writer === own.writer) return true;
@@ -221,14 +224,14 @@ function isDirectSuccessor({node}: Engine, own: CopyRecord | null, record: CopyR
 
 /** Returns true if commits wait for synchronous standbys, as with PostgreSQL. */
 function hasSynchronousStandbys({replica, config}: ServiceRuntime): boolean {
-  return replica.copyingOf(config)?.kind === 'awaited';
+  return replica.schemeOf(config)?.kind === 'awaited';
 }
 
 /**
- * Returns one quorum for each node, containing only that node. This is the worst case for earlier
- * records that are unknown, in which any node might consider its replica up to date.
+ * Returns one synchronous set for each node, containing only that node. This is the worst case for
+ * earlier records that are unknown, in which any node might consider its replica up to date.
  */
-export function singleNodeQuorums(nodes: readonly NodeName[]): ReturnType<typeof allOf>[] {
+export function singleNodeSyncSets(nodes: readonly NodeName[]): ReturnType<typeof allOf>[] {
   return nodes.map((node) => allOf([node]));
 }
 
@@ -240,14 +243,14 @@ export function adoptWitnessRecords(engine: Engine): void {
   for (const {node, member} of engine.witness.rows.values()) {
     for (const [name, {record}] of Object.entries(member?.copies ?? {})) {
       const service = engine.byName.get(name as never) ?? engine.byOldName.get(name as never);
-      if (service === undefined || service.copies.sent === null) continue;
+      if (service === undefined || service.replication.sent === null) continue;
       if (record !== undefined) adoptIfNewer(engine, service, record, {});
       const positions = member!.confirmed?.[name];
       if (record && positions) adoptPositions(engine, service, record, (rid) => positions[rid]);
       const hasNoHeartbeatYet = engine.peers.get(node)?.incarnation === 0;
       // For a peer from which no heartbeat has arrived yet, the entry stands in for its report.
       const word = {record: record ?? null, isUnsure: false, follows: false};
-      if (hasNoHeartbeatYet) service.copies.heard.set(node, word);
+      if (hasNoHeartbeatYet) service.replication.heard.set(node, word);
     }
   }
   settleAllDoubts(engine);
@@ -261,7 +264,7 @@ export function doubtRecordsIfLeaseLost(engine: Engine, nodeLease: NodeLease): v
   // `markedUs` is set if a peer has recorded in the witness that it takes over from this node.
   const isTakeoverRecorded = engine.witness.markedUs !== null;
   for (const service of engine.services) {
-    if (service.copies.sent === null || !nodeLease.appliesTo(service)) continue;
+    if (service.replication.sent === null || !nodeLease.appliesTo(service)) continue;
     if (!isTakeoverRecorded && engine.nowMs < nodeLease.mustBeStoppedMs(service)) continue;
     service.replica.lapse(otherNodes(engine, service), engine.nowMs);
     markDirty(engine, service);

@@ -17,8 +17,8 @@
  */
 
 import type {ConfirmedPosition} from '../../base/common/confirmed-position.ts';
-import {confirmedPositionField} from '../../base/common/copy-record-field.ts';
-import {isRival, type CopyRecord} from '../../base/common/copy-record.ts';
+import {confirmedPositionField} from '../../base/common/replication-record-field.ts';
+import {isRival, type ReplicationRecord} from '../../base/common/replication-record.ts';
 import {readOrNull} from '../../base/common/fields.ts';
 import {hashName} from '../../base/common/hash.ts';
 import {isVacant, primaryRid} from '../../base/common/roles.ts';
@@ -56,7 +56,7 @@ export function noteOwnPositions(
 export function hearPositions(
   engine: Engine,
   service: ServiceRuntime,
-  record: CopyRecord,
+  record: ReplicationRecord,
   reports: readonly PositionReport[],
 ): void {
   const positionOf = (rid: string): ConfirmedPosition | undefined =>
@@ -71,20 +71,20 @@ export function hearPositions(
 export function adoptPositions(
   engine: Engine,
   service: ServiceRuntime,
-  record: CopyRecord,
+  record: ReplicationRecord,
   positionOf: (rid: ResourceProbe['rid']) => ConfirmedPosition | null | undefined,
 ): void {
-  const {copies, config, replica, ready} = service;
+  const {replication, config, replica, ready} = service;
   // Two primaries of one epoch have separate histories, so their offsets cannot be compared.
   if (isRival(record, replica.record)) return;
-  const before = copies.positions;
+  const before = replication.positions;
   for (const rid of trackedInstances(config)) {
     const position = positionOf(rid) ?? null;
     if (position === null) continue;
     const isHeld = position.epoch === record.epoch && namesNode(record, engine.node);
-    copies.positions = copies.positions.with(config, {rid, position, isHeld});
+    replication.positions = replication.positions.with(config, {rid, position, isHeld});
   }
-  if (copies.positions === before) return;
+  if (replication.positions === before) return;
   const {unsavedPositions} = engine.marking;
   if (!unsavedPositions.includes(service)) unsavedPositions.push(service);
   // The evaluation withdraws this node's bid, and has the drivers check their data again.

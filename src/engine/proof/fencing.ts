@@ -39,7 +39,7 @@ import type {CommandSender} from '../../state/commands.ts';
 import type {Input} from '../../state/inputs.ts';
 import {fencesOf} from '../../state/fences.ts';
 import {peerEvidence} from '../../ownership/evidence.ts';
-import {lacksMedium} from '../../judge/when-to-fence.ts';
+import {lacksStore} from '../../judge/when-to-fence.ts';
 import {judgeLeases} from '../../judge/leases.ts';
 import {switchOn} from './switch-on.ts';
 import {signOfLife} from '../../judge/signs-of-life.ts';
@@ -180,7 +180,7 @@ export function recheckPeer(engine: Engine, peer: PeerRuntime): void {
   if (engine.nowMs < recheck.goMs) return;
   // Hold back the `off` while this node cannot reach its heartbeat disk or witness, because this
   // node may be the one that is cut off.
-  if (peer.wasEverConnected && lacksMedium(judgeLeases(peerEvidence(engine, peer)))) {
+  if (peer.wasEverConnected && lacksStore(judgeLeases(peerEvidence(engine, peer)))) {
     recheck.goMs = engine.nowMs + engine.config.timing.beatMs;
     return;
   }

@@ -6,7 +6,7 @@
  *
  * For example, an operator runs `ha daemon stop --keep` on node1, to leave its services running:
  * 1. `guardKeepRisk` reports a risk if node1 has no contact with node2, and there is no heartbeat
- *    disk or witness (no `medium`) through which node2 could learn of the shutdown.
+ *    disk or witness through which node2 could learn of the shutdown.
  * 2. node1 announces the shutdown. Once node2 knows of it, the deadlines are removed
  *    (guard-deadline.ts). The daemon waits for that, for at most `guardExitWaitMs`.
  * 3. If deadlines are left, `guardExitWarning` names the services that the guard will end.
@@ -14,7 +14,7 @@
  * A peer is `proven` if it acknowledges our heartbeats.
  */
 
-import {hasMedium} from '../../ownership/alone.ts';
+import {hasStore} from '../../ownership/alone.ts';
 import {isAlive} from '../../state/peer.ts';
 import type {Engine} from '../../state/state.ts';
 import {mustLearnOfKeep} from './takeover-risk.ts';
@@ -44,6 +44,6 @@ export function guardKeepRisk(engine: Engine): string | null {
   const outOfContact = [...engine.peers.values()].filter(
     (peer) => mustLearnOfKeep(engine, peer) && !(isAlive(peer) && peer.proven),
   );
-  if (guard.deadlines.size === 0 || outOfContact.length === 0 || hasMedium(engine)) return null;
+  if (guard.deadlines.size === 0 || outOfContact.length === 0 || hasStore(engine)) return null;
   return `this node has no contact with ${outOfContact.map(({name}) => name).join(', ')}`;
 }

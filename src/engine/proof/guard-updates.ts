@@ -28,7 +28,7 @@
 import {addressHoldMs} from '../../config/times/inequalities.ts';
 import type {LeaseRequestTimes, ServiceDeadline} from '../../guard/types.ts';
 import type {ServiceName} from '../../base/common/ids.ts';
-import {mediumMayShowShortLease, isAlone} from '../../ownership/alone.ts';
+import {storeMayShowShortLease, isAlone} from '../../ownership/alone.ts';
 import type {TurnEvidence} from '../../ownership/evidence.ts';
 import {longLeaseDeadlines} from '../../ownership/lease-expiries.ts';
 import {NodeLease} from '../../ownership/node-lease.ts';
@@ -134,7 +134,7 @@ function refreshAndGroupDeadlines(
  */
 function longLeaseFallbackOf(engine: Engine): LeaseRequestTimes | null {
   const {ownLease, guard, config, leaving, services} = engine;
-  if (!mediumMayShowShortLease(engine)) return null;
+  if (!storeMayShowShortLease(engine)) return null;
   if (leaving !== 'no' && services.every(({state}) => isDown(state))) return null;
   const {diskMs, witnessMs} = longLeaseDeadlines(engine);
   return {

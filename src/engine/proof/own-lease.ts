@@ -99,14 +99,14 @@ function whyLong(engine: Engine): string | null {
   if (engine.leaving !== 'no') return 'its daemon is shutting down';
   if (engine.change.proposal !== null) return 'the configuration is being changed';
   if (guard.state === 'failed') return 'it has no guard';
-  return announcedWatchdogMs(engine) > 0 ? 'its watchdog is armed' : mediumTrouble(engine);
+  return announcedWatchdogMs(engine) > 0 ? 'its watchdog is armed' : storeTrouble(engine);
 }
 
 /**
  * Returns a problem with a heartbeat disk or the witness that requires the long lease, or null. If
  * they do not work, this node could not request the long lease later, when it needs it.
  */
-function mediumTrouble(engine: Engine): string | null {
+function storeTrouble(engine: Engine): string | null {
   const {media, config, witness, ownLease} = engine;
   for (const {id, kind, fault, writeMs, isAsked} of media) {
     if (kind === 'disk' && (fault !== null || writeMs === null)) return `${id} is slow or fails`;

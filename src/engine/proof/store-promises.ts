@@ -4,18 +4,18 @@
  */
 
 import {namesNode, usesStorePromise} from '../../ownership/store-promise.ts';
-import type {HeardCopies} from '../../state/copies.ts';
+import type {HeardReplica} from '../../state/replication.ts';
 import {persistChanged} from '../../state/emit.ts';
 import type {Input} from '../../state/inputs.ts';
 import type {PeerRuntime} from '../../state/peer.ts';
 import type {ServiceRuntime} from '../../state/service.ts';
 import {markDirty, type Engine} from '../../state/state.ts';
 import {announceService, hasReceivedStates} from '../../state/reports.ts';
-import {otherNodes, updateCopyReport} from './copy-reports.ts';
+import {otherNodes, updateReplicaReport} from './replica-reports.ts';
 
 interface Arrived {
   readonly peer: PeerRuntime;
-  readonly report: HeardCopies | undefined;
+  readonly report: HeardReplica | undefined;
   /** True if the report was certainly sent after this daemon started. */
   readonly isCurrent: boolean;
 }
@@ -26,7 +26,7 @@ interface Arrived {
  */
 export function hearStorePromise(engine: Engine, service: ServiceRuntime, arrived: Arrived): void {
   const {peer, report, isCurrent} = arrived;
-  const {storePromise: promise, sent} = service.copies;
+  const {storePromise: promise, sent} = service.replication;
   if (!usesStorePromise(engine, service) || !service.config.nodes.includes(peer.name)) return;
   if (report?.storesFirst !== true) promise.promisedBy.delete(peer.name);
   else if (isCurrent) promise.promisedBy.add(peer.name);
@@ -50,13 +50,13 @@ export function hearStorePromise(engine: Engine, service: ServiceRuntime, arrive
  * because the next heartbeat acknowledges the report that contained the promise.
  */
 function setReliance(engine: Engine, service: ServiceRuntime, isRelied: boolean): void {
-  const promise = service.copies.storePromise;
+  const promise = service.replication.storePromise;
   if (promise.isRelied === isRelied) return;
   promise.isRelied = isRelied;
   promise.mayBeSaved = true;
   promise.awaitedWrite = null;
   persistChanged(engine, service);
-  if (updateCopyReport(engine, service)) announceService(engine, service);
+  if (updateReplicaReport(engine, service)) announceService(engine, service);
   markDirty(engine, service);
 }
 
@@ -65,7 +65,7 @@ function setReliance(engine: Engine, service: ServiceRuntime, isRelied: boolean)
  * service is evaluated. After a failure of the state directory, the write is requested again.
  */
 export function saveEndOfReliance(engine: Engine, service: ServiceRuntime): void {
-  const promise = service.copies.storePromise;
+  const promise = service.replication.storePromise;
   if (!usesStorePromise(engine, service)) return setReliance(engine, service, false);
   if (engine.storageFault !== null) promise.awaitedWrite = null;
   const isDue = promise.mayBeSaved && !promise.isRelied && promise.awaitedWrite === null;
@@ -79,19 +79,19 @@ export function saveEndOfReliance(engine: Engine, service: ServiceRuntime): void
 
 /** Stops announcing a reliance whose end is now on this node's disk. */
 export function onSaved(engine: Engine, saved: Input & {readonly type: 'saved'}): void {
-  const promise = engine.byName.get(saved.service)?.copies.storePromise;
+  const promise = engine.byName.get(saved.service)?.replication.storePromise;
   if (promise?.awaitedWrite !== saved.id) return;
   promise.awaitedWrite = null;
   promise.mayBeSaved = false;
 }
 
 /**
- * Notes which peers the medium already shows to be out of date. They cannot start on its evidence,
+ * Notes which peers the store already shows to be out of date. They cannot start on its evidence,
  * so later records need not be stored for their sake. A peer stays excluded only through
  * consecutive records, because a record that this node has missed may have named it.
  */
 export function noteExcludedPeers(engine: Engine, service: ServiceRuntime): void {
-  const {sent, storePromise} = service.copies;
+  const {sent, storePromise} = service.replication;
   const {record} = service.replica;
   if (record === null) return;
   const {nodes: before, version} = storePromise.excluded;

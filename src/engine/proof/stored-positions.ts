@@ -9,7 +9,7 @@ import {isLaterPosition} from '../../base/common/confirmed-position.ts';
 import {isDown} from '../../state/reports.ts';
 import type {ServiceRuntime} from '../../state/service.ts';
 import type {Engine} from '../../state/state.ts';
-import {entryCharsMax, storedCopies} from './stored-records.ts';
+import {entryCharsMax, storedReplication} from './stored-records.ts';
 
 /** While a primary runs, its advancing position is written to the witness once in this many ms. */
 export const storePositionEveryMs = 60_000;
@@ -19,13 +19,15 @@ type StoredPositions = NonNullable<MemberEntry['confirmed']>;
 /** Returns the positions for this node's entry. They get only the room that the records leave. */
 export function storedPositions(engine: Engine): StoredPositions {
   const stored: Record<string, StoredPositions[string]> = {};
-  const services = engine.services.filter(({copies}) => copies.positions.known !== undefined);
+  const services = engine.services.filter(
+    ({replication}) => replication.positions.known !== undefined,
+  );
   if (services.length === 0) return stored;
-  const records = storedCopies(engine);
+  const records = storedReplication(engine);
   let chars = JSON.stringify(records).length;
-  for (const {copies, config} of services) {
+  for (const {replication, config} of services) {
     if (records[config.name]?.record === undefined) continue;
-    const known = Object.entries(copies.positions.known!);
+    const known = Object.entries(replication.positions.known!);
     const entry = Object.fromEntries(known.map(([rid, {confirmed}]) => [rid, confirmed]));
     chars += config.name.length + JSON.stringify(entry).length;
     if (chars <= entryCharsMax) stored[config.name] = entry;
@@ -42,8 +44,8 @@ export function isPositionWriteDue(engine: Engine): boolean {
   // An etcd that is out of space refuses a renewal that includes a write.
   if (witness.lease.id === null || (witness.fault ?? witness.write.fault) !== null) return false;
   const own = engine.services.filter(
-    ({copies, replica}) =>
-      copies.positions.known !== undefined && replica.record?.writer === engine.node,
+    ({replication, replica}) =>
+      replication.positions.known !== undefined && replica.record?.writer === engine.node,
   );
   if (own.length === 0) return false;
   const wanted = storedPositions(engine);

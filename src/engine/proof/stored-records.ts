@@ -5,16 +5,16 @@
  * Each replicated service has a replication record. It names the last primary (`writer`) and the
  * replicas (`copies`) that have its confirmed writes, and so decides which replica may be promoted.
  * For example, the primary node1 loses contact with its standby node2:
- * 1. node1 makes a record without node2. Its report (`copies.sent`) now has `stored: 'no'`.
+ * 1. node1 makes a record without node2. Its report (`replication.sent`) now has `stored: 'no'`.
  * 2. The record is written to each disk as part of node1's heartbeat, in node1's area (`slot`), and
- *    to node1's entry on the witness (`storedCopies`).
+ *    to node1's entry on the witness (`storedReplication`).
  * 3. After each access the service is reviewed, and `noteStored` sets `stored: 'yes'` once a
  *    majority of the disks and the witness have the record.
  * 4. node1 can now confirm writes alone, provided that node2 has promised to read the stored record
  *    before it promotes itself (ownership/read-promise.ts).
  */
 
-import type {StoredCopies} from '../../arbitration/witness.ts';
+import type {StoredReplication} from '../../arbitration/witness.ts';
 import {isLeasedByMajority} from '../../config/times/inequalities.ts';
 import {settleDoubts} from '../../ownership/doubts.ts';
 import type {ServiceRuntime} from '../../state/service.ts';
@@ -33,7 +33,7 @@ export const entryCharsMax = 12_000;
  */
 export function settleAllDoubts(engine: Engine): void {
   for (const service of engine.services) {
-    if (service.copies.sent !== null) settleDoubts(engine, service);
+    if (service.replication.sent !== null) settleDoubts(engine, service);
   }
 }
 
@@ -45,13 +45,16 @@ export function requestStoreRead(engine: Engine): void {
 }
 
 /** Returns the records for this node's entry on the witness. Those that do not fit are left out. */
-export function storedCopies(engine: Engine): Readonly<Record<string, StoredCopies>> {
-  const stored: Record<string, StoredCopies> = {};
+export function storedReplication(engine: Engine): Readonly<Record<string, StoredReplication>> {
+  const stored: Record<string, StoredReplication> = {};
   let chars = 0;
-  for (const {copies, replica, config} of engine.services) {
-    if (copies.sent === null || !config.nodes.includes(engine.node)) continue;
+  for (const {replication, replica, config} of engine.services) {
+    if (replication.sent === null || !config.nodes.includes(engine.node)) continue;
     const {record} = replica;
-    const entry = {...(record && {record}), ...(copies.sent.starts && {starts: true as const})};
+    const entry = {
+      ...(record && {record}),
+      ...(replication.sent.starts && {starts: true as const}),
+    };
     chars += config.name.length + JSON.stringify(entry).length;
     if (chars <= entryCharsMax) stored[config.name] = entry;
   }
@@ -62,11 +65,11 @@ export function storedCopies(engine: Engine): Readonly<Record<string, StoredCopi
  * Returns true if the disks and the witness have room for the service's record. A disk `isCramped`
  * if our area on it is too small for the reports of all services.
  */
-export function hasRoomOnMedia(engine: Engine, {config, copies}: ServiceRuntime): boolean {
+export function hasRoomOnStores(engine: Engine, {config, replication}: ServiceRuntime): boolean {
   if (engine.media.some(({isCramped}) => isCramped === true)) return false;
   if (engine.config.witness === null) return true;
   // A service is listed in our entry only from its first report on.
-  return copies.sent === null || storedCopies(engine)[config.name] !== undefined;
+  return replication.sent === null || storedReplication(engine)[config.name] !== undefined;
 }
 
 /**
@@ -76,16 +79,16 @@ export function hasRoomOnMedia(engine: Engine, {config, copies}: ServiceRuntime)
  */
 export function noteStored(engine: Engine, service: ServiceRuntime): void {
   const {
-    copies: {sent},
+    replication: {sent},
     config,
   } = service;
   if (sent?.stored !== 'no') return;
   const {disks, witness} = engine.config;
   const slots = engine.media.filter(({kind}) => kind === 'disk');
-  const entry = witness === null ? null : storedCopies(engine)[config.name];
+  const entry = witness === null ? null : storedReplication(engine)[config.name];
   const storesNoRecords =
     (disks.length === 0 && witness === null) || isLeasedByMajority(engine.config);
-  if (storesNoRecords || !hasRoomOnMedia(engine, service)) {
+  if (storesNoRecords || !hasRoomOnStores(engine, service)) {
     sent.stored = 'never';
     return;
   }

@@ -11,7 +11,7 @@ import type {Engine} from '../../state/state.ts';
 import {witnessExtraMs} from './last-node.ts';
 import {announcedWatchdogMs} from './watchdog.ts';
 import {isPositionWriteDue, storedPositions} from './stored-positions.ts';
-import {storedCopies} from './stored-records.ts';
+import {storedReplication} from './stored-records.ts';
 
 /**
  * Maximum length of the list `held` in the record. `held` names the services that would keep
@@ -46,7 +46,7 @@ export function memberOf(engine: Engine, {ttlMs}: WitnessConfig): MemberEntry {
   const isFull = write.fault?.isRefused === true;
   const {copies = {}, confirmed = {}} = isFull
     ? (rows.get(engine.node)?.member ?? {})
-    : {copies: storedCopies(engine), confirmed: storedPositions(engine)};
+    : {copies: storedReplication(engine), confirmed: storedPositions(engine)};
   return {
     life: engine.incarnation,
     ttlMs,

@@ -43,12 +43,12 @@ import {noteWitnessRows} from '../../ownership/endings.ts';
 import {needsNoProof} from '../../state/instances.ts';
 import {WitnessLease} from '../../state/witness-lease.ts';
 import {NodeLease} from '../../ownership/node-lease.ts';
-import {whyNoLease} from '../../ownership/medium-trust.ts';
+import {whyNoLease} from '../../ownership/store-trust.ts';
 import {
   checkWitnessAnswer,
   isWitnessTestUnfinished,
   refreshWitnessReceipt,
-} from '../media/witness-access.ts';
+} from '../stores/witness-access.ts';
 import {adoptWitnessRecords, doubtRecordsIfLeaseLost} from './adopt-records.ts';
 
 /** How many ms after its timeout a response is still accepted. */

@@ -18,7 +18,7 @@ import {restartsOf} from '../resources/restart-limits.ts';
 import {probesOfPart} from '../resources/stray-primary.ts';
 import {probeAfterRunning} from '../service/plans.ts';
 import {announceService} from '../../state/reports.ts';
-import {losesInCrash} from '../../state/copies.ts';
+import {losesInCrash} from '../../state/replication.ts';
 import {persistChanged} from '../../state/emit.ts';
 import type {Election} from '../../state/readiness.ts';
 import {rolesOf} from '../../state/roles.ts';
@@ -62,21 +62,21 @@ export function updateOwnBid(engine: Engine, service: ServiceRuntime): void {
  * record then lists this node as up to date.
  */
 function noteFollowing(engine: Engine, service: ServiceRuntime, {roles, measured}: Election): void {
-  const {replica, copies, ready, config} = service;
+  const {replica, replication, ready, config} = service;
   const matchesRecord = (one?: Roles): boolean =>
     one?.primary === replica.record?.writer && one?.record?.epoch === replica.record?.epoch;
   const answers = probesOfPart(service, 'instance').map(({rid}) => ready.answers.get(rid)?.check);
   // Both the current roles and those under which the last check ran (`measured`) must match the
   // record.
   const follows =
-    replica.copyingOf(config)?.kind === 'agent' &&
+    replica.schemeOf(config)?.kind === 'agent' &&
     roles.primary !== engine.node &&
     matchesRecord(roles) &&
     matchesRecord(measured?.roles) &&
     !probesOfPart(service, 'instance').some(isDead) &&
     answers.every((check) => check?.word === 'ready');
-  if (follows === copies.follows) return;
-  copies.follows = follows;
+  if (follows === replication.follows) return;
+  replication.follows = follows;
   markDirty(engine, service);
 }
 
@@ -85,22 +85,23 @@ function noteFollowing(engine: Engine, service: ServiceRuntime, {roles, measured
  * up to date, for example because an in-memory database has crashed.
  */
 function notePossibleDataLoss(engine: Engine, service: ServiceRuntime, {primary}: Roles): void {
-  const {replica, copies, config, freeze} = service;
+  const {replica, replication, config, freeze} = service;
   const isInstanceDown = probesOfPart(service, 'instance').some(isDead);
   // `hasRunUninterrupted` means that the instance has run alongside the primary, and has since
   // neither stopped nor been open to manual changes during a freeze.
-  if (isInstanceDown || (primary === null && freeze !== null)) copies.hasRunUninterrupted = false;
-  else copies.hasRunUninterrupted ||= primary === replica.record?.writer;
+  if (isInstanceDown || (primary === null && freeze !== null))
+    replication.hasRunUninterrupted = false;
+  else replication.hasRunUninterrupted ||= primary === replica.record?.writer;
   const isPrimary = primary === engine.node;
   // The last primary's instance saves its data when it is stopped, so that stop loses nothing.
   const isLost = isInstanceDown && (isPrimary || replica.record?.writer !== engine.node);
   // `isReloaded` means that the instance may have lost writes. It stays set until the instance
   // replicates from the primary again, or is the primary.
-  const hasAllWrites = copies.follows || isPrimary;
+  const hasAllWrites = replication.follows || isPrimary;
   const isReloaded =
-    losesInCrash(replica.copyingOf(config)) && (isLost || (copies.isReloaded && !hasAllWrites));
-  if (isReloaded === copies.isReloaded) return;
-  copies.isReloaded = isReloaded;
+    losesInCrash(replica.schemeOf(config)) && (isLost || (replication.isReloaded && !hasAllWrites));
+  if (isReloaded === replication.isReloaded) return;
+  replication.isReloaded = isReloaded;
   persistChanged(engine, service);
   markDirty(engine, service);
 }

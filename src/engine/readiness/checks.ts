@@ -30,7 +30,7 @@ export function readinessChecksOf(engine: Engine, service: ServiceRuntime): read
     ...standbyChecks(engine, service),
     ...requiredChecks(engine, service),
     ...resourceChecks(engine, service),
-    ...copyChecks(engine, service),
+    ...replicaChecks(engine, service),
     ...failureChecks(engine, service),
     ...placementChecks(engine, service),
   ];
@@ -148,14 +148,14 @@ export function effectiveCheckResult(answered: Answered, isOverdue: boolean): Ch
  * Reports a local replica that lacks the last writes of the owner, the node that started the
  * service last. The owner's report decides, because it knows best whether its writes arrive here.
  */
-function copyChecks({node}: Engine, service: ServiceRuntime): readonly AgedCheck[] {
+function replicaChecks({node}: Engine, service: ServiceRuntime): readonly AgedCheck[] {
   // A replica at the other site, for which the primary never waits, is not expected to be current.
   if (isOffSiteAsyncReplica(service, node)) return [];
   const {replica, config} = service;
   // `ahead` names the node that has writes which the local replica lacks.
   const {ahead} = replica;
   // Scheduled replication is always behind, and a planned move brings it up to date.
-  if (ahead === null || (replica.copyingOf(config)?.kind ?? 'scheduled') === 'scheduled') return [];
+  if (ahead === null || (replica.schemeOf(config)?.kind ?? 'scheduled') === 'scheduled') return [];
   const detail = `its replica lacks the last writes of ${ahead}`;
   return [{about: 'copy', word: 'behind', detail, ageMs: 0}];
 }

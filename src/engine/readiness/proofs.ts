@@ -30,7 +30,7 @@ import type {ServiceRuntime} from '../../state/service.ts';
 import {heardAgeMs, markDirty, type Engine} from '../../state/state.ts';
 import {isBlind} from '../../config/times/fence-seen.ts';
 import {holdsWitnessLease} from '../../ownership/witness.ts';
-import {disqualifiedFor, distrustOf} from '../../ownership/medium-trust.ts';
+import {disqualifiedFor, distrustOf} from '../../ownership/store-trust.ts';
 import {slotDoubt} from '../../ownership/slot-trust.ts';
 import {sectionOf} from '../proof/fence-test.ts';
 import {pingText} from '../proof/ping.ts';

@@ -70,7 +70,7 @@ export function checkDue(engine: Engine, service: ServiceRuntime): void {
   // (`mayLiveUnseen`), which can be slow, except for promotable resources (`part`) and replication
   // resources (`feeds`). The latter must report on the replicas before their driver is given the
   // next replication record.
-  const feeds = service.replica.copyingOf(service.config)?.feeds ?? [];
+  const feeds = service.replica.schemeOf(service.config)?.feeds ?? [];
   const isAwaited = (one: ResourceConfig): boolean =>
     !mayLiveUnseen(one) || one.part !== undefined || feeds.some(({rid}) => rid === one.rid);
   const ridsOf = (some: readonly ResourceConfig[]) => some.map(({rid}) => rid);

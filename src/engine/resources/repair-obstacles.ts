@@ -3,7 +3,7 @@
  * node could run the service instead, and the record of why a failed resource is left as it is.
  *
  * A service *has roles* if it is promotable, with one primary and a standby on each other node.
- * Such a service can move only to a node whose replica (its `copy`) is usable.
+ * Such a service can move only to a node whose replica is usable.
  */
 
 import type {Cause} from '../../base/common/words.ts';

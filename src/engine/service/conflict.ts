@@ -93,7 +93,7 @@ export function resolveConflict(
  * stood still, so that its lease still seems valid. Returns true if the instance is being stopped.
  */
 function yieldToRecord(engine: Engine, service: ServiceRuntime): boolean {
-  if (!service.copies.isSuperseded || isUnderFreeze(engine, service)) return false;
+  if (!service.replication.isSuperseded || isUnderFreeze(engine, service)) return false;
   const {writer, epoch} = service.replica.record!;
   const detail = `${writer} has taken the service over, so this node stops its own instance`;
   giveWay(engine, service, epoch, cause('higher-epoch', detail));

@@ -18,8 +18,8 @@ import {exitCodes} from '../../base/common/exit-codes.ts';
 import {siteNodes} from '../../config/times/sites.ts';
 import type {NodeName} from '../../base/common/ids.ts';
 import {announceService} from '../../state/reports.ts';
-import {whyDataStaysBehind} from '../../state/copies.ts';
-import {copyingOf, lacksCurrentReplica} from './replication-status.ts';
+import {whyDataStaysBehind} from '../../state/replication.ts';
+import {schemeOf, lacksCurrentReplica} from './replication-status.ts';
 import {TurnEvidence} from '../../ownership/evidence.ts';
 import {isAble} from '../placement/candidates.ts';
 import {unprovenPeers} from '../../ownership/peers-stopped.ts';
@@ -254,7 +254,7 @@ function whyConfigDiffers(
 function whyStartRefused(engine: Engine, service: ServiceRuntime, target: NodeName): string | null {
   const why =
     whyConfigDiffers(engine, service, target) ??
-    whyDataStaysBehind(copyingOf(service), service.ready.heard.get(target)?.checks ?? []) ??
+    whyDataStaysBehind(schemeOf(service), service.ready.heard.get(target)?.checks ?? []) ??
     whyRivalBlocksStart(engine, service.config.name, target);
   if (why !== null) return why;
   // Another service may still hold one of this service's resources.

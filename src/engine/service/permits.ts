@@ -58,7 +58,7 @@ export function recoveryGrounds(
   engine: Engine,
   service: ServiceRuntime,
 ): Pick<Grounds, 'mayRecover'> {
-  if (service.replica.copyingOf(service.config)?.kind !== 'agent') return {};
+  if (service.replica.schemeOf(service.config)?.kind !== 'agent') return {};
   const {ok} = askPermit('recover', new StartRequest(engine, service, new TurnEvidence(engine)));
   return ok ? {mayRecover: true} : {};
 }

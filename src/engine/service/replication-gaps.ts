@@ -12,22 +12,27 @@
  * is safe, because a record that lists fewer replicas permits fewer promotions.
  */
 
-import {allOf, isSameQuorum, type CopyRecord, type Quorum} from '../../base/common/copy-record.ts';
+import {
+  allOf,
+  isSameSyncSet,
+  type ReplicationRecord,
+  type SyncSet,
+} from '../../base/common/replication-record.ts';
 import type {NodeName} from '../../base/common/ids.ts';
 import type {ServiceRuntime} from '../../state/service.ts';
 import type {Engine} from '../../state/state.ts';
-import {copyingOf} from './replication-status.ts';
+import {schemeOf} from './replication-status.ts';
 
 /**
- * Returns the quorum for the successor of `record`, which the primary on this node has written.
- * `reported` is the quorum that the drivers guarantee.
+ * Returns the synchronous set for the successor of `record`, which the primary on this node has
+ * written. `reported` is the synchronous set that the drivers guarantee.
  */
 export function quorumWithoutGaps(
   engine: Engine,
   service: ServiceRuntime,
-  {record, reported}: {readonly record: CopyRecord; readonly reported: Quorum},
-): Quorum {
-  if (copyingOf(service)!.kind !== 'awaited' || isSameQuorum(reported, record)) return reported;
+  {record, reported}: {readonly record: ReplicationRecord; readonly reported: SyncSet},
+): SyncSet {
+  if (schemeOf(service)!.kind !== 'awaited' || isSameSyncSet(reported, record)) return reported;
   const informed = reported.copies.filter((node) => knowsRecord(engine, service, node, record));
   if (informed.length === reported.copies.length) return reported;
   // Each replica that is left out may be one of those that have acknowledged a write.
@@ -37,22 +42,22 @@ export function quorumWithoutGaps(
   // driver never waits for less than the record says.
   const isAddition =
     reported.acks >= record.acks && record.copies.every((node) => reported.copies.includes(node));
-  const quorum = isAddition ? {copies: record.copies, acks: record.acks} : reduced;
-  // Only a new report may add the other replicas. A driver that is given this quorum may stop
-  // waiting for them, so the present report may no longer be true when they repeat the record.
-  const {reports} = service.copies;
-  for (const rid of reports.keys()) reports.set(rid, quorum);
-  return quorum;
+  const syncSet = isAddition ? {copies: record.copies, acks: record.acks} : reduced;
+  // Only a new report may add the other replicas. A driver that is given this set may stop waiting
+  // for them, so the present report may no longer be true when they repeat the record.
+  const {reports} = service.replication;
+  for (const rid of reports.keys()) reports.set(rid, syncSet);
+  return syncSet;
 }
 
 /** Returns true if the node repeats `record` in its heartbeats or in its entry on the witness. */
 function knowsRecord(
   engine: Engine,
-  {copies, config}: ServiceRuntime,
+  {replication, config}: ServiceRuntime,
   node: NodeName,
-  record: CopyRecord,
+  record: ReplicationRecord,
 ): boolean {
-  const report = copies.heard.get(node);
+  const report = replication.heard.get(node);
 
   const stored = engine.witness.rows.get(node)?.member?.copies?.[config.name];
   return [report?.record, stored?.record].some(

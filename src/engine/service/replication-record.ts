@@ -5,22 +5,22 @@
  * primary can no longer say which replicas those are. It therefore says so in advance, in a record
  * that serves the same purpose as Patroni's `/sync` key. The record names the primary (`writer`)
  * and some replicas (`copies`), and states that at least `acks` of them have every confirmed write.
- * In this file, a *quorum* is such a pair of `copies` and `acks`, and not a majority of the nodes.
- * Records are ordered by `epoch`, which grows with each start of the service, and then by
- * `version`.
+ * Such a pair of `copies` and `acks` is a *synchronous set*. Records are ordered by `epoch`, which
+ * grows with each start of the service, and then by `version`.
  *
  * Each time the service is evaluated on its primary, `maintainReplicationRecord` takes these steps:
- * 1. It checks that this node may write the next record (replication-writer.ts).
- * 2. It computes the quorum that the drivers' reports guarantee now (replication-quorum.ts), and
- *    leaves out the standbys that have not received the current record (replication-gaps.ts).
- * 3. If that quorum differs from the record, or the record is not yet that of the current start, it
+ * 1. It checks that this node may write the next record (replication-primary.ts).
+ * 2. It computes the synchronous set that the drivers' reports guarantee now
+ *    (replication-sync-set.ts), and leaves out the standbys that have not received the current
+ *    record (replication-gaps.ts).
+ * 3. If that set differs from the record, or the record is not yet that of the current start, it
  *    publishes a new record. The record is saved, and sent in the heartbeats and to the heartbeat
- *    disks and the witness. The replaced quorum is added to `earlierQuorums`, because a peer that
- *    has not seen the new record could still be promoted under it.
- * 4. It drops each earlier quorum under which no peer can be promoted any more
- *    (replication-earlier-quorums.ts).
- * 5. Once no earlier quorum is left, `recordForDriver` gives the record to the database's driver.
- *    Only then may commits stop waiting for a replica that was dropped.
+ *    disks and the witness. The replaced set is added to `earlierSyncSets`, because a peer that has
+ *    not seen the new record could still be promoted under it.
+ * 4. It drops each earlier set under which no peer can be promoted any more
+ *    (replication-earlier-sets.ts).
+ * 5. Once no earlier set is left, `recordForDriver` gives the record to the database's driver. Only
+ *    then may commits stop waiting for a replica that was dropped.
  *
  * For example, the standby on node2 disconnects from the primary on node1. node1 publishes a record
  * without node2, but its commits keep waiting. When node2's heartbeats repeat the new record, node2
@@ -34,33 +34,33 @@
  * - `scheduled`: Periodic transfers, such as rsync, update the replicas.
  *
  * A *feed* is a resource that replicates data. `service.replica` holds the newest record that this
- * node knows, and `service.copies` holds the reports of the drivers and the peers.
+ * node knows, and `service.replication` holds the reports of the drivers and the peers.
  */
 
 import {
   allOf,
   implies,
-  isSameQuorum,
-  type CopyRecord,
-  type Quorum,
-} from '../../base/common/copy-record.ts';
+  isSameSyncSet,
+  type ReplicationRecord,
+  type SyncSet,
+} from '../../base/common/replication-record.ts';
 import type {Grounds} from '../../failover/grounds.ts';
 import {settleDoubts} from '../../ownership/doubts.ts';
 import {NodeLease} from '../../ownership/node-lease.ts';
 import {announceService, isDown} from '../../state/reports.ts';
-import type {Copying} from '../../state/copies.ts';
+import type {ReplicationScheme} from '../../state/replication.ts';
 import {persistChanged} from '../../state/emit.ts';
 import type {ServiceRuntime} from '../../state/service.ts';
 import type {Engine} from '../../state/state.ts';
-import {singleNodeQuorums} from '../proof/adopt-records.ts';
+import {singleNodeSyncSets} from '../proof/adopt-records.ts';
 import {noteStored, requestStoreRead} from '../proof/stored-records.ts';
-import {otherNodes, runs, updateCopyReport} from '../proof/copy-reports.ts';
-import {copyingOf} from './replication-status.ts';
-import {quorumOfFeed, intersectQuorums} from './replication-quorum.ts';
+import {otherNodes, runs, updateReplicaReport} from '../proof/replica-reports.ts';
+import {schemeOf} from './replication-status.ts';
+import {quorumOfFeed, intersectSyncSets} from './replication-sync-set.ts';
 import {quorumWithoutGaps} from './replication-gaps.ts';
-import {nextEpochAndWriter} from './replication-writer.ts';
+import {nextEpochAndPrimary} from './replication-primary.ts';
 import {noteExcludedPeers, saveEndOfReliance} from '../proof/store-promises.ts';
-import {dropHarmlessEarlierQuorums} from './replication-earlier-quorums.ts';
+import {dropHarmlessSyncSets} from './replication-earlier-sets.ts';
 
 /**
  * Returns the record that tells the primary's driver which replicas its commits must wait for.
@@ -76,7 +76,11 @@ export function recordForDriver(
 ): Pick<Grounds, 'record' | 'alone'> {
   const {record} = service.replica;
   const isOwn = runs(service.state) && record?.writer === engine.node;
-  if (!isOwn || copyingOf(service)?.kind !== 'awaited' || service.copies.earlierQuorums.length > 0)
+  if (
+    !isOwn ||
+    schemeOf(service)?.kind !== 'awaited' ||
+    service.replication.earlierSyncSets.length > 0
+  )
     return {};
   return {record, ...(record.acks === 0 && {alone: true})};
 }
@@ -93,47 +97,47 @@ export const nextVersion = ({replica}: ServiceRuntime): number =>
  * Returns true if the driver may now wait for fewer replicas than before.
  */
 export function maintainReplicationRecord(engine: Engine, service: ServiceRuntime): boolean {
-  const copying = copyingOf(service);
-  const {copies} = service;
+  const scheme = schemeOf(service);
+  const {replication} = service;
   // Stop suspecting that a node has a newer record, if it is off and evidently has none.
-  if (copying !== null) settleDoubts(engine, service);
-  const hadEarlierQuorums = copies.earlierQuorums.length > 0;
+  if (scheme !== null) settleDoubts(engine, service);
+  const hadEarlierSyncSets = replication.earlierSyncSets.length > 0;
   const before = service.replica.record;
-  if (isDown(service.state)) copies.start = null;
+  if (isDown(service.state)) replication.start = null;
 
   // A stop runs one final scheduled transfer, which must be recorded too.
   const runsFinalTransfer =
     service.state === 'STOPPING' &&
-    copying?.kind === 'scheduled' &&
+    scheme?.kind === 'scheduled' &&
     before?.writer === engine.node &&
     before.epoch === service.epoch;
   // Only the primary writes new records. Every node announces the newest record that it knows.
   const isWriter =
-    copying !== null &&
+    scheme !== null &&
     (runs(service.state) || runsFinalTransfer) &&
-    updateRecord(engine, service, copying);
+    updateRecord(engine, service, scheme);
   // After a freeze or a new start, an operator or the rules for a start have decided who writes.
-  if (service.state !== 'STARTED' || isWriter) copies.isSuperseded = false;
-  if (copying !== null) saveEndOfReliance(engine, service);
+  if (service.state !== 'STARTED' || isWriter) replication.isSuperseded = false;
+  if (scheme !== null) saveEndOfReliance(engine, service);
   announceRecord(engine, service);
   noteStored(engine, service);
   noteExcludedPeers(engine, service);
   if (!isWriter) return false;
-  if (!copying.isSynchronous) savePrimaryBoot(engine, service);
-  dropHarmlessEarlierQuorums(engine, service);
+  if (!scheme.isSynchronous) savePrimaryBoot(engine, service);
+  dropHarmlessSyncSets(engine, service);
   // The new record is weaker if it drops a guarantee of the previous one, for example a replica.
   const isWeaker = before !== null && !implies(service.replica.record!, before);
   return (
-    copying.kind === 'awaited' &&
-    copies.earlierQuorums.length === 0 &&
-    (hadEarlierQuorums || isWeaker)
+    scheme.kind === 'awaited' &&
+    replication.earlierSyncSets.length === 0 &&
+    (hadEarlierSyncSets || isWeaker)
   );
 }
 
 /** Saves that this node has been the primary since it booted (ownership/doubts.ts). */
 function savePrimaryBoot(engine: Engine, service: ServiceRuntime): void {
-  if (service.copies.primaryBoot === engine.bootId) return;
-  service.copies.primaryBoot = engine.bootId;
+  if (service.replication.primaryBoot === engine.bootId) return;
+  service.replication.primaryBoot = engine.bootId;
   persistChanged(engine, service);
 }
 
@@ -142,7 +146,7 @@ function savePrimaryBoot(engine: Engine, service: ServiceRuntime): void {
  * the record to be stored, the heartbeat disks and the witness are also accessed at once.
  */
 function announceRecord(engine: Engine, service: ServiceRuntime): void {
-  if (!updateCopyReport(engine, service)) return;
+  if (!updateReplicaReport(engine, service)) return;
   announceService(engine, service);
   const isStorageUrgent =
     service.state === 'START_READY' || service.replica.record?.writer === engine.node;
@@ -150,17 +154,17 @@ function announceRecord(engine: Engine, service: ServiceRuntime): void {
 }
 
 /**
- * Adopts, saves and announces a new record. `earlierQuorums` lists the quorums of the older records
- * under which a peer might still be promoted.
+ * Adopts, saves and announces a new record. `earlierSyncSets` lists the synchronous sets of the
+ * older records under which a peer might still be promoted.
  */
 export function publish(
   engine: Engine,
   service: ServiceRuntime,
-  record: CopyRecord,
-  earlierQuorums: readonly Quorum[],
+  record: ReplicationRecord,
+  earlierSyncSets: readonly SyncSet[],
 ): void {
   service.replica.believe({record, isUnsure: false});
-  service.copies.earlierQuorums = copyingOf(service)?.kind === 'mirror' ? [] : earlierQuorums;
+  service.replication.earlierSyncSets = schemeOf(service)?.kind === 'mirror' ? [] : earlierSyncSets;
   persistChanged(engine, service);
   announceRecord(engine, service);
 }
@@ -169,51 +173,51 @@ export function publish(
  * Creates a new record for a service that runs here, if the replicas' state has changed. Returns
  * false if this node is not entitled to write the record.
  */
-function updateRecord(engine: Engine, service: ServiceRuntime, copying: Copying): boolean {
-  const {replica, copies, owner} = service;
-  const author = nextEpochAndWriter(engine, service);
+function updateRecord(engine: Engine, service: ServiceRuntime, scheme: ReplicationScheme): boolean {
+  const {replica, replication, owner} = service;
+  const author = nextEpochAndPrimary(engine, service);
   if (author === null) return false;
   const {record} = replica;
   const others = otherNodes(engine, service);
-  // Until this node has written a record for the current start, the quorum is based on the peers
-  // that were up to date when the service started (`start.successors`).
+  // Until this node has written a record for the current start, the synchronous set is based on the
+  // peers that were up to date when the service started (`start.successors`).
   const isNewStart = record?.epoch !== author.epoch || record.writer !== engine.node;
   // A service that was started by release 0.3 has no record. Assume that its replicas are up to
   // date, because the next scheduled transfer may be hours away.
-  const assumedUpToDate = record === null && copying.kind === 'scheduled' ? others : [];
-  const base = isNewStart ? allOf(copies.start?.successors ?? assumedUpToDate) : record;
-  const feeds = copying.feeds.filter(({kind}) => kind === copying.kind || kind === 'mirror');
-  const reported = intersectQuorums(
+  const assumedUpToDate = record === null && scheme.kind === 'scheduled' ? others : [];
+  const base = isNewStart ? allOf(replication.start?.successors ?? assumedUpToDate) : record;
+  const feeds = scheme.feeds.filter(({kind}) => kind === scheme.kind || kind === 'mirror');
+  const reported = intersectSyncSets(
     feeds.map((feed) => quorumOfFeed(engine, service, {feed, base})),
   );
   // Version 0 marks a record that was restored after a failed start.
   const isFirstOwnRecord = isNewStart || record.version === 0;
-  const quorum = isFirstOwnRecord
+  const syncSet = isFirstOwnRecord
     ? reported
     : quorumWithoutGaps(engine, service, {record, reported});
-  if (isFirstOwnRecord || !isSameQuorum(quorum, record)) {
+  if (isFirstOwnRecord || !isSameSyncSet(syncSet, record)) {
     // A peer that has not seen the new record could still be promoted under the replaced one, so
-    // remember the replaced quorum. If it is unknown, assume the worst case, in which each replica
-    // may consider itself up to date (`singleNodeQuorums`).
-    const replaced = isFirstOwnRecord ? singleNodeQuorums(others) : [record];
-    const earlierQuorums = [
-      ...copies.earlierQuorums.filter((one) => !isSameQuorum(one, replaced[0] ?? one)),
+    // remember the replaced set. If it is unknown, assume the worst case, in which each replica may
+    // consider itself up to date (`singleNodeSyncSets`).
+    const replaced = isFirstOwnRecord ? singleNodeSyncSets(others) : [record];
+    const earlierSyncSets = [
+      ...replication.earlierSyncSets.filter((one) => !isSameSyncSet(one, replaced[0] ?? one)),
       ...replaced,
     ];
     const version = nextVersion(service);
     publish(
       engine,
       service,
-      {...author, version, copies: quorum.copies, acks: quorum.acks},
-      earlierQuorums,
+      {...author, version, copies: syncSet.copies, acks: syncSet.acks},
+      earlierSyncSets,
     );
   }
   // If this daemon started the primary, rather than finding it running (`isFound`), and still holds
   // its lease, no other primary can be newer. So drop any suspicion that this node has missed a
-  // start elsewhere (`hearWriter`).
+  // start elsewhere (`hearPrimary`).
   const isNewestPrimary =
     owner && !service.announcement.isFound && service.lease.suspension === null;
   if (isNewestPrimary && replica.mayHaveMissed() && !new NodeLease(engine).mustBeginStop(service))
-    replica.hearWriter();
+    replica.hearPrimary();
   return true;
 }

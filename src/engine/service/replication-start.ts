@@ -23,15 +23,15 @@
  * transfers, such as rsync).
  */
 
-import {allOf, isComplete, type CopyRecord} from '../../base/common/copy-record.ts';
+import {allOf, isComplete, type ReplicationRecord} from '../../base/common/replication-record.ts';
 import type {NodeName} from '../../base/common/ids.ts';
 import type {Grounds} from '../../failover/grounds.ts';
 import type {PlanOutcome, PlanProgress} from '../../failover/types.ts';
 import type {ServiceRuntime} from '../../state/service.ts';
 import type {Engine} from '../../state/state.ts';
-import {otherNodes} from '../proof/copy-reports.ts';
+import {otherNodes} from '../proof/replica-reports.ts';
 import {nextVersion, publish} from './replication-record.ts';
-import {copyingOf, isReachable} from './replication-status.ts';
+import {schemeOf, isReachable} from './replication-status.ts';
 
 /**
  * Returns the first record of a start, for a service with synchronous replication. Returns an empty
@@ -41,7 +41,7 @@ export function firstRecord(
   engine: Engine,
   service: ServiceRuntime,
 ): Pick<Grounds, 'record' | 'awaitsFormerPrimary'> {
-  if (copyingOf(service)?.isSynchronous !== true) return {};
+  if (schemeOf(service)?.isSynchronous !== true) return {};
   const record = buildFirstRecord(engine, service);
   const isAwaited = awaitedFormerPrimary(engine, service) !== null;
   return {record, ...(isAwaited && {awaitsFormerPrimary: true})};
@@ -49,13 +49,13 @@ export function firstRecord(
 
 /** Returns the former primary if the first record makes commits wait for it, and otherwise null. */
 function awaitedFormerPrimary(engine: Engine, service: ServiceRuntime): NodeName | null {
-  if (copyingOf(service)!.kind !== 'awaited') return null;
+  if (schemeOf(service)!.kind !== 'awaited') return null;
   const {record} = service.replica;
   return upToDatePeers(engine, service).find((node) => node === record?.writer) ?? null;
 }
 
 /** Builds the record with which a start begins. It names the peers that are up to date. */
-function buildFirstRecord(engine: Engine, service: ServiceRuntime): CopyRecord {
+function buildFirstRecord(engine: Engine, service: ServiceRuntime): ReplicationRecord {
   const first = {epoch: service.epoch, version: nextVersion(service), writer: engine.node};
   return {...first, ...allOf(upToDatePeers(engine, service))};
 }
@@ -65,11 +65,11 @@ function buildFirstRecord(engine: Engine, service: ServiceRuntime): CopyRecord {
  */
 function upToDatePeers(engine: Engine, service: ServiceRuntime): readonly NodeName[] {
   const {record} = service.replica;
-  const {kind} = copyingOf(service)!;
-  // `copies.heard` holds what each peer announces about its replica. Leave out a peer that is
+  const {kind} = schemeOf(service)!;
+  // `replication.heard` holds what each peer announces about its replica. Leave out a peer that is
   // unsure whether it knows the newest record.
   const reachable = otherNodes(engine, service).filter(
-    (node) => isReachable(engine, node) && service.copies.heard.get(node)?.isUnsure !== true,
+    (node) => isReachable(engine, node) && service.replication.heard.get(node)?.isUnsure !== true,
   );
   // Nothing has been written yet (`isBlank`), or nothing is known. Only a mirror starts in sync.
   if (record === null || record.isBlank === true) return kind === 'mirror' ? reachable : [];
@@ -81,7 +81,7 @@ function upToDatePeers(engine: Engine, service: ServiceRuntime): readonly NodeNa
   const isHandedOver = kind === 'scheduled' && reachable.includes(record.writer);
   // After a failover with asynchronous replication, no replica is known to be up to date. In all
   // other cases, the previous record says which replicas are.
-  if (!isOwn && !isHandedOver && !copyingOf(service)!.isSynchronous) return [];
+  if (!isOwn && !isHandedOver && !schemeOf(service)!.isSynchronous) return [];
   return reachable.filter((node) => isComplete(record, node));
 }
 
@@ -90,20 +90,20 @@ function upToDatePeers(engine: Engine, service: ServiceRuntime): readonly NodeNa
  * synchronous or of the kind `agent`. Call this BEFORE the start action is saved and run.
  */
 export function beginRecord(engine: Engine, service: ServiceRuntime): void {
-  const {copies, replica} = service;
-  if (copyingOf(service) === null) return;
+  const {replication, replica} = service;
+  if (schemeOf(service) === null) return;
   // An agent's driver is never given a record. Publish one anyway, because the agent's program can
   // confirm writes before the start has finished.
-  const isAgent = copyingOf(service)!.kind === 'agent';
+  const isAgent = schemeOf(service)!.kind === 'agent';
   const record = isAgent ? buildFirstRecord(engine, service) : firstRecord(engine, service).record;
   const from = awaitedFormerPrimary(engine, service);
-  copies.start = {
+  replication.start = {
     before: replica.record,
     successors: upToDatePeers(engine, service),
     mayHaveWritten: false,
     switchover: from === null ? null : {from, phase: 'promoting'},
   };
-  copies.reports.clear();
+  replication.reports.clear();
   if (record !== undefined) publish(engine, service, record, []);
 }
 
@@ -112,8 +112,8 @@ export function noteStartMayHaveWritten(
   service: ServiceRuntime,
   {rid, action, phase}: PlanProgress,
 ): void {
-  const {start} = service.copies;
-  const feed = copyingOf(service)?.feeds.find((one) => one.rid === rid);
+  const {start} = service.replication;
+  const feed = schemeOf(service)?.feeds.find((one) => one.rid === rid);
   if (start === null || feed === undefined || action !== 'start') return;
   // Nothing can write to a mirrored disk until that resource has finished starting.
   start.mayHaveWritten ||= feed.kind !== 'mirror' || phase === 'done';
@@ -128,14 +128,14 @@ export function restoreRecordAfterFailedStart(
   service: ServiceRuntime,
   outcome: PlanOutcome,
 ): void {
-  const {start} = service.copies;
-  const copying = copyingOf(service);
-  if (start === null || copying === null || outcome.kind === 'done') return;
-  if (!copying.isSynchronous && copying.kind !== 'agent') return;
+  const {start} = service.replication;
+  const scheme = schemeOf(service);
+  if (start === null || scheme === null || outcome.kind === 'done') return;
+  if (!scheme.isSynchronous && scheme.kind !== 'agent') return;
   // Keep the failed start's record unless the start was completely undone (`clean`) and wrote
   // nothing. It wrote nothing if it never got that far, if it reports the data as `untouched`, or
   // if all replication resources refused it.
-  const isRefused = copying.feeds.every(({rid}) => outcome.refusedBy?.includes(rid));
+  const isRefused = scheme.feeds.every(({rid}) => outcome.refusedBy?.includes(rid));
   const mayHaveChangedData = start.mayHaveWritten && outcome.untouched !== true && !isRefused;
   if (!outcome.clean || mayHaveChangedData || start.switchover?.phase === 'answered') return;
   const before = start.before ?? {

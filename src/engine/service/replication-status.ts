@@ -12,18 +12,18 @@
 
 import type {NodeName} from '../../base/common/ids.ts';
 import {isAcross} from '../../config/times/sites.ts';
-import type {Copying} from '../../state/copies.ts';
+import type {ReplicationScheme} from '../../state/replication.ts';
 import {isAlive} from '../../state/peer.ts';
 import type {ServiceRuntime} from '../../state/service.ts';
 import type {Engine} from '../../state/state.ts';
-import {otherNodes, runs} from '../proof/copy-reports.ts';
+import {otherNodes, runs} from '../proof/replica-reports.ts';
 
 /**
  * Returns the service's kind of replication and the resources that replicate (`feeds`), or null if
  * the service is not replicated.
  */
-export const copyingOf = ({replica, config}: ServiceRuntime): Copying | null =>
-  replica.copyingOf(config);
+export const schemeOf = ({replica, config}: ServiceRuntime): ReplicationScheme | null =>
+  replica.schemeOf(config);
 
 /**
  * Returns true if the primary never waits for the replica on `node`, because that node is at the
@@ -31,7 +31,7 @@ export const copyingOf = ({replica, config}: ServiceRuntime): Copying | null =>
  */
 export function isOffSiteAsyncReplica(service: ServiceRuntime, node: NodeName): boolean {
   const {writer = node} = service.replica.record ?? {};
-  const staysOnSite = copyingOf(service)?.feeds.every((feed) => feed.staysOnSite) === true;
+  const staysOnSite = schemeOf(service)?.feeds.every((feed) => feed.staysOnSite) === true;
   return staysOnSite && isAcross(service.config, writer, node);
 }
 
@@ -40,16 +40,16 @@ export function isOffSiteAsyncReplica(service: ServiceRuntime, node: NodeName): 
  * losing data. `to` is the target of a switchover, if there is one.
  */
 export function lacksCurrentReplica(service: ServiceRuntime, to: NodeName | null = null): boolean {
-  const {replica, copies, state} = service;
+  const {replica, replication, state} = service;
   if (
-    copyingOf(service)?.isSynchronous !== true ||
+    schemeOf(service)?.isSynchronous !== true ||
     (to !== null && isOffSiteAsyncReplica(service, to))
   )
     return false;
   // `isInterrupted` means that replication was just interrupted, with an effect that is not known
   // yet. On a passive node, `ahead` is the last primary if the local replica is behind it.
   return (
-    copies.isInterrupted || (runs(state) ? replica.record?.acks === 0 : replica.ahead !== null)
+    replication.isInterrupted || (runs(state) ? replica.record?.acks === 0 : replica.ahead !== null)
   );
 }
 
@@ -58,7 +58,7 @@ export function lacksCurrentReplica(service: ServiceRuntime, to: NodeName | null
  * synchronous is not yet in the record.
  */
 export function awaitsSyncReplica(engine: Engine, service: ServiceRuntime): boolean {
-  if (!runs(service.state) || copyingOf(service)?.isSynchronous !== true) return false;
+  if (!runs(service.state) || schemeOf(service)?.isSynchronous !== true) return false;
   const isMissingFromRecord = (node: NodeName): boolean =>
     isReachable(engine, node) && service.replica.record?.copies.includes(node) !== true;
   return otherNodes(engine, service).some(

@@ -7,7 +7,7 @@
  * primary therefore drops it from the record, without waiting for the end of the start or a probe:
  * 1. The driver promotes the replica, and then requests the next record (`onRecordRequested`).
  * 2. This node publishes a record without the former primary. The first record becomes an earlier
- *    quorum, as whenever a standby is dropped (replication-record.ts).
+ *    set, as whenever a standby is dropped (replication-record.ts).
  * 3. Once no node can be promoted under the first record, the driver gets the new one, and its
  *    commits stop waiting.
  *
@@ -18,12 +18,12 @@
  * example, the start ends first, and a later probe passes the record to the driver.
  */
 
-import {allOf} from '../../base/common/copy-record.ts';
+import {allOf} from '../../base/common/replication-record.ts';
 import type {ServiceName} from '../../base/common/ids.ts';
 import type {PlanId} from '../../failover/types.ts';
 import type {ServiceRuntime} from '../../state/service.ts';
 import type {Engine} from '../../state/state.ts';
-import {dropHarmlessEarlierQuorums} from './replication-earlier-quorums.ts';
+import {dropHarmlessSyncSets} from './replication-earlier-sets.ts';
 import {nextVersion, publish} from './replication-record.ts';
 
 /** Notes that the driver has promoted the replica, and now waits for the next record. */
@@ -32,15 +32,15 @@ export function onRecordRequested(
   input: {readonly plan: PlanId; readonly service: ServiceName},
 ): void {
   const service = engine.byName.get(input.service);
-  const switchover = service?.copies.start?.switchover;
+  const switchover = service?.replication.start?.switchover;
   if (service?.plan?.id === input.plan && switchover?.phase === 'promoting')
     switchover.phase = 'requested';
 }
 
 /** Takes steps 2 and 3 as far as possible. Call this whenever the service is evaluated. */
 export function dropFormerPrimary(engine: Engine, service: ServiceRuntime): void {
-  const {copies, replica, plan, state, epoch} = service;
-  const switchover = copies.start?.switchover;
+  const {replication, replica, plan, state, epoch} = service;
+  const switchover = replication.start?.switchover;
   if (switchover?.phase !== 'requested' || state !== 'STARTING' || plan?.aborted !== false) return;
   const {record} = replica;
   // Another node may have taken over during the start.
@@ -49,8 +49,8 @@ export function dropFormerPrimary(engine: Engine, service: ServiceRuntime): void
     const remaining = allOf(record.copies.filter((node) => node !== switchover.from));
     publish(engine, service, {...record, ...remaining, version: nextVersion(service)}, [record]);
   }
-  dropHarmlessEarlierQuorums(engine, service);
-  if (copies.earlierQuorums.length > 0) return;
+  dropHarmlessSyncSets(engine, service);
+  if (replication.earlierSyncSets.length > 0) return;
   switchover.phase = 'answered';
   const {name} = service.config;
   engine.out.push({type: 'give-record', plan: plan.id, service: name, record: replica.record!});

@@ -17,7 +17,7 @@ import {isOff, type PeerRuntime} from '../../state/peer.ts';
 import {isTooOldOnWitness} from '../../ownership/skew.ts';
 import {isTooOld} from '../../state/peer-release.ts';
 import type {Engine} from '../../state/state.ts';
-import {disqualifiedFor} from '../../ownership/medium-trust.ts';
+import {disqualifiedFor} from '../../ownership/store-trust.ts';
 import {slotDoubt} from '../../ownership/slot-trust.ts';
 import {agreesOnFiles} from './change-view.ts';
 import {tooOldText} from '../../base/common/too-old.ts';

@@ -1,10 +1,10 @@
 /**
- * Collects what this node knows about the replicas (*copies*) of a service, so that
- * compare-copies.ts can rate them for the status. The replication `record` names the last primary
- * (the `writer`) and the replicas that have its writes.
+ * Collects what this node knows about the replicas of a service, so that compare-replicas.ts can
+ * rate them for the status. The replication `record` names the last primary (the `writer`) and the
+ * replicas that have its writes.
  */
 
-import {isRival} from '../../base/common/copy-record.ts';
+import {isRival} from '../../base/common/replication-record.ts';
 import type {NodeName} from '../../base/common/ids.ts';
 import type {AgedCheck} from '../../base/common/readiness.ts';
 import {refuseIfNewerDataMayExist} from '../../ownership/doubts.ts';
@@ -15,7 +15,7 @@ import {heardChecks} from '../../state/readiness.ts';
 import type {ServiceRuntime} from '../../state/service.ts';
 import type {Engine} from '../../state/state.ts';
 import type {CopyState} from '../../state/view-services.ts';
-import {compareCopies} from './compare-copies.ts';
+import {compareReplicas} from './compare-replicas.ts';
 import {isRoleCheck} from './role-view.ts';
 
 const none: ReadonlyMap<NodeName, CopyState> = new Map();
@@ -26,42 +26,43 @@ export function copyStates(
   service: ServiceRuntime,
   active: NodeName | null,
 ): ReadonlyMap<NodeName, CopyState> {
-  const {config, replica, copies, ready} = service;
+  const {config, replica, replication, ready} = service;
   const {record} = replica;
-  const copying = replica.copyingOf(config);
-  if (copying === null || (record === null && service.epoch === 0)) return none;
+  const scheme = replica.schemeOf(config);
+  if (scheme === null || (record === null && service.epoch === 0)) return none;
   const peers = config.nodes.flatMap((node) => engine.peers.get(node) ?? []);
   const unreachable = peers.filter((peer) => !isAlive(peer));
   const reachable = config.nodes.filter((node) => !unreachable.some(({name}) => name === node));
   const checks = new Map(reachable.map((node) => [node, checksOn(engine, service, node)]));
   // Look for two reasons to doubt our record: a peer (`rival`) whose record contradicts it, and an
   // unreachable node that may have a newer one.
-  const [rival] = [...copies.heard].find(([, one]) => record && isRival(record, one.record)) ?? [];
+  const [rival] =
+    [...replication.heard].find(([, one]) => record && isRival(record, one.record)) ?? [];
   const newerRecordReason =
-    active === null ? newerRecord({engine, service, copying}, unreachable) : null;
+    active === null ? newerRecord({engine, service, scheme}, unreachable) : null;
   // A node's `bid` in the election of a primary has its replication position as the `score`.
   const bids = [...(ready.election?.bids ?? [])].filter(
     ([node, {isFinal}]) => checks.has(node) && isFinal,
   );
-  const databases = Object.values(copies.positions.known ?? {});
+  const databases = Object.values(replication.positions.known ?? {});
   // Find the nodes to which a replicating resource (a `feed`) sends the last primary's data.
   const receivers = config.nodes.filter(
-    (node) => record === null || copying.feeds.some((feed) => feed.reaches(record.writer, node)),
+    (node) => record === null || scheme.feeds.some((feed) => feed.reaches(record.writer, node)),
   );
   const hasCopy = (node: NodeName): boolean =>
     node === record?.writer ||
     receivers.includes(node) ||
     checks.get(node)?.some(({copy}) => copy !== undefined) === true;
-  return compareCopies({
+  return compareReplicas({
     record,
-    kind: copying.kind,
+    kind: scheme.kind,
     doubt:
       rival === undefined
         ? newerRecordReason
         : `the records of ${engine.node} and ${rival} disagree on who wrote last`,
     isDisputed: rival !== undefined,
     unsure: reachable.filter(
-      (node) => (node === engine.node ? replica : copies.heard.get(node))?.isUnsure,
+      (node) => (node === engine.node ? replica : replication.heard.get(node))?.isUnsure,
     ),
     owner: lastOwner(engine, service),
     active,

@@ -2,8 +2,8 @@
  * Builds the status of one service on all its nodes.
  *
  * An *instance* is the service on one node, and a *clone* (`flex`) is a service that runs on
- * several nodes at once. A `copy` is a replica. A helper that returns a `Pick<...>` is spread into
- * the larger view, and returns `{}` if it has nothing to show.
+ * several nodes at once. A helper that returns a `Pick<...>` is spread into the larger view, and
+ * returns `{}` if it has nothing to show.
  */
 
 import {isUpState, needsOf, placementSummary} from '../placement/relations.ts';

@@ -195,9 +195,9 @@ function awaitsHeartbeat({waiting, waitUntilMs, lease}: ServiceRuntime): boolean
 }
 
 /** True if the service waits for a replication record to be stored or read. */
-function awaitsRecord({copies, waiting}: ServiceRuntime): boolean {
-  if (copies.earlierQuorums.length > 0) return true;
-  return copies.sent?.stored === 'no' || waiting?.reason === 'copy-unheard';
+function awaitsRecord({replication, waiting}: ServiceRuntime): boolean {
+  if (replication.earlierSyncSets.length > 0) return true;
+  return replication.sent?.stored === 'no' || waiting?.reason === 'copy-unheard';
 }
 
 /** True if a read or write of a heartbeat disk may let the service start or resume. */

@@ -10,8 +10,8 @@
 import {noteSlotsRead} from '../../ownership/slot-trust.ts';
 import {cause, notice, record} from '../../state/emit.ts';
 import type {Engine} from '../../state/state.ts';
-import type {DiskAccess} from '../../state/medium-trust.ts';
-import {checkDiskAccess} from '../media/disk-access.ts';
+import type {DiskAccess} from '../../state/store-trust.ts';
+import {checkDiskAccess} from '../stores/disk-access.ts';
 import {expirePeerOnDisks} from '../proof/check-for-request.ts';
 import {settleAllDoubts} from '../proof/stored-records.ts';
 import {noteSlotWritten} from '../proof/last-node.ts';

@@ -41,8 +41,8 @@ import {isDiskless} from '../../ownership/slot-trust.ts';
 import {proposalReport} from '../change/change.ts';
 import {hashName} from '../../base/common/hash.ts';
 import {nextPiece, notePieceSent, parcelDue} from '../orders/exchange.ts';
-import {disqualifiedMedia, takeReceipts} from '../media/receipts.ts';
-import {refreshWitnessReceipt} from '../media/witness-access.ts';
+import {disqualifiedStores, takeReceipts} from '../stores/receipts.ts';
+import {refreshWitnessReceipt} from '../stores/witness-access.ts';
 import {heldReport} from '../inventory/hold-reports.ts';
 
 /**
@@ -323,7 +323,7 @@ function nextFrame(
     // A peer of release 0.6 refuses a node without `storesClaims`, and this release refuses one
     // without `receipts` (state/peer-release.ts).
     storesClaims: true,
-    receipts: disqualifiedMedia(engine),
+    receipts: disqualifiedStores(engine),
     orders: ordersReport(engine, null),
     peerPort: config.peerPort.get(engine.node) ?? 0,
     load: engine.load,
@@ -395,7 +395,7 @@ function noteReportsSent(
     // Remember which heartbeat has carried the state and the report on the local replica, so that a
     // peer's acknowledgement of that heartbeat shows that it knows them.
     service.announcement.noteSent(engine.sequence);
-    if (service.copies.sent !== null) service.copies.sent.sequence ||= engine.sequence;
+    if (service.replication.sent !== null) service.replication.sent.sequence ||= engine.sequence;
   }
   if (engine.services.some((service) => service.announceLeft > 0) && engine.burst.length === 0) {
     engine.burst = burstOffsetsMs.map((offsetMs) => engine.nowMs + offsetMs);

@@ -10,7 +10,7 @@
 import type {DiskConfig} from '../../config/types.ts';
 import {renewsLease} from '../../ownership/witness.ts';
 import {TurnEvidence} from '../../ownership/evidence.ts';
-import type {MediumTrust} from '../../state/medium-trust.ts';
+import type {StoreTrust} from '../../state/store-trust.ts';
 import {isAlive, type PeerRuntime} from '../../state/peer.ts';
 import {pingReachable} from '../../state/ping.ts';
 import {hasOrdersOf} from '../../state/standing.ts';
@@ -122,7 +122,7 @@ function compareVerdicts(facts: Comparison, engine: Engine, peer: PeerRuntime): 
   }
 }
 
-function compareMediumFacts(facts: Comparison, trust: MediumTrust): void {
+function compareMediumFacts(facts: Comparison, trust: StoreTrust): void {
   facts.add(trust.brokenMs).add(trust.disqualified).add(trust.verified.size);
   for (const {reported} of trust.peers.values()) facts.add(reported?.isDisqualified === true);
 }

@@ -47,8 +47,8 @@ import {
 } from '../../ownership/endings.ts';
 import {hearOrders} from '../orders/exchange.ts';
 import {outSince} from '../../ownership/late-write.ts';
-import {noteSlotVersion} from '../media/disk-access.ts';
-import {hearReceipts} from '../media/receipts.ts';
+import {noteSlotVersion} from '../stores/disk-access.ts';
+import {hearReceipts} from '../stores/receipts.ts';
 import {hearHolds} from '../inventory/hold-reports.ts';
 import {
   type ReceivedFrame,

@@ -28,7 +28,7 @@
 import type {ServiceProbe} from '../../failover/types.ts';
 import type {ServiceName} from '../../base/common/ids.ts';
 import {awaitsSyncReplica} from '../service/replication-status.ts';
-import {clearReplicationInterrupted, noteReports} from '../service/replication-quorum.ts';
+import {clearReplicationInterrupted, noteReports} from '../service/replication-sync-set.ts';
 import {maintainReplicationRecord} from '../service/replication-record.ts';
 import {noteOwnPositions} from '../proof/confirmed-positions.ts';
 import {TurnEvidence} from '../../ownership/evidence.ts';
@@ -106,7 +106,7 @@ export function onProbeResult(
   // After an interruption of the replication (`isInterrupted`), or while the replicas on other
   // nodes may be out of date, those nodes cannot start the service. Probe again soon, so that we
   // can tell them quickly when their replicas have caught up.
-  if (service.copies.isInterrupted || awaitsSyncReplica(engine, service)) {
+  if (service.replication.isInterrupted || awaitsSyncReplica(engine, service)) {
     service.probes.planBy(engine.nowMs + replicaLagProbeMs);
   }
   if (service.plan === null)

@@ -4,7 +4,7 @@
  * (engine/service/replication-switchover.ts).
  */
 
-import type {CopyRecord} from '../../base/common/copy-record.ts';
+import type {ReplicationRecord} from '../../base/common/replication-record.ts';
 import type {Timers} from '../../base/common/work.ts';
 import type {ActionPlan, PlanId, RequestRecord} from '../types.ts';
 
@@ -17,7 +17,7 @@ const answerMsMax = 1_000;
 export class RecordRequests {
   readonly #timers: Timers;
   readonly #send: ((plan: ActionPlan) => void) | undefined;
-  readonly #waiting = new Map<PlanId, (record: CopyRecord | null) => void>();
+  readonly #waiting = new Map<PlanId, (record: ReplicationRecord | null) => void>();
 
   /** `send` passes a request to the engine. */
   constructor(timers: Timers, send: ((plan: ActionPlan) => void) | undefined) {
@@ -38,7 +38,7 @@ export class RecordRequests {
   }
 
   /** Ends the driver's wait. An answer for which no driver waits any more is ignored. */
-  answer(plan: PlanId, record: CopyRecord | null): void {
+  answer(plan: PlanId, record: ReplicationRecord | null): void {
     const done = this.#waiting.get(plan);
     this.#waiting.delete(plan);
     done?.(record);

@@ -8,7 +8,7 @@
  */
 
 import type {ResourceConfig, ServiceConfig} from '../../config/types.ts';
-import type {CopyRecord} from '../../base/common/copy-record.ts';
+import type {ReplicationRecord} from '../../base/common/replication-record.ts';
 import type {ResourceId, ServiceName} from '../../base/common/ids.ts';
 import {plansParallelMax, servicesMax} from '../../base/common/limits.ts';
 import {Places} from '../../base/common/places.ts';
@@ -217,7 +217,7 @@ export class PlanRunner {
   }
 
   /** Passes the replication record to the driver of this start, if it still waits for one. */
-  giveRecord(id: PlanId, record: CopyRecord): void {
+  giveRecord(id: PlanId, record: ReplicationRecord): void {
     this.#requests.answer(id, record);
   }
 

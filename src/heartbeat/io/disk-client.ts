@@ -13,7 +13,7 @@ import {assert} from '../../base/common/assert.ts';
 import type {NodeName} from '../../base/common/ids.ts';
 import {requestBytes} from '../../base/common/lease-request.ts';
 import {recordBytes} from '../layout.ts';
-import {RoundQueue, type AccessResult} from '../medium/round-queue.ts';
+import {RoundQueue, type AccessResult} from '../store/round-queue.ts';
 import {machineTimers, monotonicMs, packSlot, unpackSlot} from './disk-messages.ts';
 import type {DiskCommand, DiskReport, DiskTask, SlotRange} from './disk-messages.ts';
 

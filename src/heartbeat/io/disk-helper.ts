@@ -12,7 +12,7 @@ import {closeSync, constants, fstatSync, openSync, readSync, writeSync} from 'no
 import {mayHoldRequest} from '../../base/common/lease-request.ts';
 import {drive, type Work} from '../../base/common/work.ts';
 import {system} from '../../base/os/system.ts';
-import {Rounds, type WriteSteps} from '../medium/round.ts';
+import {Rounds, type WriteSteps} from '../store/round.ts';
 import type {DiskCommand, DiskReport, DiskTask, SlotRange} from './disk-messages.ts';
 import {machineTimers, orderOf, reportOf} from './disk-messages.ts';
 

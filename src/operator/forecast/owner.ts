@@ -198,7 +198,7 @@ function rightsOf(ground: Ground, signs: Signs): LeaseEnds | null {
 
 /** True if the node may have the short lease, and can not ask for the long one after the fault. */
 export function staysShort({config, service, weak}: Ground, signs: Signs): boolean {
-  const hasMedium = signs.disk || signs.witness || signs.hasGuard === true;
-  const asks = signs.links || (hasMedium && !isLeasedByMajority(config));
+  const hasStore = signs.disk || signs.witness || signs.hasGuard === true;
+  const asks = signs.links || (hasStore && !isLeasedByMajority(config));
   return !asks && allowsShortLease(config, service, weak);
 }

@@ -16,7 +16,7 @@ import type {Level} from '../../base/common/levels.ts';
 import {formatWait, isFrozenInstance, isMoving, isSuspended, runningNodes} from './model.ts';
 import {hasOrder, isMissing, isPresent, isRunning, runsTwice} from './model.ts';
 import {isStoppedEverywhere} from './model.ts';
-import {choiceSentences, copySentences, lacksCompleteCopy} from './copy-states.ts';
+import {choiceSentences, copySentences, lacksCompleteReplica} from './copy-states.ts';
 import {partlyUpElsewhere} from './partly-up.ts';
 import {progressText} from './progress.ts';
 import {unreadyNodes} from './readiness.ts';
@@ -225,7 +225,7 @@ function downItem(view: DaemonView, service: ServiceView): readonly Item[] {
     ({name, state}) => hidden && state === 'silent' && service.nodes.includes(name),
   );
   const isOfCopy = /^copy-|^not-promotable$/.test(waiting.reason);
-  const reason = isOfCopy && lacksCompleteCopy(view, service) ? 'copy-behind' : waiting.reason;
+  const reason = isOfCopy && lacksCompleteReplica(view, service) ? 'copy-behind' : waiting.reason;
   return [
     {
       ...common,

@@ -43,7 +43,7 @@ export function copySentences(view: Nodes, {instances}: ServiceView): readonly s
 }
 
 /** True if the service has copies, and none that can be reached is known to be complete. */
-export function lacksCompleteCopy(view: Nodes, {instances}: ServiceView): boolean {
+export function lacksCompleteReplica(view: Nodes, {instances}: ServiceView): boolean {
   const reached = instances.filter(({node, copy}) => copy !== undefined && isReached(view, node));
   return reached.length > 0 && reached.every(({copy}) => copy!.word !== 'complete');
 }
@@ -56,7 +56,7 @@ export function choiceSentences(view: Nodes, service: ServiceView): readonly str
   const choices = service.instances.filter(
     ({copy}) => copy !== undefined && copy.newer.length === 0 && copy.uncompared.length > 0,
   );
-  if (choices.length === 0 || !lacksCompleteCopy(view, service)) return [];
+  if (choices.length === 0 || !lacksCompleteReplica(view, service)) return [];
   return [
     'It is not known which data is the newest, so no replica is changed until you choose one.',
     ...choices.map(

@@ -10,7 +10,7 @@ import type {CopyAction} from './copies/copy.ts';
 import type {PathMode} from './disk.ts';
 import {formatEdit, type Edit} from './files.ts';
 import type {GuardFault} from './guard/guards.ts';
-import {formatMediumAction, type MediumAction} from './medium-faults.ts';
+import {formatStoreAction, type StoreAction} from './store-faults.ts';
 import type {Version} from './other-version.ts';
 import type {ProbeMode, ScriptMode} from './resource.ts';
 import type {SkewKind} from './skew.ts';
@@ -115,7 +115,7 @@ export type Action =
   | {readonly verb: 'unskew'; readonly node: string}
   | Maintenance
   | CopyAction
-  | MediumAction
+  | StoreAction
   /**
    * A command of the operator. `ha` gives it to the engine of one node. `ha-all` gives it to each
    * node that this node hears, as a daemon does with `stop`, `freeze` and `unfreeze`.
@@ -218,7 +218,7 @@ export function formatAction(action: Action): string {
       return `skew ${action.node}${action.kind === 'digest' ? '' : ` ${action.kind}`}`;
     case 'medium':
     case 'replace':
-      return formatMediumAction(action);
+      return formatStoreAction(action);
     case 'rollback':
       return `rollback ${action.disk} ${action.ageMs}`;
     case 'storage':

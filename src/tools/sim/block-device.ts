@@ -5,7 +5,7 @@ import type {NodeName} from '../../base/common/ids.ts';
 import {mayHoldRequest, requestBytes} from '../../base/common/lease-request.ts';
 import {wait, type Work} from '../../base/common/work.ts';
 import {recordBytes} from '../../heartbeat/layout.ts';
-import type {SlotMedium, WriteSteps} from '../../heartbeat/medium/round.ts';
+import type {SlotStore, WriteSteps} from '../../heartbeat/store/round.ts';
 import {SharedDisk, type DiskUser, type OpenDisk} from './disk.ts';
 
 const ioError = 'input/output error';
@@ -24,7 +24,7 @@ export class BlockDevice extends SharedDisk<Uint8Array> {
       writtenMs.set(owner, this.read(owner, node)?.writtenMs ?? null);
       return this.slot(owner, node);
     };
-    const medium: SlotMedium = {
+    const store: SlotStore = {
       timers: process,
       write: (bytes, steps) => this.#write(user, bytes, steps),
       // A write and its read-back are one access here, and so are all other reads of a round.
@@ -38,7 +38,7 @@ export class BlockDevice extends SharedDisk<Uint8Array> {
         return slot(peer);
       },
     };
-    return {medium, writtenMs};
+    return {medium: store, writtenMs};
   }
 
   identity(node: NodeName): string {

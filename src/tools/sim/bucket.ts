@@ -1,5 +1,5 @@
 /**
- * A simulated object store. The nodes access it with the real bucket logic of src/heartbeat/medium,
+ * A simulated object store. The nodes access it with the real bucket logic of src/heartbeat/store,
  * so only the HTTP requests are imitated.
  */
 
@@ -9,9 +9,9 @@ import type {VirtualClock} from '../../base/common/virtual-clock.ts';
 import {wait, type Work} from '../../base/common/work.ts';
 import type {DiskConfig} from '../../config/types.ts';
 import {recordBytes} from '../../heartbeat/layout.ts';
-import {BucketFault, BusyFault} from '../../heartbeat/medium/bucket-port.ts';
-import type {BucketPort, Stored, Writing, Written} from '../../heartbeat/medium/bucket-port.ts';
-import {BucketSlots} from '../../heartbeat/medium/bucket-slots.ts';
+import {BucketFault, BusyFault} from '../../heartbeat/store/bucket-port.ts';
+import type {BucketPort, Stored, Writing, Written} from '../../heartbeat/store/bucket-port.ts';
+import {BucketSlots} from '../../heartbeat/store/bucket-slots.ts';
 import {SharedDisk, type DiskUser, type OpenDisk} from './disk.ts';
 
 /** Whether the store obeys the preconditions of a write, or ignores them. */

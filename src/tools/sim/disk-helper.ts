@@ -1,14 +1,14 @@
 /**
  * Simulates the daemon's side of one shared disk or bucket, and the I/O process that accesses it.
- * The queue of rounds and each round are the real ones of src/heartbeat/medium. The process writes
+ * The queue of rounds and each round are the real ones of src/heartbeat/store. The process writes
  * this node's slot, reads it back, and reads the slots of all other nodes.
  */
 
 import type {Input} from '../../state/inputs.ts';
 import type {NodeName} from '../../base/common/ids.ts';
 import {drive} from '../../base/common/work.ts';
-import {RoundQueue, type AccessResult} from '../../heartbeat/medium/round-queue.ts';
-import {Rounds, type RoundReport} from '../../heartbeat/medium/round.ts';
+import {RoundQueue, type AccessResult} from '../../heartbeat/store/round-queue.ts';
+import {Rounds, type RoundReport} from '../../heartbeat/store/round.ts';
 import type {OpenDisk, SharedDisk} from './disk.ts';
 import {frameOrder} from './frame-order.ts';
 import type {SimProcess} from './guard/process.ts';

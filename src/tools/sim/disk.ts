@@ -10,8 +10,8 @@ import type {Chance} from '../../base/common/chance.ts';
 import type {NodeName} from '../../base/common/ids.ts';
 import type {VirtualClock} from '../../base/common/virtual-clock.ts';
 import type {Timers, Work} from '../../base/common/work.ts';
-import type {SlotMedium} from '../../heartbeat/medium/round.ts';
-import {MediumFaults, type MediumMode} from './medium-faults.ts';
+import type {SlotStore} from '../../heartbeat/store/round.ts';
+import {StoreFaults, type StoreMode} from './store-faults.ts';
 
 export const pathModes = ['ok', 'slow', 'hang', 'eio'] as const;
 export type PathMode = (typeof pathModes)[number];
@@ -54,7 +54,7 @@ export interface DiskUser {
 
 /** The disk as one process has opened it. */
 export interface OpenDisk {
-  readonly medium: SlotMedium;
+  readonly medium: SlotStore;
   /** What the process does before its first round, if anything. */
   readonly prepare?: () => Work<void>;
   /** For each peer, the `writtenMs` of the slot that this process has last read. */
@@ -63,7 +63,7 @@ export interface OpenDisk {
 
 export abstract class SharedDisk<Data = unknown> {
   readonly config: DiskConfig;
-  readonly faults: MediumFaults;
+  readonly faults: StoreFaults;
   /** The nodes that had read nothing which the last rollback has undone. */
   unaware: readonly NodeName[] = [];
   #isRestored = false;
@@ -87,7 +87,7 @@ export abstract class SharedDisk<Data = unknown> {
     this.clock = clock;
     this.chance = chance;
     this.userChance = chance.fork();
-    this.faults = new MediumFaults(clock);
+    this.faults = new StoreFaults(clock);
     for (const node of config.device.keys())
       this.#paths.set(node, {
         volume: this.#volume(0),
@@ -133,7 +133,7 @@ export abstract class SharedDisk<Data = unknown> {
     for (const run of path.held.splice(0)) run();
   }
 
-  setFault(node: NodeName, mode: MediumMode, ms: number): void {
+  setFault(node: NodeName, mode: StoreMode, ms: number): void {
     if (this.faults.modeOf(node) === 'redirect') this.attach(node, this.volumeNumber(node));
     if (mode === 'redirect') this.#path(node).volume = new Map();
     this.faults.set(node, mode, ms);

@@ -1,6 +1,6 @@
 /** The real runner in a simulated daemon. The engine gets its progress and its results. */
 
-import type {CopyRecord} from '../../base/common/copy-record.ts';
+import type {ReplicationRecord} from '../../base/common/replication-record.ts';
 import type {ServiceConfig} from '../../config/types.ts';
 import type {Input} from '../../state/inputs.ts';
 import type {ReadyQuestion} from '../../failover/run/readiness.ts';
@@ -90,7 +90,7 @@ export class LocalServices {
     this.#runner.abort(plan);
   }
 
-  giveRecord(plan: PlanId, record: CopyRecord): void {
+  giveRecord(plan: PlanId, record: ReplicationRecord): void {
     this.#runner.giveRecord(plan, record);
   }
 

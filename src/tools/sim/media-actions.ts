@@ -6,7 +6,7 @@ import type {Action} from './actions.ts';
 import type {SimEtcd} from './witness.ts';
 import {BlockDevice} from './block-device.ts';
 import type {SharedDisk} from './disk.ts';
-import type {MediumAction} from './medium-faults.ts';
+import type {StoreAction} from './store-faults.ts';
 import type {Network} from './network.ts';
 
 interface Media {
@@ -47,7 +47,7 @@ export function applyToDisks(
   }
 }
 
-export function applyToMedia(media: Media, action: MediumAction): void {
+export function applyToMedia(media: Media, action: StoreAction): void {
   const isMeant = (name: string): boolean => action.medium === '*' || action.medium === name;
   const disks = media.disks.filter(({config}) => isMeant(config.id));
   const etcd = isMeant('etcd') ? media.etcd : null;

@@ -8,7 +8,7 @@ import {moments, supplies} from './copies/copy.ts';
 import {pathModes} from './disk.ts';
 import {parseEdit} from './files.ts';
 import {guardFaults} from './guard/guards.ts';
-import {parseMediumAction} from './medium-faults.ts';
+import {parseStoreAction} from './store-faults.ts';
 import {versions} from './other-version.ts';
 import {parseMs} from './parse-ms.ts';
 import {probeModes, scriptModes} from './resource.ts';
@@ -93,7 +93,7 @@ export function parseAction(line: string): Action | null {
     }
     case 'medium':
     case 'replace':
-      return parseMediumAction([verb, first, second, third, fourth]);
+      return parseStoreAction([verb, first, second, third, fourth]);
     case 'repair-all':
       return {verb};
     default:

@@ -4,7 +4,7 @@
  * writer confirms by its settings, so whether these are safe is up to the engine.
  */
 
-import {allOf, implies, type Quorum} from '../../base/common/copy-record.ts';
+import {allOf, implies, type SyncSet} from '../../base/common/replication-record.ts';
 import {nodeName, type NodeName, type ServiceName} from '../../base/common/ids.ts';
 import {verdictOnCopy} from '../../base/common/overwrite.ts';
 import type {VirtualClock} from '../../base/common/virtual-clock.ts';
@@ -166,7 +166,7 @@ export class Replication implements Observer {
     for (let step = 0; step < wakingSteps; step += 1) this.#exchange();
   }
 
-  #onAwait(copy: Copy, before: Quorum): void {
+  #onAwait(copy: Copy, before: SyncSet): void {
     if (!this.#writers.has(copy)) return;
     this.#write(copy);
     this.#spring(implies(copy.awaited, before) ? 'stronger' : 'weaker', copy);

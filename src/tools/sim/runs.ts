@@ -5,7 +5,7 @@ import {drawEdits, isEditSeed} from './edits/draw.ts';
 import {drawHiccups, isHiccupSeed} from './hiccups.ts';
 import {drawLosses} from './losses.ts';
 import {drawMeddling, isMeddlingSeed} from './meddling.ts';
-import {drawMediumRun, isMediumSeed} from './medium-runs.ts';
+import {drawStoreRun, isStoreSeed} from './store-runs.ts';
 import {drawParentFailure} from './parent-failure.ts';
 import {isRelativesSeed} from './relatives.ts';
 import type {Schedule} from './schedule.ts';
@@ -18,7 +18,7 @@ export function runsOf(seed: number, options: SwarmOptions): readonly Schedule[]
   if (isEditSeed(seed)) return [drawEdits(seed, options)];
   if (isHiccupSeed(seed)) return [drawHiccups(seed, options)];
   if (isMeddlingSeed(seed)) return [drawMeddling(seed, options)];
-  if (isMediumSeed(seed)) return [drawMediumRun(seed, options)];
+  if (isStoreSeed(seed)) return [drawStoreRun(seed, options)];
   if (isCopySeed(seed)) return [drawCopies(seed, options)];
   const runs = [drawSchedule(seed, options), drawWorkday(seed, options), drawLosses(seed, options)];
   return isRelativesSeed(seed) ? [...runs, drawParentFailure(seed, options)] : runs;

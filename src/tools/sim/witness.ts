@@ -13,7 +13,7 @@ import type {Chance} from '../../base/common/chance.ts';
 import type {NodeName} from '../../base/common/ids.ts';
 import type {VirtualClock} from '../../base/common/virtual-clock.ts';
 import {EtcdStore, type Change, type StorePorts} from './etcd-store.ts';
-import {MediumFaults, type MediumMode} from './medium-faults.ts';
+import {StoreFaults, type StoreMode} from './store-faults.ts';
 
 /** `lossy`: half of the requests and half of the answers are lost. */
 export const witnessModes = ['ok', 'slow', 'lossy', 'hang'] as const;
@@ -23,7 +23,7 @@ export type WitnessMode = (typeof witnessModes)[number];
 const travelMs = 4;
 
 export class SimEtcd {
-  readonly faults: MediumFaults;
+  readonly faults: StoreFaults;
   /** The nodes that had read no entry which the last rollback has undone. */
   unaware: readonly NodeName[] = [];
   readonly #config: WitnessConfig;
@@ -47,7 +47,7 @@ export class SimEtcd {
     this.#config = config;
     this.#clock = clock;
     this.#chance = chance;
-    this.faults = new MediumFaults(clock);
+    this.faults = new StoreFaults(clock);
     this.#store = this.#createStore((from, change) => {
       const to = from === this.#store ? this.#replica : this.#store;
       if (to !== null) this.#unsent.push({atMs: clock.nowMs(), to, change});
@@ -80,7 +80,7 @@ export class SimEtcd {
     this.#modes.set(node, mode);
   }
 
-  setFault(node: NodeName, mode: MediumMode, ms: number): void {
+  setFault(node: NodeName, mode: StoreMode, ms: number): void {
     const before = new Set(this.faults.remote);
     this.#replicate();
     this.faults.set(node, mode, ms);

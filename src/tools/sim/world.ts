@@ -28,7 +28,7 @@ import {forge} from './forgery.ts';
 import {applyToMachine} from './machine-actions.ts';
 import type {Machine} from './machine.ts';
 import {applyToDisks, applyToEtcd, applyToMedia, applyToNetwork} from './media-actions.ts';
-import type {MediumAction} from './medium-faults.ts';
+import type {StoreAction} from './store-faults.ts';
 import {Network} from './network.ts';
 import {SimNode, type NodePorts} from './node.ts';
 import type {Observer} from './observer.ts';
@@ -297,7 +297,7 @@ export class World {
     }
   }
 
-  #maintain(action: Maintenance | CopyAction | MediumAction): void {
+  #maintain(action: Maintenance | CopyAction | StoreAction): void {
     if (action.verb === 'medium' || action.verb === 'replace') return applyToMedia(this, action);
     // The replication has seen these, as an observer.
     if (action.verb === 'copy' || action.verb === 'crash-after' || action.verb === 'data-back')

@@ -4,37 +4,42 @@ import {
   implies,
   isComplete,
   isNewer,
-  isSameQuorum,
-  type CopyRecord,
-  type Quorum,
-} from '../../../src/base/common/copy-record.ts';
+  isSameSyncSet,
+  type ReplicationRecord,
+  type SyncSet,
+} from '../../../src/base/common/replication-record.ts';
 import {nodeName, type NodeName} from '../../../src/base/common/ids.ts';
 
 const [a, b, c, d] = ['a', 'b', 'c', 'd'].map(nodeName) as [NodeName, NodeName, NodeName, NodeName];
 const sets = [[], [b], [c], [d], [b, c], [b, d], [c, d], [b, c, d]];
-const quorums = sets.flatMap((copies): Quorum[] =>
+const syncSets = sets.flatMap((copies): SyncSet[] =>
   copies.length === 0 ? [allOf([])] : copies.map((_, index) => ({copies, acks: index + 1})),
 );
-const confirms = ({copies, acks}: Quorum, holders: readonly NodeName[]): boolean =>
+const confirms = ({copies, acks}: SyncSet, holders: readonly NodeName[]): boolean =>
   copies.filter((node) => holders.includes(node)).length >= acks;
-const recordOf = (quorum: Quorum): CopyRecord => ({epoch: 3, version: 1, writer: a, ...quorum});
+const recordOf = (syncSet: SyncSet): ReplicationRecord => ({
+  epoch: 3,
+  version: 1,
+  writer: a,
+  ...syncSet,
+});
 
 test('one quorum implies another if no write satisfies only the first', () => {
-  for (const one of quorums) {
-    for (const other of quorums) {
+  for (const one of syncSets) {
+    for (const other of syncSets) {
       const isSo = sets.every((holders) => !confirms(one, holders) || confirms(other, holders));
       expect(implies(one, other), JSON.stringify([one, other])).toBe(isSo);
-      expect(isSameQuorum(one, other)).toBe(one === other);
+      expect(isSameSyncSet(one, other)).toBe(one === other);
     }
   }
 });
 
 test('a copy that lacks a confirmed write is never complete, whoever tells a position', () => {
-  for (const quorum of quorums) {
-    for (const holders of sets.filter((one) => confirms(quorum, one))) {
+  for (const syncSet of syncSets) {
+    for (const holders of sets.filter((one) => confirms(syncSet, one))) {
       for (const heard of sets) {
         const positions = new Map(heard.map((node) => [node, holders.includes(node) ? 2 : 1]));
-        const chosen = [b, c, d].filter((node) => isComplete(recordOf(quorum), node, positions));
+        const chosen = [b, c, d].filter((node) => isComplete(recordOf(syncSet), node, positions));
         expect(holders).toEqual(expect.arrayContaining(chosen));
       }
     }

@@ -8,7 +8,11 @@ import {setTimeout as sleep} from 'node:timers/promises';
 import {promisify} from 'node:util';
 import {expect, onTestFinished} from 'vitest';
 import type {ConfirmedPosition} from '../../../src/base/common/confirmed-position.ts';
-import {allOf, isSameQuorum, type CopyRecord} from '../../../src/base/common/copy-record.ts';
+import {
+  allOf,
+  isSameSyncSet,
+  type ReplicationRecord,
+} from '../../../src/base/common/replication-record.ts';
 import {nodeName} from '../../../src/base/common/ids.ts';
 import type {Part, Roles} from '../../../src/base/common/roles.ts';
 import type {Carried} from '../../../src/drivers/app/postgresql/config/carried.ts';
@@ -67,7 +71,7 @@ export class World {
   primary: Node | null = null;
   out: readonly Node[] = [];
   epoch = 0;
-  record: CopyRecord | undefined;
+  record: ReplicationRecord | undefined;
   confirmed: ConfirmedPosition | undefined;
   /** The disaster site: the last of the nodes. */
   far: readonly Node[] = [];
@@ -215,7 +219,7 @@ fsync = off`);
     const seen = await this.#driver.probe(
       ...this.#order(part, {...(record && {record}), ...changes}),
     );
-    if (record?.writer === this.name && seen.quorum && !isSameQuorum(seen.quorum, record))
+    if (record?.writer === this.name && seen.quorum && !isSameSyncSet(seen.quorum, record))
       this.#world.record = {...record, ...seen.quorum, version: record.version + 1};
     if (record?.writer === this.name && seen.confirmed)
       this.#world.confirmed = {...seen.confirmed, epoch: record.epoch};

@@ -4,7 +4,7 @@
  */
 
 import {expect, test} from 'vitest';
-import {allOf, type Quorum} from '../../../src/base/common/copy-record.ts';
+import {allOf, type SyncSet} from '../../../src/base/common/replication-record.ts';
 import {nodeName, type NodeName} from '../../../src/base/common/ids.ts';
 import {awaitedIn, namesOf} from '../../../src/drivers/app/postgresql/rules/settings.ts';
 import {
@@ -22,31 +22,31 @@ const wishes = groups.flatMap((copies) => [
 ]);
 
 /** One bit for each group of standbys that is enough to confirm a commit. */
-function confirming({copies, acks}: Quorum): number {
+function confirming({copies, acks}: SyncSet): number {
   const isEnough = (group: readonly NodeName[]): boolean =>
     group.filter((node) => copies.includes(node)).length >= acks;
   return groups.reduce((bits, group, at) => bits | (Number(isEnough(group)) << at), 0);
 }
 
 interface State {
-  readonly awaited: Quorum;
-  readonly shown: Quorum;
-  readonly record: Quorum;
+  readonly awaited: SyncSet;
+  readonly shown: SyncSet;
+  readonly record: SyncSet;
   /** The groups that all records accept on which a node may still act. */
   readonly accepted: number;
   /** The groups that alone may have a confirmed commit. */
   readonly holding: number;
 }
 
-const steady = (quorum: Quorum): State => ({
-  awaited: quorum,
-  shown: quorum,
-  record: quorum,
-  accepted: confirming(quorum),
-  holding: confirming(quorum),
+const steady = (syncSet: SyncSet): State => ({
+  awaited: syncSet,
+  shown: syncSet,
+  record: syncSet,
+  accepted: confirming(syncSet),
+  holding: confirming(syncSet),
 });
 const isGranted = ({record, accepted}: State): boolean => accepted === confirming(record);
-const tell = (state: State, record: Quorum): State => ({
+const tell = (state: State, record: SyncSet): State => ({
   ...state,
   record,
   accepted: state.accepted & confirming(record),
@@ -59,7 +59,7 @@ const catchUp = (state: State): State => ({
 });
 
 /** The probe has changed the setting. Then its report has arrived too. */
-function probe(state: State, wanted: Quorum, mayRelax: boolean): readonly [State, State] {
+function probe(state: State, wanted: SyncSet, mayRelax: boolean): readonly [State, State] {
   const {told, ...next} = stepToward(wanted, state, mayRelax ? state.record : undefined);
   const changed = {...state, ...next, holding: state.holding | confirming(next.awaited)};
   return [changed, tell(changed, told)];
@@ -73,7 +73,7 @@ function successors(state: State): readonly State[] {
   return [...probes, spread(state), catchUp(state), {...state, shown: noSyncStandbys}];
 }
 
-const textOf = ({copies, acks}: Quorum): string => `${acks} of ${copies.toSorted().join('')}`;
+const textOf = ({copies, acks}: SyncSet): string => `${acks} of ${copies.toSorted().join('')}`;
 const keyOf = ({awaited, shown, record, accepted, holding}: State): string =>
   [...[awaited, shown, record].map(textOf), accepted, holding].join(', ');
 

@@ -5,7 +5,7 @@ import {
   confirmedPositionOf,
   lacksConfirmed,
 } from '../../../src/drivers/app/postgresql/rules/confirmed.ts';
-import {allOf, type Quorum} from '../../../src/base/common/copy-record.ts';
+import {allOf, type SyncSet} from '../../../src/base/common/replication-record.ts';
 import {nodeName, type NodeName} from '../../../src/base/common/ids.ts';
 import type {Roles} from '../../../src/base/common/roles.ts';
 import {
@@ -33,8 +33,8 @@ import {
 } from '../../../src/drivers/app/postgresql/rules/promotion.ts';
 import {namesOf, slotOf} from '../../../src/drivers/app/postgresql/rules/settings.ts';
 import {
-  isQuorumStreaming,
-  chooseSyncQuorum,
+  isSyncSetStreaming,
+  chooseSyncSet,
   type SyncRepPeers,
 } from '../../../src/drivers/app/postgresql/rules/sync-standbys.ts';
 
@@ -170,8 +170,8 @@ const [a, b, c, d] = ['a', 'b', 'c', 'd'].map(nodeName) as [NodeName, NodeName, 
 const sees = (looks: Readonly<Record<string, Partial<PgStatus>>>) => ({
   others: new Map(Object.entries(looks).map(([node, one]) => [nodeName(node), look(one)])),
 });
-const written = (writer: NodeName, quorum: Quorum) => ({
-  record: {epoch: 4, version: 1, writer, ...quorum},
+const written = (writer: NodeName, syncSet: SyncSet) => ({
+  record: {epoch: 4, version: 1, writer, ...syncSet},
 });
 const candidate = (changes: Partial<Candidate>): Candidate => ({
   node: a,
@@ -334,7 +334,7 @@ describe('commits', () => {
     const all = [b, c, d];
     const company = {others: all, awaited: [b], living: all, out: [], needsAll: false};
     const primary = look({standbys, position});
-    expect(namesOf(chooseSyncQuorum(primary, {...company, earlier: position, ...changes}))).toBe(
+    expect(namesOf(chooseSyncSet(primary, {...company, earlier: position, ...changes}))).toBe(
       names,
     );
   });
@@ -348,7 +348,7 @@ describe('commits', () => {
   ])('are on two standbys of three with %j: %s', (changes, isSo) => {
     const awaited = {copies: [b, c, d], acks: 2};
     const primary = look({names: namesOf(awaited), standbys: [on('b'), on('c')], ...changes});
-    expect(isQuorumStreaming(primary, awaited, position)).toBe(isSo);
+    expect(isSyncSetStreaming(primary, awaited, position)).toBe(isSo);
   });
 });
 

@@ -1,5 +1,5 @@
 import {expect, test} from 'vitest';
-import {allOf} from '../../../src/base/common/copy-record.ts';
+import {allOf} from '../../../src/base/common/replication-record.ts';
 import {isName, nodeName} from '../../../src/base/common/ids.ts';
 import {awaitedIn, namesOf} from '../../../src/drivers/app/postgresql/rules/settings.ts';
 import {isSyncStandby, type PgStatus} from '../../../src/drivers/app/postgresql/rules/status.ts';
@@ -24,8 +24,8 @@ test.each([[[]], [['b']], [fallback]])('without a quorum, commits wait for one o
 });
 
 test('strict mode changes only the setting for the empty quorum', () => {
-  const quorum = allOf([nodeName('b')]);
-  expect(namesOf(quorum, fallback)).toBe(namesOf(quorum));
+  const syncSet = allOf([nodeName('b')]);
+  expect(namesOf(syncSet, fallback)).toBe(namesOf(syncSet));
   expect(namesOf(noSyncStandbys, null)).toBe('');
 });
 

@@ -61,9 +61,9 @@ function dropPromise(standby: Machine): void {
   standby.garble = (bytes) => {
     const frame = decodeFrame(bytes, auth);
     if (!frame.ok) throw new Error(frame.error);
-    const reports = frame.value.reports.map(({copy, ...report}) => ({
+    const reports = frame.value.reports.map(({replica, ...report}) => ({
       ...report,
-      copy: {record: copy!.record, isUnsure: false, follows: false},
+      copy: {record: replica!.record, isUnsure: false, follows: false},
     }));
     return encodeFrame({...frame.value, reports}, {auth, budgetBytes: 1_200}).bytes;
   };

@@ -1,7 +1,7 @@
 /** A copy is promoted only by the newest record that can exist, wherever that record is. */
 
 import {describe, expect, it} from 'vitest';
-import {allOf} from '../../../src/base/common/copy-record.ts';
+import {allOf} from '../../../src/base/common/replication-record.ts';
 import {nodeName, resourceId, type NodeName} from '../../../src/base/common/ids.ts';
 import {primaryRid} from '../../../src/base/common/roles.ts';
 import type {ClusterConfig, FenceConfig, ResourceConfig} from '../../../src/config/types.ts';
@@ -199,9 +199,9 @@ describe.each(fenced)('with fencing as the proof, and the record on the %s', (_,
     two.garble = (bytes) => {
       const frame = decodeFrame(bytes, auth);
       if (!frame.ok) throw new Error(frame.error);
-      const reports = frame.value.reports.map(({copy, ...report}) => ({
+      const reports = frame.value.reports.map(({replica, ...report}) => ({
         ...report,
-        copy: {record: copy!.record, isUnsure: false, follows: false},
+        copy: {record: replica!.record, isUnsure: false, follows: false},
       }));
       return encodeFrame({...frame.value, reports}, {auth, budgetBytes: 1_200}).bytes;
     };
@@ -324,7 +324,7 @@ describe('a peer that announces no record', () => {
     machine.garble = (bytes) => {
       const frame = decodeFrame(bytes, auth);
       if (!frame.ok) throw new Error(frame.error);
-      const reports = frame.value.reports.map(({copy: _copy, ...report}) => report);
+      const reports = frame.value.reports.map(({replica: _copy, ...report}) => report);
       return encodeFrame({...frame.value, reports}, {auth, budgetBytes: 1_200}).bytes;
     };
   }

@@ -7,7 +7,7 @@ import {promised} from '../../../src/base/common/work.ts';
 import {signedForGoogle} from '../../../src/heartbeat/io/bucket/dialects.ts';
 import {portOf} from '../../../src/heartbeat/io/bucket/port.ts';
 import {Store} from '../../../src/heartbeat/io/bucket/store.ts';
-import {tryStore} from '../../../src/heartbeat/medium/bucket-trial.ts';
+import {tryStore} from '../../../src/heartbeat/store/bucket-trial.ts';
 import {account, createFront, inMemory, type Backend} from '../../emulators/bucket/front.ts';
 
 async function storeOf(backend: Backend): Promise<Store> {

@@ -2,14 +2,14 @@
 
 import {describe, expect, test} from 'vitest';
 import {drive, sleep} from '../../../src/base/common/work.ts';
-import {BusyFault, type Stored} from '../../../src/heartbeat/medium/bucket-port.ts';
-import {tryStore} from '../../../src/heartbeat/medium/bucket-trial.ts';
+import {BusyFault, type Stored} from '../../../src/heartbeat/store/bucket-port.ts';
+import {tryStore} from '../../../src/heartbeat/store/bucket-trial.ts';
 import {
   behindText,
   Rounds,
   staleText,
   type RoundReport,
-} from '../../../src/heartbeat/medium/round.ts';
+} from '../../../src/heartbeat/store/round.ts';
 import {Client, ioMs, MemoryStore, slotBytes, slotOf} from './store-rig.ts';
 
 const failed = {fault: expect.any(String) as string};

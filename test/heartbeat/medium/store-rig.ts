@@ -7,16 +7,16 @@ import {
 } from '../../../src/base/common/lease-request.ts';
 import {VirtualClock} from '../../../src/base/common/virtual-clock.ts';
 import {drive, sleep, type Timers, type Work} from '../../../src/base/common/work.ts';
-import {BusyFault} from '../../../src/heartbeat/medium/bucket-port.ts';
+import {BusyFault} from '../../../src/heartbeat/store/bucket-port.ts';
 import type {
   BucketPort,
   Stored,
   Writing,
   Written,
-} from '../../../src/heartbeat/medium/bucket-port.ts';
-import {BucketSlots} from '../../../src/heartbeat/medium/bucket-slots.ts';
-import {RoundQueue, type AccessResult} from '../../../src/heartbeat/medium/round-queue.ts';
-import {Rounds} from '../../../src/heartbeat/medium/round.ts';
+} from '../../../src/heartbeat/store/bucket-port.ts';
+import {BucketSlots} from '../../../src/heartbeat/store/bucket-slots.ts';
+import {RoundQueue, type AccessResult} from '../../../src/heartbeat/store/round-queue.ts';
+import {Rounds} from '../../../src/heartbeat/store/round.ts';
 
 export const slotBytes = 2 * requestBytes;
 export const ioMs = 1_000;

@@ -1,7 +1,7 @@
 /** When the copy on this node may lack a confirmed write. */
 
 import type {Bid} from '../../../src/base/common/roles.ts';
-import {refuseUnsafePromotion} from '../../../src/ownership/copies.ts';
+import {refuseUnsafePromotion} from '../../../src/ownership/promotion.ts';
 import {hasLostSavedState, settleDoubts} from '../../../src/ownership/doubts.ts';
 import {mayContinueWithoutUs, promisesToRead} from '../../../src/ownership/read-promise.ts';
 import {isAlive} from '../../../src/state/peer.ts';
@@ -28,10 +28,10 @@ const doubt = ({engine, service}: Scene) =>
     service,
     [...engine.peers.values()].filter((one) => !isAlive(one)),
   );
-const copies =
-  (change: Partial<Scene['service']['copies']>): Twist =>
+const replication =
+  (change: Partial<Scene['service']['replication']>): Twist =>
   (s) =>
-    Object.assign(s.service.copies, change);
+    Object.assign(s.service.replication, change);
 const unsure: Twist = ({service: {replica}}) =>
   replica.believe({record: replica.record, isUnsure: true});
 const bid =
@@ -50,7 +50,7 @@ cases('by the record a copy', doubt, [awaited, recorded(node2, [])], {
   'is behind a writer that the service does not list': [behind, {web: {nodes: [1]}}],
   'is behind a writer that was removed': [behind, recorded(node4, [])],
   'is promoted by force': [null, ordered('start', true)],
-  'does not exist': [null, (s) => Object.assign(s.service.replica, {copyingOf: () => null})],
+  'does not exist': [null, (s) => Object.assign(s.service.replica, {schemeOf: () => null})],
   'that is named is complete': [null, recorded(node2, [node1]), reports()],
   'is not if the records disagree': [
     behind,
@@ -102,7 +102,7 @@ cases(
     'lacks only what was not confirmed if it was watched': [
       null,
       bid(node2, 5),
-      copies({hasRunUninterrupted: true}),
+      replication({hasRunUninterrupted: true}),
     ],
     'is not compared by an agent': [null, bid(node2, 5), copying('agent')],
     'waits for its own position': [waits, bid(node1, 9, pending), bid(node2, 4)],
@@ -124,7 +124,7 @@ cases(
 cases(
   'a writer that has crashed',
   doubt,
-  [copying('agent'), recorded(node1, [node2]), copies({isReloaded: true})],
+  [copying('agent'), recorded(node1, [node2]), replication({isReloaded: true})],
   {
     'yields to a standby that has stayed up': [behind, reports()],
     'yields to one that is being checked': [
@@ -132,7 +132,7 @@ cases(
       bid(node2, 0, {isBarred: true, isFinal: false}),
     ],
     'yields to one that is ready': [behind, bid(node2, 1), noClaim],
-    'goes on if it has lost nothing': [null, copies({isReloaded: false})],
+    'goes on if it has lost nothing': [null, replication({isReloaded: false})],
     'goes on if the standby has crashed too': [null, reports({isReloaded: true})],
     'goes on if the agent bars it': [null, bid(node2, 0, {isBarred: true})],
     'goes on if its promotion has failed': [null, says('START_FAILED')],
@@ -145,9 +145,9 @@ cases(
 const neverHeard =
   (node = node2): Twist =>
   ({service}) => {
-    const {copyingOf, record} = service.replica;
+    const {schemeOf, record} = service.replica;
     Object.assign(service, {
-      replica: new Replica(node1, copyingOf, {record, isUnsure: false}, [node]),
+      replica: new Replica(node1, schemeOf, {record, isUnsure: false}, [node]),
     });
   };
 /** This node had no lease for a while. */
@@ -172,14 +172,14 @@ cases('a silent node that was never heard', doubt, [awaited, silent()], {
     loneAgent,
     diskless,
     neverHeard(),
-    (s) => (s.service.copies.primaryBoot = s.engine.bootId),
+    (s) => (s.service.replication.primaryBoot = s.engine.bootId),
   ],
   'can if it ran in an earlier boot': [
     unheard,
     loneAgent,
     diskless,
     neverHeard(),
-    copies({primaryBoot: 'earlier'}),
+    replication({primaryBoot: 'earlier'}),
   ],
   'can not if this daemon has heard it': [null, loneAgent, diskless, lapsed()],
   'can not with the same storage': [
@@ -193,7 +193,7 @@ cases('a silent node that was never heard', doubt, [awaited, silent()], {
     unheard,
     copying('agent'),
     alone,
-    copies({earlierQuorums: [recordOf(node1, [])]}),
+    replication({earlierSyncSets: [recordOf(node1, [])]}),
     neverHeard(),
   ],
   'can if the agent had a standby': [
@@ -393,20 +393,20 @@ cases(
     'not with the same storage': [false, copying('awaited', () => false), reports({record: null})],
     'not without copies': [
       false,
-      (s) => Object.assign(s.service.replica, {copyingOf: () => null}),
+      (s) => Object.assign(s.service.replica, {schemeOf: () => null}),
       reports({record: null}),
     ],
     'not if it was left out': [false, alone, reports({record: null})],
     'if it may not know that': [
       true,
       alone,
-      copies({earlierQuorums: [recordOf(node1, [node3]), recordOf(node1, [node2, node3])]}),
+      replication({earlierSyncSets: [recordOf(node1, [node3]), recordOf(node1, [node2, node3])]}),
       reports({record: null}),
     ],
     'not if only another standby may not know that it was left out': [
       false,
       alone,
-      copies({earlierQuorums: [recordOf(node1, [node3])]}),
+      replication({earlierSyncSets: [recordOf(node1, [node3])]}),
       reports({record: null}),
     ],
   },
@@ -458,12 +458,12 @@ cases('a standby promises nothing', promises, [], {
 
 const goesOn = (s: Scene) => mayContinueWithoutUs(s.engine, s.service, s.peer);
 const said = (readsStore: boolean, sequence = 100): Twist =>
-  copies({hasPromised: true, sent: {word: {readsStore}, sequence} as never});
+  replication({hasPromised: true, sent: {word: {readsStore}, sequence} as never});
 
 cases('the writer may go on unheard', goesOn, [byFencing, disk({fault: 'EIO'})], {
   'not if this node can not read, and has promised nothing': [false],
-  'not by a word that was no promise': [false, said(true), copies({hasPromised: false})],
-  'not if it has sent nothing': [false, copies({hasPromised: true, sent: null})],
+  'not by a word that was no promise': [false, said(true), replication({hasPromised: false})],
+  'not if it has sent nothing': [false, replication({hasPromised: true, sent: null})],
   'if it can read': [true, disk({fault: null})],
   'if a lease is the proof': [true, byLease],
   'while the promise stands': [true, said(true)],

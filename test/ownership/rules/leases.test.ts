@@ -2,7 +2,7 @@
 
 import {expect} from 'vitest';
 import {diskId} from '../../../src/base/common/ids.ts';
-import {hasMedium, isAlone, confirmationsReplaceLease} from '../../../src/ownership/alone.ts';
+import {hasStore, isAlone, confirmationsReplaceLease} from '../../../src/ownership/alone.ts';
 import {addressesEndMs, deadlineOf, isReportOnDisks} from '../../../src/ownership/deadline.ts';
 import {contenders, isLeased, mayAttestP3} from '../../../src/ownership/needs-lease.ts';
 import {captureLeaseExpiries} from '../../../src/ownership/lease-expiries.ts';
@@ -259,7 +259,7 @@ cases(
   },
 );
 
-cases('this node has a medium', ({engine}) => hasMedium(engine), [], {
+cases('this node has a medium', ({engine}) => hasStore(engine), [], {
   'with a disk': [true],
   'not with a broken one': [false, broken()],
   'not with one of two': [false, {disks: 2}, broken()],

@@ -1,7 +1,7 @@
 /** How far this node relies on its shared disk, which is hb#2 in these scenes. */
 
-import {disqualifiedFor, distrustOf} from '../../../src/ownership/medium-trust.ts';
-import {isUnbrokenSince, whyNoLease, witnessVouches} from '../../../src/ownership/medium-trust.ts';
+import {disqualifiedFor, distrustOf} from '../../../src/ownership/store-trust.ts';
+import {isUnbrokenSince, whyNoLease, witnessVouches} from '../../../src/ownership/store-trust.ts';
 import {naming} from '../../naming.ts';
 import {cases, node2, node3, type Scene, type Twist} from './scene.ts';
 import {ago, cluster, own, peer, three, trusted, witness} from './twists.ts';

@@ -207,7 +207,7 @@ cases(
   },
 );
 
-const sentRecord: Twist = (s) => Object.assign(s.service.copies, {sent: {}});
+const sentRecord: Twist = (s) => Object.assign(s.service.replication, {sent: {}});
 const lapsed: Twist = (s) => s.service.replica.lapse([node2], now);
 const overAll = ({engine, service}: Scene) =>
   epochsUnheard(

@@ -70,7 +70,7 @@ export function sceneOf(...twists: readonly Twist[]): Scene {
   for (const service of engine.services) {
     Object.assign(service, {state: 'STOPPED', epoch: 1, dirty: false});
     service.announcement.noteSent(100);
-    service.replica.hearWriter();
+    service.replica.hearPrimary();
   }
   if (engine.config.witness !== null) joinWitness(engine);
   const [service, peer] = [engine.services[0]!, [...engine.peers.values()][0]!];

@@ -1,7 +1,7 @@
 /** The short lease: when that of a peer has ended, and how far our own reaches. */
 
 import {diskId} from '../../../src/base/common/ids.ts';
-import {mediumMayShowShortLease, isAlone} from '../../../src/ownership/alone.ts';
+import {storeMayShowShortLease, isAlone} from '../../../src/ownership/alone.ts';
 import {addressesEndMs, deadlineOf} from '../../../src/ownership/deadline.ts';
 import {longLeaseDeadlines} from '../../../src/ownership/lease-expiries.ts';
 import {NodeLease} from '../../../src/ownership/node-lease.ts';
@@ -140,7 +140,7 @@ cases('with the short lease a node is alone', (s) => isAlone(s.engine), [short, 
   'with etcd alone': [true, witness],
 });
 
-cases('a medium may take our lease for short', (s) => mediumMayShowShortLease(s.engine), short, {
+cases('a medium may take our lease for short', (s) => storeMayShowShortLease(s.engine), short, {
   'not if only a node does': [false, unaware(node2)],
   'if one disk of two does': [true, {disks: 2}, unaware('hb#3')],
   'if etcd does': [true, {etcd: true}, unawareEtcd],

@@ -89,7 +89,7 @@ const unread = disk({readSequence: 99});
 const stored =
   (word: string): Twist =>
   (s) =>
-    Object.assign(s.service.copies, {sent: {stored: word}});
+    Object.assign(s.service.replication, {sent: {stored: word}});
 
 cases('a takeover', refusalBy('peersOut', 'acknowledged'), silent(), {
   'follows the read after its claim': [null],

@@ -1,12 +1,12 @@
 /** The promises to store the replication record and to read it, and what depends on them. */
 
 import {rulesOf} from '../../../src/fsm/service-machine.ts';
-import {refuseUnsafePromotion} from '../../../src/ownership/copies.ts';
+import {refuseUnsafePromotion} from '../../../src/ownership/promotion.ts';
 import {hasPromisedToRead} from '../../../src/ownership/read-promise.ts';
 import {StartRequest} from '../../../src/ownership/start-request.ts';
 import {canStoreRecord, peerAwaitingStore} from '../../../src/ownership/store-promise.ts';
 import {usesStorePromise} from '../../../src/ownership/store-promise.ts';
-import type {StorePromise} from '../../../src/state/copies.ts';
+import type {StorePromise} from '../../../src/state/replication.ts';
 import {Replica} from '../../../src/state/replica.ts';
 import {cases, node1, node2, node3, now, type Scene, type Twist} from './scene.ts';
 import {broken, confirmed, copying, diskless, etcdFault, fenced, link} from './twists.ts';
@@ -48,11 +48,11 @@ cases('a node cannot store its record', canStore, [], {
 const sent =
   (report: {stored: 'yes' | 'no'} | null): Twist =>
   ({service}) =>
-    Object.assign(service.copies, {sent: report});
+    Object.assign(service.replication, {sent: report});
 const promise =
   (change: Partial<StorePromise>): Twist =>
   ({service}) =>
-    Object.assign(service.copies.storePromise, change);
+    Object.assign(service.replication.storePromise, change);
 /** This node's report is not on the medium yet, and node2 may rely on it. */
 const unstored: Twist = [awaited, sent({stored: 'no'})];
 const released = promise({releasedBy: new Set([node2])});
@@ -102,7 +102,7 @@ const blackout: Twist = [
   ({service}) => {
     const state = {record: recordOf(node2, [node1]), isUnsure: false};
     Object.assign(service, {
-      replica: new Replica(node1, service.replica.copyingOf, state, [node2]),
+      replica: new Replica(node1, service.replica.schemeOf, state, [node2]),
     });
   },
   promise({isRelied: true}),

@@ -2,13 +2,13 @@
  * Ways in which a scene differs from the one in which all is well. They are about node2 or `web`.
  */
 
-import type {CopyRecord} from '../../../src/base/common/copy-record.ts';
+import type {ReplicationRecord} from '../../../src/base/common/replication-record.ts';
 import type {NodeName, ServiceName} from '../../../src/base/common/ids.ts';
 import type {ServiceState} from '../../../src/base/common/words.ts';
 import type {Claim} from '../../../src/config/service/rivals.ts';
 import type {ClusterConfig, ServiceConfig} from '../../../src/config/types.ts';
-import type {CopyKind, Feed, HeardCopies} from '../../../src/state/copies.ts';
-import type {MediumTrust} from '../../../src/state/medium-trust.ts';
+import type {ReplicationKind, Feed, HeardReplica} from '../../../src/state/replication.ts';
+import type {StoreTrust} from '../../../src/state/store-trust.ts';
 import type {PeerReport, PeerRuntime} from '../../../src/state/peer.ts';
 import type {NodeFacts} from '../../../src/state/saved-state.ts';
 import type {ServiceRuntime} from '../../../src/state/service.ts';
@@ -113,7 +113,7 @@ export const stillSlot: Twist = (scene) =>
   });
 /** Changes what this node has found out about each of its disks and about its witness. */
 export const trusted =
-  (change: Some<MediumTrust>): Twist =>
+  (change: Some<StoreTrust>): Twist =>
   ({engine}) =>
     engine.trust.forEach((trust) => Object.assign(trust, change));
 /** This node first heard the peer's present daemon so many ms ago. */
@@ -166,28 +166,28 @@ export const sharing = (change: Partial<Claim> = {}): Twist => [
 ];
 
 /** The data of `web` has a copy on each node. */
-export const copying = (kind: CopyKind, reaches: Feed['reaches'] = () => true): Twist => {
+export const copying = (kind: ReplicationKind, reaches: Feed['reaches'] = () => true): Twist => {
   const feeds = [
     {kind, reaches: () => false},
     {kind, reaches},
   ];
   const isSynchronous = kind === 'awaited' || kind === 'mirror';
-  return set(({service}) => service.replica, {copyingOf: () => ({kind, isSynchronous, feeds})});
+  return set(({service}) => service.replica, {schemeOf: () => ({kind, isSynchronous, feeds})});
 };
 export const recordOf = (
   writer: NodeName,
   copies: readonly NodeName[],
   change = {},
-): CopyRecord => ({epoch: 1, version: 1, writer, copies, acks: copies.length, ...change});
+): ReplicationRecord => ({epoch: 1, version: 1, writer, copies, acks: copies.length, ...change});
 export const recorded =
   (...of: Parameters<typeof recordOf>): Twist =>
   ({service}) =>
     service.replica.believe({record: recordOf(...of), isUnsure: false});
 /** What a peer says of the copies. */
 export const reports =
-  (change: Partial<HeardCopies> = {}, node = node2): Twist =>
+  (change: Partial<HeardReplica> = {}, node = node2): Twist =>
   ({service}) =>
-    service.copies.heard.set(node, {
+    service.replication.heard.set(node, {
       record: service.replica.record,
       isUnsure: false,
       follows: false,

@@ -18,7 +18,7 @@
  * from its own configuration.
  */
 
-import type {Quorum} from '../../../base/common/copy-record.ts';
+import type {SyncSet} from '../../../base/common/replication-record.ts';
 import type {KeptCopy} from '../../../base/common/overwrite.ts';
 import type {Readiness} from '../../../base/common/readiness.ts';
 import type {Origin} from './config/origin.ts';
@@ -267,9 +267,9 @@ interface Run {
   testWrite?: Promise<void> | null;
   testWriteFault?: string | null;
   /** The quorum that is known to have every commit (see rules/sync-standbys.ts). */
-  shown?: Quorum;
+  shown?: SyncSet;
   /** The quorum that was last reported to the engine, for the next replication record. */
-  told?: Quorum;
+  told?: SyncSet;
   /** The WAL position at the time of that report. */
   position?: number;
   /** The end of the WAL when the confirmed position was last reported, and the time of that. */

@@ -17,7 +17,7 @@
  * those that are known to be off or shut down.
  */
 
-import {implies, isSameQuorum, type Quorum} from '../../../base/common/copy-record.ts';
+import {implies, isSameSyncSet, type SyncSet} from '../../../base/common/replication-record.ts';
 import type {NodeName} from '../../../base/common/ids.ts';
 import {isAcross} from '../../../config/times/sites.ts';
 import {answer, Deadline, type ProbeOutcome} from '../../kit.ts';
@@ -52,11 +52,11 @@ import {
 import {awaitedIn, namesOf} from './rules/settings.ts';
 import {isRefusal, states} from './rules/sqlstates.ts';
 import {
-  isQuorumStreaming,
+  isSyncSetStreaming,
   noSyncStandbys,
   overriddenSyncSetting,
   stepToward,
-  chooseSyncQuorum,
+  chooseSyncSet,
   type SyncRepStatus,
 } from './rules/sync-standbys.ts';
 import {asPgFailure, PgFailure, type Server} from './server.ts';
@@ -218,19 +218,19 @@ async function adjustSyncStandbys(
   server: Server,
   here: Postmaster,
   first: SyncRepStatus,
-): Promise<Record<'awaited' | 'wanted', Quorum>> {
+): Promise<Record<'awaited' | 'wanted', SyncSet>> {
   const {context, strictFallback} = server;
   const {run} = server.memory;
   const before = awaitedIn(readSettings(server));
-  const wanted = desiredQuorum(server, first, before);
+  const wanted = desiredSyncSet(server, first, before);
   const isApplied = overriddenSyncSetting(first, before, strictFallback) === null;
   // `shown` is the quorum that is known to have every commit. Nothing is known if one of the user's
   // settings overrides ha's.
-  const shown = isApplied ? (run.shown ?? recordedQuorum(server, before)) : noSyncStandbys;
+  const shown = isApplied ? (run.shown ?? recordedSyncSet(server, before)) : noSyncStandbys;
   const {awaited, ...known} = stepToward(wanted, {awaited: before, shown}, context.record);
   // This updates `run.shown`, and the quorum to report (`run.told`).
   Object.assign(run, known, {position: first.position});
-  run.proposedMs = isSameQuorum(awaited, wanted) ? null : (run.proposedMs ?? performance.now());
+  run.proposedMs = isSameSyncSet(awaited, wanted) ? null : (run.proposedMs ?? performance.now());
   // Commits are not waiting for any standby, so `awaitSyncCheckpoint` will need a new checkpoint
   // (`run.barrier`).
   if (!isApplied || before.acks === 0) run.barrier = null;
@@ -271,8 +271,8 @@ async function manageReplication(
   const isLoaded = (): boolean => own.names === namesOf(awaited, strictFallback);
   if (!isLoaded())
     await server.until(briefWaitMs, async () => ((own = await server.look(here)), isLoaded()));
-  const isQuorumActive = isSameQuorum(awaited, wanted) && isQuorumStreaming(own, awaited);
-  if (isQuorumActive) await confirmQuorum(server, here, own, awaited);
+  const isQuorumActive = isSameSyncSet(awaited, wanted) && isSyncSetStreaming(own, awaited);
+  if (isQuorumActive) await confirmSyncSet(server, here, own, awaited);
   // pg_rewind needs a checkpoint on the new timeline. It is postponed while commits are blocked,
   // because it would delay the change of settings that releases them.
   if ((isQuorumActive || awaited.acks === 0) && own.checkpointTimeline !== own.timeline)
@@ -280,8 +280,8 @@ async function manageReplication(
   await ensureReplicationRole(server, here, own);
   // Commits are blocked until this report is in the record, so the upkeep is left to the next
   // probe.
-  const isNewReport = told === undefined || !isSameQuorum(told, run.told!);
-  if (isNewReport && !isSameQuorum(awaited, wanted)) return 'commits wait for a new record';
+  const isNewReport = told === undefined || !isSameSyncSet(told, run.told!);
+  if (isNewReport && !isSameSyncSet(awaited, wanted)) return 'commits wait for a new record';
   // An unchanged status needs no upkeep, except that the archiver progresses without changing it,
   // and that it does not show the slots of `physical_slots`.
   if (own !== run.lastMaintained || archiveSlot in own.slots || resource.physicalSlots)
@@ -306,7 +306,7 @@ async function manageReplication(
 }
 
 /** Returns the quorum that commits should wait for, leaving out stuck and flapping standbys. */
-function desiredQuorum(server: Server, own: SyncRepStatus, awaited: Quorum): Quorum {
+function desiredSyncSet(server: Server, own: SyncRepStatus, awaited: SyncSet): SyncSet {
   const {service, roles} = server.context;
 
   const others = server.others.filter((node) => server.allowsSyncWith(node));
@@ -326,7 +326,7 @@ function desiredQuorum(server: Server, own: SyncRepStatus, awaited: Quorum): Quo
       !(isStandbyStuck(pace, own, node) || (hasProbation && isOnProbation(pace, performance.now())))
     );
   };
-  return chooseSyncQuorum(own, {
+  return chooseSyncSet(own, {
     others: others.filter(isFit),
     awaited: awaited.copies,
     living: roles?.living ?? [],
@@ -341,7 +341,7 @@ function desiredQuorum(server: Server, own: SyncRepStatus, awaited: Quorum): Quo
  * Returns the quorum that the record guarantees, which is the starting point for a new daemon or a
  * new primary. It is empty if the record is another primary's, or if `awaited` does not imply it.
  */
-function recordedQuorum({context, node}: Server, awaited: Quorum): Quorum {
+function recordedSyncSet({context, node}: Server, awaited: SyncSet): SyncSet {
   const record = context.roles?.record;
   if (record?.writer !== node || !implies(awaited, record)) return noSyncStandbys;
   return {copies: record.copies, acks: record.acks};
@@ -361,11 +361,11 @@ function disconnect(node: string): string {
  * for the record. The quorum has every commit once its standbys have received all WAL that was
  * written before commits began to wait for them.
  */
-async function confirmQuorum(
+async function confirmSyncSet(
   server: Server,
   here: Postmaster,
   own: PgStatus,
-  awaited: Quorum,
+  awaited: SyncSet,
 ): Promise<void> {
   const {run} = server.memory;
   const shown = run.shown ?? noSyncStandbys;
@@ -375,7 +375,7 @@ async function confirmQuorum(
     let end: number | undefined;
     const hasAll = await server.until(briefWaitMs, async () => {
       const now = await server.look(here);
-      return isQuorumStreaming(now, awaited, (end ??= now.position));
+      return isSyncSetStreaming(now, awaited, (end ??= now.position));
     });
     if (!hasAll) return;
   }

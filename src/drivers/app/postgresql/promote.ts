@@ -3,7 +3,7 @@
  * these steps, so they avoid any unnecessary work.
  */
 
-import {allOf, type Quorum} from '../../../base/common/copy-record.ts';
+import {allOf, type SyncSet} from '../../../base/common/replication-record.ts';
 import {mustNotStopForeignServer} from './adopt.ts';
 import {candidateOf} from './candidate.ts';
 import {staysShutDown} from './disk.ts';
@@ -115,7 +115,7 @@ async function stopAwaitingFormerPrimary(server: Server, mark: PrimaryMarker): P
   if (requestRecord === undefined) return;
   // The marker must be on disk BEFORE the primary acknowledges a commit that no standby has.
   const [awaited, here] = await Promise.all([
-    new Promise<Quorum | null>(requestRecord),
+    new Promise<SyncSet | null>(requestRecord),
     findPostmaster(server),
     record?.acks === 1 && writeMark(server, {...mark, isAlone: true}),
   ]);

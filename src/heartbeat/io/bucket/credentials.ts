@@ -3,7 +3,7 @@
 import {run} from '../../../base/host/run.ts';
 import {readPrivateKey} from '../../../base/host/secret-file.ts';
 import type {BucketAccess} from '../../../config/types.ts';
-import {BucketFault} from '../../medium/bucket-port.ts';
+import {BucketFault} from '../../store/bucket-port.ts';
 import {readCredentials, type Credentials} from './credential-formats.ts';
 
 const commandMs = 20_000;

@@ -2,7 +2,7 @@
 
 import {randomUUID} from 'node:crypto';
 import {awaited} from '../../../base/common/work.ts';
-import type {BucketPort} from '../../medium/bucket-port.ts';
+import type {BucketPort} from '../../store/bucket-port.ts';
 import {machineTimers} from '../disk-messages.ts';
 import type {Store} from './store.ts';
 

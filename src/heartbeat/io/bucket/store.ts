@@ -7,8 +7,8 @@ import {messageOf} from '../../../base/common/result.ts';
 import {authorities} from '../../../base/host/authorities.ts';
 import {RemoteHost} from '../../../base/host/remote-host.ts';
 import type {BucketAccess} from '../../../config/types.ts';
-import {BucketFault, BusyFault} from '../../medium/bucket-port.ts';
-import type {Stored, Writing, Written} from '../../medium/bucket-port.ts';
+import {BucketFault, BusyFault} from '../../store/bucket-port.ts';
+import type {Stored, Writing, Written} from '../../store/bucket-port.ts';
 import {CredentialSource} from './credentials.ts';
 import {headersOf, isUnknown, signedHeaders} from './dialects.ts';
 

@@ -53,7 +53,7 @@ export class CurrentData {
   isOn(node: NodeName, service: ServiceConfig, grounds: Grounds): boolean {
     const runtime = this.#world.daemon(node)!.engine.byName.get(service.name);
     if (runtime === undefined) return false;
-    if (runtime.replica.copyingOf(runtime.config) === null) return true;
+    if (runtime.replica.schemeOf(runtime.config) === null) return true;
     if (this.#primary === null) return false;
     const isIntactPrimary = node === this.#primary.node && !this.#primary.isRestored;
     const mayRestart = isIntactPrimary && this.#isConfirmedByAll(grounds);

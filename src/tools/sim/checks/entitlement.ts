@@ -49,7 +49,7 @@ function groundFor(candidate: Candidate, peer: NodeName): Ground | null {
     return reportsStopped(candidate, peer) ? 'report' : null;
   }
   if (!world.connects(node, peer) && ledger.contactMs(node, peer) >= 2 * deadMs) {
-    const isReliable = history.known(node, peer).isFamiliar && reachesMedia(world, node);
+    const isReliable = history.known(node, peer).isFamiliar && reachesStores(world, node);
     return isReliable && reportsStopped(candidate, peer) ? 'disk report' : null;
   }
   const known = history.known(node, peer);
@@ -90,7 +90,7 @@ function reachesPingTarget(world: World, node: NodeName): boolean {
 }
 
 /** True if the node can use the witness and most heartbeat disks, as far as there are any. */
-function reachesMedia({disks, etcd}: World, node: NodeName): boolean {
+function reachesStores({disks, etcd}: World, node: NodeName): boolean {
   const usable = disks.filter((disk) => disk.serves(node));
   return etcd?.serves(node) !== false && (disks.length === 0 || 2 * usable.length > disks.length);
 }
@@ -128,5 +128,5 @@ function mayRunIt(
   const present = 1 + all.filter((one) => one === 'report').length;
   if (world.config.quorum !== null && 2 * present <= present + unreachable) return false;
   const isLeased = service.serviceClass === 'exclusive' || service.serviceClass === 'data';
-  return !isLeased || reachesMedia(world, node);
+  return !isLeased || reachesStores(world, node);
 }

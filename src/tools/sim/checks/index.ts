@@ -44,7 +44,7 @@ import {outageExcuses, staysDown} from './outage-excuses.ts';
 import {Affinity, misplaced} from './affinity.ts';
 import {checkRecovery} from './recovery.ts';
 import {Restless, restarts} from './restless.ts';
-import {RestoredMedia} from './restored-media.ts';
+import {RestoredStores} from './restored-stores.ts';
 import {Restraint, undamped} from './restraint.ts';
 import {Retries} from './retries.ts';
 import {flexService, type Report, type Violation} from './rule.ts';
@@ -153,7 +153,7 @@ export function createChecks(world: World, {hasAlerts = false} = {}): Checks {
     new Affinity(ledger),
   ];
   const history = new History(world, contact);
-  const restored = new RestoredMedia(world, history);
+  const restored = new RestoredStores(world, history);
   const downtime = new Downtime(ledger, contact, history);
   watchDuties(world, () => [downtime, ...timed].flatMap((one) => one.duties()), report);
   return {

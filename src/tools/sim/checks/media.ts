@@ -9,7 +9,7 @@
 import type {NodeName} from '../../../base/common/ids.ts';
 import type {GuardNews} from '../../../guard/types.ts';
 import type {Action} from '../actions.ts';
-import type {MediumFaults} from '../medium-faults.ts';
+import type {StoreFaults} from '../store-faults.ts';
 import type {DaemonEvent, Observer, ScriptCall, Turn} from '../observer.ts';
 import type {World} from '../world.ts';
 import {noteJudged} from './coverage.ts';
@@ -31,7 +31,7 @@ const harmless: ReadonlySet<Action['verb']> = new Set([
 export class Media implements Observer {
   readonly #world: World;
   readonly #report: Report;
-  readonly #faults: readonly MediumFaults[];
+  readonly #faults: readonly StoreFaults[];
   #isRestHealthy: boolean;
 
   constructor(world: World, report: Report) {
@@ -75,12 +75,12 @@ export class Media implements Observer {
     if (event === 'power-off') this.#harm(node, null, 'the node is reset');
   }
 
-  #faultsOf(id: unknown): MediumFaults {
+  #faultsOf(id: unknown): StoreFaults {
     return (this.#world.disks.find(({config}) => config.id === id) ?? this.#world.etcd!).faults;
   }
 
   /** A medium is healthy even if it is slow, unreachable or throttled, or refuses a late write. */
-  #isHealthy(faults: MediumFaults): boolean {
+  #isHealthy(faults: StoreFaults): boolean {
     const disk = this.#world.disks.find((one) => one.faults === faults);
     const {past, isDamaged} = faults;
     const late = disk?.acceptsLateWrites === true ? [] : ['delay', 'duplicate'];

@@ -18,7 +18,7 @@ import type {Contact} from './contact.ts';
 import {noteJudged} from './coverage.ts';
 import {cloned, oldFiles, storageFaulty, type AtNode} from './duties.ts';
 import type {Ledger} from './ledger.ts';
-import type {RestoredMedia} from './restored-media.ts';
+import type {RestoredStores} from './restored-stores.ts';
 import {isExcused, type Excuse, type Report} from './rule.ts';
 
 /** The actions that disturb a lease for a moment, and leave no lasting fault. */
@@ -66,7 +66,7 @@ function harmlessMs(config: ClusterConfig, isPause: boolean): number {
 export class NeedlessEnd implements Observer {
   readonly #ledger: Ledger;
   readonly #contact: Contact;
-  readonly #restored: RestoredMedia;
+  readonly #restored: RestoredStores;
   readonly #report: Report;
   /** When the lease of each node was last in doubt. */
   readonly #troubledMs = new Map<NodeName, number>();
@@ -80,7 +80,7 @@ export class NeedlessEnd implements Observer {
   readonly #keeping = new Set<number>();
   readonly #kept = new Set<NodeName>();
 
-  constructor(ledger: Ledger, contact: Contact, restored: RestoredMedia, report: Report) {
+  constructor(ledger: Ledger, contact: Contact, restored: RestoredStores, report: Report) {
     this.#restored = restored;
     this.#contact = contact;
     this.#ledger = ledger;

@@ -5,7 +5,7 @@
  * - L20: a writer that has its disk or its witness goes on, whatever becomes of its only standby.
  */
 
-import {isNewer, type CopyRecord} from '../../../base/common/copy-record.ts';
+import {isNewer, type ReplicationRecord} from '../../../base/common/replication-record.ts';
 import type {NodeName} from '../../../base/common/ids.ts';
 import type {Command} from '../../../state/commands.ts';
 import type {Action} from '../actions.ts';
@@ -59,7 +59,7 @@ const forgotten: Excuse<ReadonlySet<NodeName>> = {
 };
 
 const restoredPrimary: Excuse<{
-  readonly record: CopyRecord | null;
+  readonly record: ReplicationRecord | null;
   readonly restored: readonly NodeName[];
 }> = {
   when:
@@ -146,7 +146,7 @@ class Writes implements Observer, Client {
   #isMediumLost = false;
   #writer: Copy | null = null;
   /** The newest record that any node has saved. */
-  #record: CopyRecord | null = null;
+  #record: ReplicationRecord | null = null;
   /** What has become of the state directory of a node since it last confirmed a write. */
   readonly #losses = new Map<NodeName | null, Loss>();
   readonly #forgetful = new Set<NodeName>();

@@ -1,7 +1,7 @@
 /** The data of a service on one machine, and the settings that its driver has made for it. */
 
 import type {DataPosition} from '../../../base/common/confirmed-position.ts';
-import {implies, isSameQuorum, type Quorum} from '../../../base/common/copy-record.ts';
+import {implies, isSameSyncSet, type SyncSet} from '../../../base/common/replication-record.ts';
 import type {NodeName} from '../../../base/common/ids.ts';
 import type {Resource} from '../resource.ts';
 import {origin, type Point} from './history.ts';
@@ -45,7 +45,7 @@ interface CopyPorts {
   readonly isRunning: () => boolean;
   /** The copies of the other nodes that answer this one now. */
   readonly reached: () => readonly Copy[];
-  readonly onAwait: (before: Quorum) => void;
+  readonly onAwait: (before: SyncSet) => void;
 }
 
 export class Copy {
@@ -75,7 +75,7 @@ export class Copy {
   readonly #ports: CopyPorts;
   readonly #backups: {readonly atMs: number; readonly head: Point; readonly isAlone: boolean}[] =
     [];
-  #awaited: Quorum = {copies: [], acks: 0};
+  #awaited: SyncSet = {copies: [], acks: 0};
 
   constructor(ports: CopyPorts) {
     this.#ports = ports;
@@ -84,15 +84,15 @@ export class Copy {
     this.reached = ports.reached;
   }
 
-  get awaited(): Quorum {
+  get awaited(): SyncSet {
     return this.#awaited;
   }
 
   /** The setting works at once, and outlasts the daemon. */
-  await(awaited: Quorum): void {
+  await(awaited: SyncSet): void {
     const before = this.#awaited;
     this.#awaited = awaited;
-    if (!isSameQuorum(before, awaited)) this.#ports.onAwait(before);
+    if (!isSameSyncSet(before, awaited)) this.#ports.onAwait(before);
   }
 
   backUp(atMs: number): void {
@@ -131,11 +131,11 @@ export class Copy {
   }
 
   /** True if the quorum has each write that may have been confirmed, and will get each next one. */
-  keeps(quorum: Quorum): boolean {
-    return implies(this.#awaited, quorum) && this.#heldBy(quorum) >= this.confirmed;
+  keeps(syncSet: SyncSet): boolean {
+    return implies(this.#awaited, syncSet) && this.#heldBy(syncSet) >= this.confirmed;
   }
 
-  #heldBy({copies, acks}: Quorum): number {
+  #heldBy({copies, acks}: SyncSet): number {
     if (acks === 0) return this.head.at;
     const acked = copies.map((node) => this.acked.get(node) ?? 0).toSorted((a, b) => b - a);
     return acked[acks - 1] ?? 0;

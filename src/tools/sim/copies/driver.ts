@@ -1,10 +1,10 @@
 /**
- * The driver of a simulated copy. It reports and obeys as base/common/copy-record.ts asks, and
- * compares no copies before a promotion, unless the engine relies on that for its kind. For
+ * The driver of a simulated copy. It reports and obeys as base/common/replication-record.ts asks,
+ * and compares no copies before a promotion, unless the engine relies on that for its kind. For
  * PostgreSQL it reports the confirmed position, and bars data that lacks the one that it is given.
  */
 
-import {allOf, implies, type Quorum} from '../../../base/common/copy-record.ts';
+import {allOf, implies, type SyncSet} from '../../../base/common/replication-record.ts';
 import type {NodeName} from '../../../base/common/ids.ts';
 import type {Readiness} from '../../../base/common/readiness.ts';
 import {wait, type Work} from '../../../base/common/work.ts';
@@ -135,9 +135,9 @@ export class CopyDriver implements WorkDriver {
     switch (copy.kind) {
       case 'postgresql': {
         const wanted = near.length < 2 ? allOf(near) : {copies: near, acks: near.length - 1};
-        const quorum = this.#stepToward(wanted, context.record);
-        if (quorum.acks > 0 && copy.keeps(quorum)) copy.isAlone = false;
-        return {quorum, ...this.#position()};
+        const syncSet = this.#stepToward(wanted, context.record);
+        if (syncSet.acks > 0 && copy.keeps(syncSet)) copy.isAlone = false;
+        return {quorum: syncSet, ...this.#position()};
       }
       case 'script':
         if (isWhole || context.alone === true) copy.await(isWhole ? all : nobody);
@@ -150,7 +150,7 @@ export class CopyDriver implements WorkDriver {
   }
 
   /** Returns what is true after the step. */
-  #stepToward(wanted: Quorum, record: Quorum | undefined): Quorum {
+  #stepToward(wanted: SyncSet, record: SyncSet | undefined): SyncSet {
     const copy = this.#copy;
     if (implies(wanted, copy.awaited) || (record && implies(wanted, record))) copy.await(wanted);
     if (copy.keeps(wanted)) return wanted;

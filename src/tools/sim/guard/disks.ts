@@ -4,7 +4,7 @@ import type {NodeName} from '../../../base/common/ids.ts';
 import {requestRecord} from '../../../base/common/lease-request.ts';
 import {drive, sleep, type Work} from '../../../base/common/work.ts';
 import type {WatcherPorts} from '../../../guard/lease-watcher.ts';
-import {Rounds} from '../../../heartbeat/medium/round.ts';
+import {Rounds} from '../../../heartbeat/store/round.ts';
 import {BlockDevice} from '../block-device.ts';
 import type {DiskUser, SharedDisk} from '../disk.ts';
 

@@ -4,7 +4,7 @@
  */
 
 import type {ConfirmedPosition, DataPosition} from '../../../../base/common/confirmed-position.ts';
-import type {Quorum} from '../../../../base/common/copy-record.ts';
+import type {SyncSet} from '../../../../base/common/replication-record.ts';
 import {hashName} from '../../../../base/common/hash.ts';
 import {standbyOf, type PgStatus} from './status.ts';
 import {isRecordEnd} from './wal.ts';
@@ -16,7 +16,7 @@ type Replica = Pick<PgStatus, 'system' | 'timeline' | 'history' | 'position' | '
  * have flushed. Returns null if that may be in the middle of a record, because a crash discards an
  * incomplete record, and the replica would then seem to have gone back in time.
  */
-export function confirmedPositionOf(own: PgStatus, {copies, acks}: Quorum): DataPosition | null {
+export function confirmedPositionOf(own: PgStatus, {copies, acks}: SyncSet): DataPosition | null {
   const flushed = copies.map((node) => standbyOf(own, node)?.position ?? 0);
   const offset = Math.min(own.position, ...flushed.toSorted((a, b) => b - a).slice(0, acks));
   const timelineStart = own.history.findLast(({timeline}) => timeline < own.timeline)?.end ?? 0;
@@ -25,7 +25,9 @@ export function confirmedPositionOf(own: PgStatus, {copies, acks}: Quorum): Data
   return {database: hashName(own.system), era: own.timeline, offset};
 }
 
-/** Returns true if the position is in this replica's database and history, and it has come so far. */
+/**
+ * Returns true if the position is in this replica's database and history, and it has come so far.
+ */
 export function hasPosition(own: Replica, {database, era, offset}: DataPosition): boolean {
   if (database !== hashName(own.system) || own.position < offset) return false;
   if (own.timeline <= era) return own.timeline === era;

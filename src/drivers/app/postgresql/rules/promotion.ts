@@ -3,15 +3,15 @@
  * should first catch up, and how it ranks among the other replicas. It compares WAL positions,
  * which are comparable only if the timeline histories agree.
  *
- * Two more inputs are used. The replication record (base/common/copy-record.ts) names the last
- * primary (`writer`) and its synchronous standbys (`copies`), of which at least `acks` have each
- * commit. The primary marker (`mark`) is a file that a replica has from its promotion until it
+ * Two more inputs are used. The replication record (base/common/replication-record.ts) names the
+ * last primary (`writer`) and its synchronous standbys (`copies`), of which at least `acks` have
+ * each commit. The primary marker (`mark`) is a file that a replica has from its promotion until it
  * follows another primary, so a non-null `mark` identifies a former primary. The marker holds the
  * timeline and the epoch of that promotion. The epoch grows with each start, like a term in Raft.
  */
 
 import type {DataPosition} from '../../../../base/common/confirmed-position.ts';
-import {isCoveredBy, type CopyRecord} from '../../../../base/common/copy-record.ts';
+import {isCoveredBy, type ReplicationRecord} from '../../../../base/common/replication-record.ts';
 import type {NodeName} from '../../../../base/common/ids.ts';
 import {isWalPrefixOf, type PgReplicaStatus} from './following.ts';
 import {identityMismatch, type PgStatus} from './status.ts';
@@ -25,12 +25,14 @@ export interface Candidate {
   /** The status of each other server that has responded. */
   readonly others: ReadonlyMap<NodeName, PgStatus>;
   /** The replication record, or undefined if the service has none yet. */
-  readonly record: CopyRecord | undefined;
+  readonly record: ReplicationRecord | undefined;
   /** False if no node knows of any earlier start of the service. */
   readonly hasRun: boolean;
   /** True if this standby used to follow a primary outside of ha, and has not caught up since. */
   readonly isAdopted?: boolean;
-  /** True if the local data was restored from a base backup, and has not followed a primary since. */
+  /**
+   * True if the local data was restored from a base backup, and has not followed a primary since.
+   */
   readonly isBackup?: boolean;
   /** The last confirmed position, if the local replica does not have the WAL up to there. */
   readonly missed?: DataPosition;
@@ -108,7 +110,7 @@ export function lastUsedTimeline({own, others, missed}: Candidate, isForced: boo
 /**
  * Returns the nodes that, by the record, may have acknowledged commits which this replica lacks.
  */
-function nodesAheadByRecord(candidate: Candidate, record: CopyRecord): readonly NodeName[] {
+function nodesAheadByRecord(candidate: Candidate, record: ReplicationRecord): readonly NodeName[] {
   const {node, own, others} = candidate;
   const {writer, copies} = record;
   const source = catchUpSource(candidate);
@@ -155,7 +157,11 @@ function isStandbyAheadOfPrimary(own: PgReplicaStatus, other: PgStatus): boolean
  * Returns true if `node` was a primary before the last primary, and has not followed it since. Its
  * timeline may have the same number as the last primary's, but different contents.
  */
-function isEarlierPrimary({writer}: CopyRecord, node: NodeName, {mark}: PgReplicaStatus): boolean {
+function isEarlierPrimary(
+  {writer}: ReplicationRecord,
+  node: NodeName,
+  {mark}: PgReplicaStatus,
+): boolean {
   return node !== writer && mark !== null;
 }
 

@@ -3,7 +3,7 @@
  * ha's defaults, an include of the user's file, and the settings that ha controls.
  */
 
-import type {Quorum} from '../../../../base/common/copy-record.ts';
+import type {SyncSet} from '../../../../base/common/replication-record.ts';
 import {nodeName} from '../../../../base/common/ids.ts';
 import {slotOf} from '../config/slot-names.ts';
 import type {PostgresqlResource} from '../type.ts';
@@ -36,7 +36,7 @@ export function standbyOverrides(hasTrigger: boolean): readonly string[] {
 /** The variable inputs of the generated file, chiefly the synchronous standbys and the upstream. */
 export interface SettingsInputs {
   /** The synchronous standbys, and how many of them must acknowledge a commit. */
-  readonly awaited: Quorum;
+  readonly awaited: SyncSet;
   /** With `synchronous_strict`, the standbys that commits wait for while `awaited` is empty. */
   readonly fallback?: StrictFallback;
   /** The node from which this server streams WAL. */
@@ -159,7 +159,7 @@ export const isFallback = (names: string): boolean => names.includes(fallbackMar
  * Formats a quorum as a value of `synchronous_standby_names`. `ANY` is omitted if all standbys must
  * acknowledge, because it makes no difference then.
  */
-export function namesOf({copies, acks}: Quorum, fallback: StrictFallback = null): string {
+export function namesOf({copies, acks}: SyncSet, fallback: StrictFallback = null): string {
   const quoted = (nodes: readonly string[]): string[] => nodes.map((one) => `"${one}"`);
   if (acks > 0)
     return `${acks < copies.length ? 'ANY ' : ''}${acks} (${quoted(copies).join(', ')})`;
@@ -170,7 +170,7 @@ export function namesOf({copies, acks}: Quorum, fallback: StrictFallback = null)
  * Parses the synchronous standbys from the generated settings. The fallback of strict mode counts
  * as none, because its standbys are not known to have the earlier commits.
  */
-export function awaitedIn(settings: string): Quorum {
+export function awaitedIn(settings: string): SyncSet {
   const [, acks = 0, list = ''] =
     /^synchronous_standby_names = '(?:ANY )?(\d+) (.*)/m.exec(settings) ?? [];
   if (isFallback(list)) return {copies: [], acks: 0};

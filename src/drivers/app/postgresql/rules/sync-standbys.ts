@@ -1,7 +1,7 @@
 /**
  * Chooses the primary's synchronous standbys. It also orders each change of them relative to the
  * change of the replication record, so that the record never promises more than is true.
- * base/common/copy-record.ts describes that protocol.
+ * base/common/replication-record.ts describes that protocol.
  *
  * The replication record resembles Patroni's `/sync` key: the nodes use it to decide which standby
  * may be promoted. It contains a `Quorum`, which states that at least `acks` of the nodes in
@@ -12,7 +12,7 @@
  * quorum differs: commits then wait for any one of the other nodes (`StrictFallback`).
  */
 
-import {allOf, implies, type Quorum} from '../../../../base/common/copy-record.ts';
+import {allOf, implies, type SyncSet} from '../../../../base/common/replication-record.ts';
 import type {NodeName} from '../../../../base/common/ids.ts';
 import {isSyncStandby, standbyOf, type PgStandbysStatus, type PgStatus} from './status.ts';
 import {namesOf, type StrictFallback} from './settings.ts';
@@ -46,7 +46,7 @@ const lagBytesMax = 16 * 2 ** 20;
  * Returns the quorum that commits should wait for. With several standbys, all but one must
  * acknowledge, so losing one standby delays no commit, and any two together have every commit.
  */
-export function chooseSyncQuorum(primary: SyncRepStatus, peers: SyncRepPeers): Quorum {
+export function chooseSyncSet(primary: SyncRepStatus, peers: SyncRepPeers): SyncSet {
   const {others, awaited, living, out, earlier, needsAll} = peers;
   const streaming = others.filter((node) => {
     const one = standbyOf(primary, node);
@@ -64,14 +64,14 @@ export function chooseSyncQuorum(primary: SyncRepStatus, peers: SyncRepPeers): Q
 }
 
 /** The quorum that is configured, and the one that is verified. */
-export interface SyncQuorums {
+export interface SyncSets {
   /** The quorum in `synchronous_standby_names`. */
-  readonly awaited: Quorum;
+  readonly awaited: SyncSet;
   /**
    * The quorum that is known to have every commit so far. It catches up with `awaited` once the
    * standbys' positions have been verified.
    */
-  readonly shown: Quorum;
+  readonly shown: SyncSet;
 }
 
 /**
@@ -84,10 +84,10 @@ export interface SyncQuorums {
  * later call gets that quorum as `record`, and only then stops waiting.
  */
 export function stepToward(
-  wanted: Quorum,
-  {awaited, shown}: SyncQuorums,
-  record: Quorum | undefined,
-): SyncQuorums & {readonly told: Quorum} {
+  wanted: SyncSet,
+  {awaited, shown}: SyncSets,
+  record: SyncSet | undefined,
+): SyncSets & {readonly told: SyncSet} {
   const mayChange = implies(wanted, awaited) || (record !== undefined && implies(wanted, record));
   const next = mayChange ? wanted : awaited;
   return {awaited: next, shown: commonGuarantee(shown, next), told: commonGuarantee(shown, wanted)};
@@ -96,7 +96,7 @@ export function stepToward(
 /**
  * Returns a quorum that holds if some commits were acknowledged by `one`, and the rest by `other`.
  */
-function commonGuarantee(one: Quorum, other: Quorum): Quorum {
+function commonGuarantee(one: SyncSet, other: SyncSet): SyncSet {
   if (implies(one, other)) return other;
   if (implies(other, one)) return one;
   const copies = [...new Set([...one.copies, ...other.copies])];
@@ -109,7 +109,7 @@ function commonGuarantee(one: Quorum, other: Quorum): Quorum {
  */
 export function overriddenSyncSetting(
   primary: SyncRepStatus,
-  awaited: Quorum,
+  awaited: SyncSet,
   fallback: StrictFallback = null,
 ): string | null {
   if (primary.names !== namesOf(awaited, fallback)) return 'synchronous_standby_names';
@@ -132,7 +132,7 @@ export function lacksStrictStandby(
 }
 
 /** Returns true if enough synchronous standbys are streaming, and have the WAL up to `position`. */
-export function isQuorumStreaming(primary: PgStatus, awaited: Quorum, position = 0): boolean {
+export function isSyncSetStreaming(primary: PgStatus, awaited: SyncSet, position = 0): boolean {
   if (awaited.acks === 0 || overriddenSyncSetting(primary, awaited) !== null) return false;
   return (
     awaited.copies.filter((node) => isSyncStandby(primary, node, position)).length >= awaited.acks

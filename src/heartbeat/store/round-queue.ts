@@ -1,7 +1,7 @@
 /**
- * The daemon's side of the rounds on one medium. It decides when the I/O process begins a round,
- * and turns the reports into results. If an access exceeds the timeout `io`, the medium counts as
- * faulty until that access ends.
+ * The daemon's side of the rounds on one store. It decides when the I/O process begins a round, and
+ * turns the reports into results. If an access exceeds the timeout `io`, the store counts as faulty
+ * until that access ends.
  */
 
 import type {Timers} from '../../base/common/work.ts';
@@ -23,7 +23,7 @@ export interface AccessResult {
   readonly isAsked?: true;
   /**
    * Set, together with a fault, if this node's slot has lost a write that had been read back. It is
-   * reported before any slot of a peer that is read from that state of the medium.
+   * reported before any slot of a peer that is read from that state of the store.
    */
   readonly isRolledBack?: true;
 }
@@ -138,7 +138,7 @@ export class RoundQueue {
 
   /**
    * A deferred write is no fault. It is issued again later, with a new time, because the engine
-   * assumes that a read which was issued after a write has also followed it on the medium.
+   * assumes that a read which was issued after a write has also followed it on the store.
    */
   #defer(round: Round, forMs: number): void {
     round.actions = ['read'];

@@ -1,8 +1,8 @@
 /**
  * Determines how a service replicates its data, and restores what a new daemon knows about the
- * service's replicas, which the code calls *copies*. A *feed* is a resource that replicates data to
- * other nodes. service/replication-record.ts describes the kinds of replication, and the record
- * that says which replicas are up to date.
+ * service's replicas. A *feed* is a resource that replicates data to other nodes.
+ * service/replication-record.ts describes the kinds of replication, and the record that says which
+ * replicas are up to date.
  */
 
 import {leavesByStore} from '../config/times/inequalities.ts';
@@ -10,13 +10,13 @@ import {copyReceivers} from '../base/common/copy-receivers.ts';
 import type {NodeName} from '../base/common/ids.ts';
 import type {ResourceConfig, ServiceConfig} from '../config/types.ts';
 import {traitsOf} from '../drivers/traits.ts';
-import {losesInCrash, type Copying, type Feed} from '../state/copies.ts';
+import {losesInCrash, type ReplicationScheme, type Feed} from '../state/replication.ts';
 import {Positions} from '../state/positions.ts';
 import {Replica} from '../state/replica.ts';
 import type {ServiceFacts} from '../state/saved-state.ts';
 import type {ServiceRuntime} from '../state/service.ts';
 import type {Engine} from '../state/state.ts';
-import {singleNodeQuorums} from './proof/adopt-records.ts';
+import {singleNodeSyncSets} from './proof/adopt-records.ts';
 
 /**
  * The kinds of replication: commits wait for a standby (`awaited`, as in PostgreSQL), writes are
@@ -24,15 +24,15 @@ import {singleNodeQuorums} from './proof/adopt-records.ts';
  * transferred periodically (`scheduled`).
  */
 const strictestFirst = ['awaited', 'mirror', 'agent', 'scheduled'] as const;
-const copyingCache = new WeakMap<ServiceConfig, Copying | null>();
+const schemeCache = new WeakMap<ServiceConfig, ReplicationScheme | null>();
 
 /**
  * Returns how a service replicates, or null if it does not. If its resources use several kinds of
  * replication, the strictest kind counts. The result is cached for each configuration.
  */
-export function copyingOf(config: ServiceConfig): Copying | null {
-  let copying = copyingCache.get(config);
-  if (copying === undefined) {
+export function schemeOf(config: ServiceConfig): ReplicationScheme | null {
+  let scheme = schemeCache.get(config);
+  if (scheme === undefined) {
     const feeds = config.resources.flatMap((one) =>
       one.disabled ? [] : (feedOf(config, one) ?? []),
     );
@@ -40,10 +40,10 @@ export function copyingOf(config: ServiceConfig): Copying | null {
     // `isSynchronous` means that an up-to-date replica has every confirmed write.
     const isSynchronous = kind === 'awaited' || kind === 'mirror';
     // A clone (`flex`) runs on several nodes at once, so it has no single primary.
-    copying = kind === undefined || config.flex !== undefined ? null : {kind, isSynchronous, feeds};
-    copyingCache.set(config, copying);
+    scheme = kind === undefined || config.flex !== undefined ? null : {kind, isSynchronous, feeds};
+    schemeCache.set(config, scheme);
   }
-  return copying;
+  return scheme;
 }
 
 /** Describes a resource as a feed, or returns null if the resource replicates nothing. */
@@ -81,11 +81,11 @@ function feedOf(config: ServiceConfig, resource: ResourceConfig): Feed | null {
 }
 
 /** Builds a service's initial replication state from the data that the previous daemon saved. */
-export function savedCopies(
+export function savedReplication(
   {node, peers, bootId, config: cluster}: Engine,
   config: ServiceConfig,
   facts: ServiceFacts,
-): Pick<ServiceRuntime, 'replica' | 'copies'> {
+): Pick<ServiceRuntime, 'replica' | 'replication'> {
   const {copies: saved, epoch} = facts;
   const hasCrashed = facts.lastAction === 'started' && facts.bootId !== bootId;
   const record = saved?.record ?? null;
@@ -98,13 +98,13 @@ export function savedCopies(
   );
   const others = config.nodes.filter((name) => name !== node);
   return {
-    replica: new Replica(node, copyingOf, {record, isUnsure: saved?.unsure === true}, unheard),
-    copies: {
+    replica: new Replica(node, schemeOf, {record, isUnsure: saved?.unsure === true}, unheard),
+    replication: {
       heard: new Map(),
       sent: null,
       follows: false,
       // True if the local instance may have lost writes in a crash.
-      isReloaded: saved?.reloaded === true || (hasCrashed && losesInCrash(copyingOf(config))),
+      isReloaded: saved?.reloaded === true || (hasCrashed && losesInCrash(schemeOf(config))),
       hasRunUninterrupted: false,
       isSuperseded: false,
       // True if the previous daemon may have told its peers that it would read the record on the
@@ -125,7 +125,7 @@ export function savedCopies(
       reports: new Map(),
       // The replica sets of earlier records on which another node may still base a promotion. Only
       // the nodes that they name are saved, so assume that each of those could be promoted alone.
-      earlierQuorums: saved?.open === true ? singleNodeQuorums(saved.openTo ?? others) : [],
+      earlierSyncSets: saved?.open === true ? singleNodeSyncSets(saved.openTo ?? others) : [],
       start: null,
       isInterrupted: false,
     },

@@ -11,7 +11,7 @@ import type {ClusterConfig, ResourceConfig, ServiceConfig} from '../types.ts';
 const code = 'HA_CONF_NO_MEDIUM';
 
 /** Only `ha check` gives these notes, because such a pair is safe and needs no change. */
-export function noMediumNotes(config: ClusterConfig): readonly Finding[] {
+export function noStoreNotes(config: ClusterConfig): readonly Finding[] {
   if (config.witness !== null || config.disks.length > 0 || isLeasedByMajority(config)) return [];
   const {severity, remedy: hint} = configCodes[code];
   return config.services.flatMap((service) => {

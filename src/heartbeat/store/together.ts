@@ -1,4 +1,4 @@
-/** Runs several requests to a medium at the same time. */
+/** Runs several requests to a store at the same time. */
 
 import {Task, wait, type Timers, type Work} from '../../base/common/work.ts';
 

@@ -1,10 +1,10 @@
 /**
- * Rates the replicas (*copies*) of a service for the status: whether each one has all confirmed
- * writes, and which one is the newest. The result is only displayed, and no decision depends on it.
+ * Rates the replicas of a service for the status: whether each one has all confirmed writes, and
+ * which one is the newest. The result is only displayed, and no decision depends on it.
  *
  * The main input is the replication `record`, which names the last primary (the `writer`) and the
- * replicas that have its writes (base/common/copy-record.ts). A replica's `reach` is its position
- * in the replication stream, such as a WAL position.
+ * replicas that have its writes (base/common/replication-record.ts). A replica's `reach` is its
+ * position in the replication stream, such as a WAL position.
  *
  * The rating (`word`) is `complete`, `incomplete`, `unknown`, `asynchronous` (may lack the last
  * writes), or `in-quorum` (one of a group that together has every write).
@@ -12,16 +12,16 @@
 
 import type {DataPosition} from '../../base/common/confirmed-position.ts';
 import {lackText} from '../../base/common/copy-readiness.ts';
-import {isComplete, type CopyRecord} from '../../base/common/copy-record.ts';
+import {isComplete, type ReplicationRecord} from '../../base/common/replication-record.ts';
 import type {NodeName} from '../../base/common/ids.ts';
 import type {AgedCheck, Reach} from '../../base/common/readiness.ts';
-import type {CopyKind} from '../../state/copies.ts';
+import type {ReplicationKind} from '../../state/replication.ts';
 import type {CopyState} from '../../state/view-services.ts';
 
 /** Everything that the rating is based on. copy-view.ts collects it. */
-export interface CopyFacts {
-  readonly record: CopyRecord | null;
-  readonly kind: CopyKind;
+export interface ReplicaFacts {
+  readonly record: ReplicationRecord | null;
+  readonly kind: ReplicationKind;
   /** The reason why a newer record may exist on another node, or null if none can. */
   readonly doubt: string | null;
   /** True if two nodes were primary in the same epoch, so that positions cannot be compared. */
@@ -81,7 +81,7 @@ interface Copy extends Measured, Pick<CopyState, 'word' | 'why'> {
 const sameAgeMs = 2_000;
 
 /** Returns the state of each node's replica. */
-export function compareCopies(facts: CopyFacts): ReadonlyMap<NodeName, CopyState> {
+export function compareReplicas(facts: ReplicaFacts): ReadonlyMap<NodeName, CopyState> {
   const {record, nodes, checks, active, owner, positions} = facts;
   const measured = new Map(nodes.map((node) => [node, measure(checks.get(node) ?? [])]));
   const copies = nodes.map((node): Copy => {
@@ -93,7 +93,7 @@ export function compareCopies(facts: CopyFacts): ReadonlyMap<NodeName, CopyState
       isNamed,
       isUnsure,
       score,
-      isUnverified: isUnverifiedWriter(facts, node, measured.get(node)!),
+      isUnverified: isUnverifiedPrimary(facts, node, measured.get(node)!),
       ...measured.get(node)!,
       ...rateReplica(facts, node, measured),
     };
@@ -152,7 +152,7 @@ type Judged = Pick<CopyState, 'word' | 'why'>;
 
 /** Rates the replica on one node, and gives the reason for the rating. */
 function rateReplica(
-  facts: CopyFacts,
+  facts: ReplicaFacts,
   node: NodeName,
   measured: ReadonlyMap<NodeName, Measured>,
 ): Judged {
@@ -178,9 +178,9 @@ function rateReplica(
   if (active === null && unsure.includes(writer)) {
     return {word: 'unknown', why: `${writer} wrote last, and has lost its saved state`};
   }
-  if (node === writer) return rateWriter(facts, record, measured);
+  if (node === writer) return ratePrimary(facts, record, measured);
   // These two kinds are synchronous: `awaited` as in PostgreSQL, and `mirror` as in DRBD.
-  if (kind === 'awaited' || kind === 'mirror') return byQuorum(facts, record, node);
+  if (kind === 'awaited' || kind === 'mirror') return bySyncSet(facts, record, node);
   // A storage array's last check counts only while the primary is reachable, because it may be
   // older than the last writes of a node that is gone.
   const isCurrent = facts.receivers.includes(node) || facts.checks.has(writer);
@@ -196,7 +196,7 @@ function rateReplica(
 
 /** Describes the confirmed writes that a barred replica ends before. Null if there are none. */
 function missedWrites(
-  {confirmed, barred}: CopyFacts,
+  {confirmed, barred}: ReplicaFacts,
   node: NodeName,
   reach: Reach | undefined,
 ): string | null {
@@ -209,16 +209,16 @@ function missedWrites(
  * Returns true if the node is the last primary, and its driver withholds the score although it has
  * a position to compare. That happens if the data was restored, or could not be examined.
  */
-function isUnverifiedWriter(facts: CopyFacts, node: NodeName, {reach}: Measured): boolean {
+function isUnverifiedPrimary(facts: ReplicaFacts, node: NodeName, {reach}: Measured): boolean {
   const {record, barred, positions, confirmed} = facts;
   const isRefused = node === record?.writer && barred.includes(node) && !positions.has(node);
   return isRefused && (reach ?? confirmed) !== undefined;
 }
 
 /** Rates the replica of the last primary, which is complete unless it was restored. */
-function rateWriter(
-  facts: CopyFacts,
-  {writer, copies}: CopyRecord,
+function ratePrimary(
+  facts: ReplicaFacts,
+  {writer, copies}: ReplicationRecord,
   measured: ReadonlyMap<NodeName, Measured>,
 ): Judged {
   const own = measured.get(writer)!;
@@ -227,7 +227,7 @@ function rateWriter(
   );
   if (further !== undefined)
     return {word: 'unknown', why: `it wrote last, but ${further} has more, as after a restore`};
-  if (isUnverifiedWriter(facts, writer, own))
+  if (isUnverifiedPrimary(facts, writer, own))
     return {word: 'unknown', why: 'it wrote last, but it may have been restored since'};
   return {word: 'complete', why: 'it wrote last'};
 }
@@ -239,10 +239,14 @@ function placeOf({era, bytes}: Pick<Reach, 'era' | 'bytes'>): string {
 }
 
 /**
- * Rates a synchronous replica by the quorum in the record: each confirmed write is on at least
- * `acks` of the replicas `copies`.
+ * Rates a synchronous replica by the synchronous set in the record: each confirmed write is on at
+ * least `acks` of the replicas `copies`.
  */
-function byQuorum({active, positions}: CopyFacts, record: CopyRecord, node: NodeName): Judged {
+function bySyncSet(
+  {active, positions}: ReplicaFacts,
+  record: ReplicationRecord,
+  node: NodeName,
+): Judged {
   const {writer, copies, acks} = record;
   if (isComplete(record, node, positions)) {
     return {word: 'complete', why: `it has every write that ${writer} has confirmed`};

@@ -2,9 +2,9 @@
  * One round of an I/O process: it writes this node's slot, and then reads that slot back while it
  * reads the slots of its peers. The same code serves shared disks and buckets.
  *
- * A write counts only after it has been read back, because a medium may acknowledge a write that
- * it has not stored. For the same reason the peers' slots count only if the read of this node's
- * own slot shows its last write.
+ * A write counts only after it has been read back, because a store may acknowledge a write that it
+ * has not stored. For the same reason the peers' slots count only if the read of this node's own
+ * slot shows its last write.
  */
 
 import {messageOf} from '../../base/common/result.ts';
@@ -14,10 +14,10 @@ import {together} from './together.ts';
 
 export type DiskAction = 'read' | 'write';
 
-/** What a medium tells the round during a write. */
+/** What a store tells the round during a write. */
 export interface WriteSteps {
   readonly untilMs: number;
-  /** Takes the content of the slot, which the medium must check before it overwrites the slot. */
+  /** Takes the content of the slot, which the store must check before it overwrites the slot. */
   found(slot: Uint8Array): void;
   /** Called just before the data leaves. Throws if the write must be cancelled. */
   sending(): void;
@@ -30,10 +30,10 @@ export interface OwnSlot {
   readonly isAsked: boolean;
 }
 
-/** The slots on one medium, as one node sees them. Each method throws if it fails. */
-export interface SlotMedium {
+/** The slots on one store, as one node sees them. Each method throws if it fails. */
+export interface SlotStore {
   readonly timers: Timers;
-  /** Returns when the medium has acknowledged the write. */
+  /** Returns when the store has acknowledged the write. */
   write(bytes: Uint8Array, steps: WriteSteps): Work<void>;
   /** Runs before the reads of a round that writes no slot. */
   beforeReading?(): Work<void>;
@@ -53,7 +53,7 @@ export interface RoundOrder {
 export type RoundReport =
   /** One access has ended, so the timeout `io` begins again. */
   | {readonly type: 'progress'}
-  /** Nothing was written, because the medium accepts the next write only after `forMs`. */
+  /** Nothing was written, because the store accepts the next write only after `forMs`. */
   | {readonly type: 'deferred'; readonly forMs: number}
   /** `isAsked`: the part of the slot that was not written may hold a request of the guard. */
   | {readonly type: 'wrote'; readonly isAsked: boolean}
@@ -88,12 +88,12 @@ const faultTexts: Readonly<Record<Exclude<Finding, 'current'>, string>> = {
 };
 
 /**
- * A medium that has served one stale read may also serve a stale slot of a peer, which no read-back
+ * A store that has served one stale read may also serve a stale slot of a peer, which no read-back
  * would reveal. So it counts again only after it has been right for this long.
  */
 const distrustMs = 300_000;
 
-/** A medium throws this instead of waiting, so that the reads of the round are not held up. */
+/** A store throws this instead of waiting, so that the reads of the round are not held up. */
 export class WriteDeferred extends Error {
   readonly forMs: number;
 
@@ -114,21 +114,21 @@ class SlotFault extends Error {
 
 /** Runs the rounds of one process. The caller starts no round before the last one is done. */
 export class Rounds {
-  readonly #medium: SlotMedium;
+  readonly #store: SlotStore;
   readonly #history = new OwnHistory();
   #staleMs = -Infinity;
 
-  constructor(medium: SlotMedium) {
-    this.#medium = medium;
+  constructor(store: SlotStore) {
+    this.#store = store;
   }
 
   /** The peers are read even if the write fails, because a read-only disk still shows them. */
   *run({write, untilMs, peers}: RoundOrder, report: Report): Work<void> {
-    const {timers} = this.#medium;
+    const {timers} = this.#store;
     const written = write !== null && (yield* this.#write(write, untilMs, report)) ? write : null;
     try {
-      if (write === null && this.#medium.beforeReading !== undefined)
-        yield* this.#medium.beforeReading();
+      if (write === null && this.#store.beforeReading !== undefined)
+        yield* this.#store.beforeReading();
       const own = new Task(timers, this.#readBack(written, report));
       const reads = peers.map((node) => this.#readPeer(node, own, report));
       yield* together(timers, [own.result(), ...reads]);
@@ -140,7 +140,7 @@ export class Rounds {
 
   /** Returns true if the write will count once it is read back. Otherwise it reports why not. */
   *#write(bytes: Uint8Array, untilMs: number, report: Report): Work<boolean> {
-    const {timers} = this.#medium;
+    const {timers} = this.#store;
     let hasFailed = false;
     const fail = (error: unknown): void => {
       const isDeferred = error instanceof WriteDeferred;
@@ -161,7 +161,7 @@ export class Rounds {
       this.#history.noteSent(bytes);
     };
     try {
-      yield* this.#medium.write(bytes, {untilMs, found, sending});
+      yield* this.#store.write(bytes, {untilMs, found, sending});
       this.#history.noteAcknowledged(bytes);
       report({type: 'progress'});
     } catch (error) {
@@ -173,9 +173,9 @@ export class Rounds {
   /** Reports the result of the write, if there was one. Throws unless the own slot is current. */
   *#readBack(written: Uint8Array | null, report: Report): Work<void> {
     try {
-      const {bytes, isAsked} = yield* this.#medium.readOwn(written !== null);
+      const {bytes, isAsked} = yield* this.#store.readOwn(written !== null);
       const finding = this.#compare(bytes);
-      const isDistrusted = this.#medium.timers.nowMs() < this.#staleMs + distrustMs;
+      const isDistrusted = this.#store.timers.nowMs() < this.#staleMs + distrustMs;
       if (isDistrusted && finding !== 'rolled-back') throw new Error(staleText);
       if (finding !== 'current') throw new SlotFault(finding);
       if (written === null) report({type: 'progress'});
@@ -187,14 +187,14 @@ export class Rounds {
   }
 
   *#readPeer(node: string, own: Task<void>, report: Report): Work<void> {
-    const bytes = yield* this.#medium.readPeer(node);
+    const bytes = yield* this.#store.readPeer(node);
     yield* own.result();
     report({type: 'slot', node, bytes});
   }
 
   #compare(slot: Uint8Array): Finding {
     const finding = this.#history.compare(slot);
-    if (finding === 'caught-up') this.#staleMs = this.#medium.timers.nowMs();
+    if (finding === 'caught-up') this.#staleMs = this.#store.timers.nowMs();
     return finding;
   }
 }

@@ -1,23 +1,23 @@
 /**
  * Verifies a heartbeat disk or bucket on each read and write. Two checks decide whether such a
- * *medium* can be trusted to store leases: history.ts detects that it was replaced or restored, and
+ * *store* can be trusted with leases: history.ts detects that it was replaced or restored, and
  * receipts.ts detects that the nodes do not see the same data in it.
  *
- * `trust` holds what these checks have found out about one medium. A medium that is *disqualified*
- * is not used until an operator resets it.
+ * `trust` holds what these checks have found out about one store. A store that is *disqualified* is
+ * not used until an operator resets it.
  */
 
 import type {DiskId} from '../../base/common/ids.ts';
 import {isZero, peekHeader} from '../../heartbeat/decode-frame.ts';
 import {recordBytes} from '../../heartbeat/layout.ts';
 import type {ReceivedSlot} from '../../heartbeat/received.ts';
-import {whyNoLease} from '../../ownership/medium-trust.ts';
-import {noVersion, type DiskAccess, type Version} from '../../state/medium-trust.ts';
+import {whyNoLease} from '../../ownership/store-trust.ts';
+import {noVersion, type DiskAccess, type Version} from '../../state/store-trust.ts';
 import type {PeerRuntime} from '../../state/peer.ts';
 import type {Engine} from '../../state/state.ts';
 import {acceptIfShared, noteIdentity, noteReplaced, noteVersion} from './history.ts';
 import {checkReceipt, noteConfirmed} from './receipts.ts';
-import {peerStateOnMedium} from './saved-trust.ts';
+import {peerStateOnStore} from './saved-trust.ts';
 
 /**
  * Records the version of a peer's slot, which is the area to which that peer writes its heartbeats.
@@ -30,7 +30,7 @@ export function noteSlotVersion(
 ): void {
   const trust = engine.trust.get(slot.disk)!;
   const version = versionOf(slot.bytes.subarray(0, recordBytes), slot.got);
-  peerStateOnMedium(trust, peer.name).shown = version;
+  peerStateOnStore(trust, peer.name).shown = version;
   if (version !== null) noteVersion(engine, trust, {writer: peer.name, version});
 }
 
@@ -51,7 +51,7 @@ function versionOf(record: Uint8Array, got: ReceivedSlot): Version | null {
 
 /**
  * Checks the result of a read or write, and returns its fault, or null if it counts as successful.
- * A write to a disqualified or replaced medium counts as failed, so that it renews no lease.
+ * A write to a disqualified or replaced store counts as failed, so that it renews no lease.
  */
 export function checkDiskAccess(engine: Engine, access: DiskAccess): string | null {
   const {disk, action, identity, issuedMs} = access;
@@ -69,7 +69,7 @@ export function checkDiskAccess(engine: Engine, access: DiskAccess): string | nu
   // After a read, check the version that each peer's slot has shown (see `noteSlotVersion`) against
   // the last write that the peer has reported as confirmed, its *receipt*.
   for (const peer of engine.peers.values()) {
-    const onMedium = peerStateOnMedium(trust, peer.name);
+    const onMedium = peerStateOnStore(trust, peer.name);
     const {shown} = onMedium;
     onMedium.shown = null;
     if (shown !== null && access.fault === null)

@@ -16,7 +16,7 @@
  *
  * A peer *contests* a record if it reports one of the same epoch with a different primary, as after
  * a split brain. Neither record is then newer, and a node that sees both promotes nothing without
- * `--force` (ownership/copies.ts). Rule 3 ends the conflict, because its higher epoch outranks
+ * `--force` (ownership/promotion.ts). Rule 3 ends the conflict, because its higher epoch outranks
  * both.
  *
  * For example, the primary on node1 is paused, and node2 takes over and is later stopped. When
@@ -27,33 +27,36 @@
  * *stall* is a period in which the daemon did not run.
  */
 
-import {isRival, type CopyRecord} from '../../base/common/copy-record.ts';
+import {isRival, type ReplicationRecord} from '../../base/common/replication-record.ts';
 import type {NodeName} from '../../base/common/ids.ts';
 import {NodeLease} from '../../ownership/node-lease.ts';
 import {isDown} from '../../state/reports.ts';
 import type {ServiceRuntime} from '../../state/service.ts';
 import {reportOf, type Engine} from '../../state/state.ts';
-import {otherNodes} from '../proof/copy-reports.ts';
+import {otherNodes} from '../proof/replica-reports.ts';
 import {isReachable} from './replication-status.ts';
 
 /**
  * Returns the epoch and the writer for the next record of a service that runs here. Returns null if
  * this node may write no record (rule 4).
  *
- * When rule 3 applies, this function also clears `start` and `reports` in `service.copies`. The new
- * record thus does not rely on what this node knew about the replicas under the replaced one.
+ * When rule 3 applies, this function also clears `start` and `reports` in `service.replication`.
+ * The new record thus does not rely on what this node knew about the replicas under the replaced
+ * one.
  */
-export function nextEpochAndWriter(
+export function nextEpochAndPrimary(
   engine: Engine,
   service: ServiceRuntime,
-): Pick<CopyRecord, 'epoch' | 'writer'> | null {
+): Pick<ReplicationRecord, 'epoch' | 'writer'> | null {
   const {record} = service.replica;
   const {node: writer} = engine;
   if (record === null || (service.owner && service.epoch > record.epoch)) {
     return {epoch: service.epoch, writer};
   }
   // The record is contested if another node has written a record in the same epoch.
-  const isContested = [...service.copies.heard.values()].some((one) => isRival(record, one.record));
+  const isContested = [...service.replication.heard.values()].some((one) =>
+    isRival(record, one.record),
+  );
   // If every other node is reachable and reports the service as down, this node's data is the
   // authoritative one, so it may replace a record of another primary.
   const reportsDown = (node: NodeName): boolean =>
@@ -66,8 +69,8 @@ export function nextEpochAndWriter(
     return {epoch: record.epoch, writer};
   if (!isDownElsewhere || mayHaveNewerPrimary(engine, service)) return null;
   // Replace the record (rule 3). What this node has collected about the replicas is discarded.
-  service.copies.start = null;
-  service.copies.reports.clear();
+  service.replication.start = null;
+  service.replication.reports.clear();
   return {epoch: record.epoch + 1, writer};
 }
 
@@ -91,7 +94,7 @@ function mayHaveNewerPrimary(engine: Engine, service: ServiceRuntime): boolean {
     service.lease.suspension !== null || guard.doomed.has(service.config.name);
   const wasJustStalled = nowMs < guard.stallGraceUntilMs + config.timing.deadMs;
   return (
-    service.copies.isSuperseded ||
+    service.replication.isSuperseded ||
     nodeLease.mustBeginStop(service) ||
     (nodeLease.appliesTo(service) && (hasGuardIntervened || wasJustStalled))
   );

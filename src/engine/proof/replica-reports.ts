@@ -13,19 +13,20 @@
  * heartbeat disks or the witness before it promotes itself. That allows the primary to continue
  * alone if it loses contact with the standby (ownership/read-promise.ts).
  *
- * `copies.sent.word` is our own current report, and `copies.heard` holds each peer's last one.
+ * `replication.sent.word` is our own current report, and `replication.heard` holds each peer's last
+ * one.
  */
 
-import {copyRecordField} from '../../base/common/copy-record-field.ts';
-import type {CopyRecord} from '../../base/common/copy-record.ts';
+import {replicationRecordField} from '../../base/common/replication-record-field.ts';
+import type {ReplicationRecord} from '../../base/common/replication-record.ts';
 import {readOrNull} from '../../base/common/fields.ts';
 import {hashName, hex32} from '../../base/common/hash.ts';
 import type {NodeName} from '../../base/common/ids.ts';
-import type {CopyReport} from '../../heartbeat/types.ts';
+import type {ReplicaReport} from '../../heartbeat/types.ts';
 import {promisesToRead} from '../../ownership/read-promise.ts';
 import {canStoreRecord, usesStorePromise} from '../../ownership/store-promise.ts';
-import {hasRoomOnMedia} from './stored-records.ts';
-import type {HeardCopies} from '../../state/copies.ts';
+import {hasRoomOnStores} from './stored-records.ts';
+import type {HeardReplica} from '../../state/replication.ts';
 import type {ServiceRuntime} from '../../state/service.ts';
 import type {Engine} from '../../state/state.ts';
 import type {ServiceState} from '../../base/common/words.ts';
@@ -47,10 +48,10 @@ export function otherNodes({node}: Engine, {config}: ServiceRuntime): readonly N
 /**
  * Updates the report that this node sends about the service's replicas. Returns true if it changed.
  */
-export function updateCopyReport(engine: Engine, service: ServiceRuntime): boolean {
-  const {replica, copies, state, config} = service;
-  if (replica.copyingOf(config) === null) {
-    copies.sent = null;
+export function updateReplicaReport(engine: Engine, service: ServiceRuntime): boolean {
+  const {replica, replication, state, config} = service;
+  if (replica.schemeOf(config) === null) {
+    replication.sent = null;
 
     return false;
   }
@@ -62,23 +63,23 @@ export function updateCopyReport(engine: Engine, service: ServiceRuntime): boole
   const word = {
     record: record && toWire(record),
     isUnsure,
-    follows: copies.follows,
-    ...(copies.isReloaded && {isReloaded: true as const}),
+    follows: replication.follows,
+    ...(replication.isReloaded && {isReloaded: true as const}),
     ...(promisesToRead(engine, service) && {readsStore: true as const}),
     ...(usesStorePromise(engine, service) && storePromiseOf(engine, service)),
   };
   // A renewed promise binds this node to all peers again.
-  if (word.storesFirst === true) copies.storePromise.releasedBy.clear();
+  if (word.storesFirst === true) replication.storePromise.releasedBy.clear();
   // Remember the promise for good, because the primary may rely on it after it was withdrawn.
-  copies.hasPromised ||= word.readsStore === true;
+  replication.hasPromised ||= word.readsStore === true;
   const starts = state === 'START_READY' || state === 'STARTING';
 
-  const {sent} = copies;
+  const {sent} = replication;
   const isSame = sent?.starts === starts && JSON.stringify(sent.word) === JSON.stringify(word);
   if (isSame) return false;
   // The new report has not been in a heartbeat yet (`sequence` 0), and is not yet stored on the
   // disks or the witness.
-  copies.sent = {word, starts, sequence: 0, stored: 'no'};
+  replication.sent = {word, starts, sequence: 0, stored: 'no'};
 
   return true;
 }
@@ -87,16 +88,16 @@ export function updateCopyReport(engine: Engine, service: ServiceRuntime): boole
 function storePromiseOf(
   engine: Engine,
   service: ServiceRuntime,
-): Pick<CopyReport, 'storesFirst' | 'reliesOnStore'> {
-  const promises = canStoreRecord(engine) && hasRoomOnMedia(engine, service);
+): Pick<ReplicaReport, 'storesFirst' | 'reliesOnStore'> {
+  const promises = canStoreRecord(engine) && hasRoomOnStores(engine, service);
   return {
     ...(promises && {storesFirst: true}),
-    ...(service.copies.storePromise.mayBeSaved && {reliesOnStore: true}),
+    ...(service.replication.storePromise.mayBeSaved && {reliesOnStore: true}),
   };
 }
 
 /** Converts a record to its heartbeat form, in which node names are replaced by their hashes. */
-function toWire(record: CopyRecord): CopyReport['record'] {
+function toWire(record: ReplicationRecord): ReplicaReport['record'] {
   // A placeholder name from `fromWire` ends in the hash that it stands for.
   const hashOf = (node: NodeName): number =>
     /^removed-[\da-f]{8}$/.test(node) ? Number.parseInt(node.slice(-8), 16) : hashName(node);
@@ -104,7 +105,11 @@ function toWire(record: CopyRecord): CopyReport['record'] {
 }
 
 /** Converts a received report back, by resolving the hashes to node names. */
-export function fromWire(engine: Engine, service: ServiceRuntime, word: CopyReport): HeardCopies {
+export function fromWire(
+  engine: Engine,
+  service: ServiceRuntime,
+  word: ReplicaReport,
+): HeardReplica {
   const {record: own} = service.replica;
   const known = [engine.node, ...(own === null ? [] : [own.writer, ...own.copies])];
   const nameOf = (hash: number): string =>
@@ -117,5 +122,5 @@ export function fromWire(engine: Engine, service: ServiceRuntime, word: CopyRepo
     writer: nameOf(record.writer),
     copies: record.copies.map(nameOf),
   };
-  return {...word, record: readOrNull(copyRecordField, named)};
+  return {...word, record: readOrNull(replicationRecordField, named)};
 }

@@ -2,13 +2,13 @@
  * Works out which replicas have every write that the primary on this node has confirmed. The result
  * becomes the next replication record, which decides which nodes may be promoted.
  *
- * The result is a *quorum*: a list of replicas (`copies`), of which at least `acks` have every
- * confirmed write. `allOf(nodes)` is the quorum in which all the listed nodes do. A *feed* is a
- * resource that replicates data. The quorum is computed in three steps:
+ * The result is a *synchronous set*: a list of replicas (`copies`), of which at least `acks` have
+ * every confirmed write. `allOf(nodes)` is the synchronous set in which all the listed nodes do. A
+ * *feed* is a resource that replicates data. The synchronous set is computed in three steps:
  * 1. Each feed reports on its replicas, in a probe (`noteReports`) or after a scheduled transfer
- *    (`onCopied`). The last report of each feed is kept in `service.copies.reports`.
+ *    (`onCopied`). The last report of each feed is kept in `service.replication.reports`.
  * 2. `quorumOfFeed` corrects a feed's report by what this node knows about the peers.
- * 3. `intersectQuorums` combines the quorums of all feeds into one.
+ * 3. `intersectSyncSets` combines the synchronous sets of all feeds into one.
  *
  * For example, DRBD on node1 reports that node2 is up to date, and node2 is then fenced. Step 2
  * drops node2 at once, and only a new report from DRBD can add it again.
@@ -19,18 +19,18 @@
  * that were up to date when the service started here and have not received a transfer since.
  */
 
-import {allOf, type Copied, type Quorum} from '../../base/common/copy-record.ts';
+import {allOf, type Copied, type SyncSet} from '../../base/common/replication-record.ts';
 import type {NodeName} from '../../base/common/ids.ts';
 import type {ServiceProbe} from '../../failover/types.ts';
-import type {Feed} from '../../state/copies.ts';
+import type {Feed} from '../../state/replication.ts';
 import {isAlive} from '../../state/peer.ts';
 import type {ServiceRuntime} from '../../state/service.ts';
 import type {Engine} from '../../state/state.ts';
-import {otherNodes} from '../proof/copy-reports.ts';
-import {copyingOf, isReachable, isNodeDown} from './replication-status.ts';
+import {otherNodes} from '../proof/replica-reports.ts';
+import {schemeOf, isReachable, isNodeDown} from './replication-status.ts';
 
-/** The quorum that names no replica. */
-const emptyQuorum = allOf([]);
+/** The synchronous set that names no replica. */
+const emptySyncSet = allOf([]);
 
 /**
  * Stores what each replication resource has reported about the replicas in a probe. If a resource
@@ -39,9 +39,14 @@ const emptyQuorum = allOf([]);
 export function noteReports(engine: Engine, service: ServiceRuntime, probe: ServiceProbe): void {
   // A report that is made during a switchover's start may be false by its end, because the driver
   // then stops waiting for the former primary (replication-switchover.ts).
-  if (service.copies.start?.switchover != null && service.plan?.repair === false) return;
-  for (const {rid, kind} of copyingOf(service)?.feeds ?? []) {
-    const {state, shared, behind, quorum} = probe.resources.find((one) => one.rid === rid) ?? {};
+  if (service.replication.start?.switchover != null && service.plan?.repair === false) return;
+  for (const {rid, kind} of schemeOf(service)?.feeds ?? []) {
+    const {
+      state,
+      shared,
+      behind,
+      quorum: syncSet,
+    } = probe.resources.find((one) => one.rid === rid) ?? {};
     // A resource reports an explicit `quorum`, or that no replica is up to date (`behind`), or that
     // all are (`shared`).
     const isShared = shared === true || (kind === 'mirror' && state === 'up');
@@ -50,8 +55,9 @@ export function noteReports(engine: Engine, service: ServiceRuntime, probe: Serv
     const others = otherNodes(engine, service).filter(
       (node) => isReachable(engine, node) || service.replica.record?.copies.includes(node) === true,
     );
-    const report = quorum ?? (behind === true ? emptyQuorum : isShared ? allOf(others) : undefined);
-    if (report !== undefined) service.copies.reports.set(rid, report);
+    const report =
+      syncSet ?? (behind === true ? emptySyncSet : isShared ? allOf(others) : undefined);
+    if (report !== undefined) service.replication.reports.set(rid, report);
   }
 }
 
@@ -66,32 +72,32 @@ export function clearReplicationInterrupted(
 ): void {
   const isBlockedMirror = ({rid, kind}: Feed): boolean =>
     kind === 'mirror' && resources.some((one) => one.rid === rid && one.state === 'unknown');
-  service.copies.isInterrupted &&= copyingOf(service)?.feeds.some(isBlockedMirror) === true;
+  service.replication.isInterrupted &&= schemeOf(service)?.feeds.some(isBlockedMirror) === true;
 }
 
 /** Notes that a scheduled transfer from this node has succeeded, so its target is up to date. */
 export function onCopied(engine: Engine, copied: Copied): void {
   const service = engine.byName.get(copied.service);
   if (service === undefined || service.replica.record?.writer !== engine.node) return;
-  const {reports, start} = service.copies;
+  const {reports, start} = service.replication;
   const {copies} = reports.get(copied.rid) ?? service.replica.record;
   reports.set(copied.rid, allOf([...new Set([...copies, copied.to])]));
   if (start !== null) start.successors = start.successors.filter((node) => node !== copied.to);
 }
 
 /**
- * Returns the quorum that one feed currently guarantees. Until the feed has sent its first report,
- * `base` stands in for it, or the empty quorum if its replicas count as outdated until reported
- * otherwise (`isDoubted`). A replica that is dropped for good is also removed from the stored
- * report.
+ * Returns the synchronous set that one feed currently guarantees. Until the feed has sent its first
+ * report, `base` stands in for it, or the empty set if its replicas count as outdated until
+ * reported otherwise (`isDoubted`). A replica that is dropped for good is also removed from the
+ * stored report.
  */
 export function quorumOfFeed(
   engine: Engine,
   service: ServiceRuntime,
-  {feed, base}: {readonly feed: Feed; readonly base: Quorum},
-): Quorum {
-  const {reports, start, heard} = service.copies;
-  const report = reports.get(feed.rid) ?? (feed.isDoubted === true ? emptyQuorum : base);
+  {feed, base}: {readonly feed: Feed; readonly base: SyncSet},
+): SyncSet {
+  const {reports, start, heard} = service.replication;
+  const report = reports.get(feed.rid) ?? (feed.isDoubted === true ? emptySyncSet : base);
   const others = otherNodes(engine, service);
   const isNamed = (node: NodeName): boolean => report.copies.includes(node);
   // Correct the resource's report by what this node knows about the peers.
@@ -134,10 +140,11 @@ export function quorumOfFeed(
 }
 
 /**
- * Combines the quorums of several replication resources into one. Replication positions cannot be
- * compared across resources, so a replica counts only if it has every write of every resource.
+ * Combines the synchronous sets of several replication resources into one. Replication positions
+ * cannot be compared across resources, so a replica counts only if it has every write of every
+ * resource.
  */
-export function intersectQuorums(reports: readonly Quorum[]): Quorum {
+export function intersectSyncSets(reports: readonly SyncSet[]): SyncSet {
   if (reports.length === 1) return reports[0]!;
   const has = (node: NodeName): boolean =>
     reports.every(({copies, acks}) => acks === copies.length && copies.includes(node));

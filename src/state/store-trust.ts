@@ -1,11 +1,11 @@
 /**
- * Holds what this node has found out about each lease medium, that is, each shared disk, S3 bucket
+ * Holds what this node has found out about each lease store, that is, each shared disk, S3 bucket
  * or witness (etcd) on which the nodes store their leases. On a disk or in a bucket, each node
  * writes its heartbeats to its own slot.
  *
- * To test a medium, a peer sends a receipt for its last confirmed write in a network heartbeat, and
- * this node's next read must return that write or a newer one. The files in engine/media change
- * this data, and ownership/medium-trust.ts draws the conclusions.
+ * To test a store, a peer sends a receipt for its last confirmed write in a network heartbeat, and
+ * this node's next read must return that write or a newer one. The files in engine/stores change
+ * this data, and ownership/store-trust.ts draws the conclusions.
  */
 
 import type {DiskId, NodeName} from '../base/common/ids.ts';
@@ -26,14 +26,14 @@ export interface DiskAccess {
    * guard process has made on behalf of the daemon.
    */
   readonly isAsked?: true;
-  /** The identifier that the medium reports for itself, if it has one. */
+  /** The identifier that the store reports for itself, if it has one. */
   readonly identity?: string;
   /** Set if this node's slot no longer held its last confirmed write. */
   readonly isRolledBack?: true;
 }
 
 /**
- * How far one node's entry on a medium has advanced. For a slot, these are the incarnation (the
+ * How far one node's entry on a store has advanced. For a slot, these are the incarnation (the
  * daemon's start number) and the sequence number of its heartbeat. For the witness, the incarnation
  * is 0 and the sequence is an etcd revision.
  */
@@ -52,8 +52,8 @@ export function isOlderVersion(one: Version, other: Version): boolean {
   return (one.incarnation - other.incarnation || one.sequence - other.sequence) < 0;
 }
 
-/** The part of `MediumTrust` that is saved for the next daemon. */
-export interface MediumFacts {
+/** The part of `StoreTrust` that is saved for the next daemon. */
+export interface StoreFacts {
   readonly id: string;
   readonly location: string;
   readonly identity?: string;
@@ -64,36 +64,34 @@ export interface MediumFacts {
   readonly replaced?: string;
 }
 
-/** What this node has found out about one medium. */
-export interface MediumTrust {
+/** What this node has found out about one store. */
+export interface StoreTrust {
   /** The section of cluster.conf, such as `hb#3`. */
   readonly id: string;
   readonly hash: number;
-  /**
-   * Where cluster.conf says that the medium is: a device, a URL, or etcd's endpoints and prefix.
-   */
+  /** Where cluster.conf says that the store is: a device, a URL, or etcd's endpoints and prefix. */
   readonly location: string;
-  /** The identifier that the medium reports for itself. Null if it has reported none. */
+  /** The identifier that the store reports for itself. Null if it has reported none. */
   identity: string | null;
-  /** True if this node has no saved data about the medium from before the start of this daemon. */
+  /** True if this node has no saved data about the store from before the start of this daemon. */
   isFirstUse: boolean;
   /** The newest version that this node has read of each writer's entry. */
   readonly seen: Map<string, Version>;
   /**
-   * When this node last found that the medium was replaced or had lost data. The medium proves
+   * When this node last found that the store was replaced or had lost data. The store proves
    * nothing about earlier times. -Infinity if that has not happened.
    */
   brokenMs: number;
   /**
-   * Why the medium may not be the one that the peers use. It then grants no lease, until it has
-   * been verified with every peer or an operator accepts it. Null if there is no such doubt.
+   * Why the store may not be the one that the peers use. It then grants no lease, until it has been
+   * verified with every peer or an operator accepts it. Null if there is no such doubt.
    */
   replaced: string | null;
-  /** The peers whose confirmed writes this node has found in the medium without a delay. */
+  /** The peers whose confirmed writes this node has found in the store without a delay. */
   readonly verified: Set<NodeName>;
-  /** Why the medium must not be used until an operator resets it. Null if it may be used. */
+  /** Why the store must not be used until an operator resets it. Null if it may be used. */
   disqualified: string | null;
-  readonly peers: Map<NodeName, PeerOnMedium>;
+  readonly peers: Map<NodeName, PeerOnStore>;
   /** The position of this node's last confirmed write, which its heartbeats report. 0 if none. */
   position: number;
   /** True if the next heartbeat asks the peers to read `position` at once. */
@@ -104,17 +102,17 @@ export interface MediumTrust {
   nextSaveMs: number;
 }
 
-/** What a peer has reported about a medium, and what this node's own reads have shown. */
-export interface PeerOnMedium {
+/** What a peer has reported about a store, and what this node's own reads have shown. */
+export interface PeerOnStore {
   /** The receipt in the peer's last heartbeat. Null if that heartbeat had none. */
   reported: Receipt | null;
   /** The receipt that the next read must confirm. */
   awaited: AwaitedReceipt | null;
   /** For a disk, the version of the peer's slot in the read that is currently being processed. */
   shown: Version | null;
-  /** True if the medium has passed a test with this peer since this daemon opened it. */
+  /** True if the store has passed a test with this peer since this daemon opened it. */
   hasPassed: boolean;
-  /** The position that the medium showed when it last failed a test. Null after it passes one. */
+  /** The position that the store showed when it last failed a test. Null after it passes one. */
   missedAt: number | null;
   /**
    * For the witness, since when it has shown no lease of the peer while the peer's permanent
@@ -123,7 +121,7 @@ export interface PeerOnMedium {
   leaseless: {readonly sinceMs: number; readonly memberRevision: number} | null;
 }
 
-/** A peer's receipt for a write, which this node has yet to find on the medium. */
+/** A peer's receipt for a write, which this node has yet to find on the store. */
 export interface AwaitedReceipt {
   readonly receipt: Receipt;
   readonly incarnation: number;

@@ -4,13 +4,13 @@
  */
 
 import type {ConfirmedPosition} from './confirmed-position.ts';
-import type {CopyRecord} from './copy-record.ts';
+import type {ReplicationRecord} from './replication-record.ts';
 import {choice, count, list, node, object, only, optional, type Field} from './fields.ts';
 import {nodesMax} from './limits.ts';
 
 const number = count(0, 0xffff_ffff);
 
-export const copyRecordField: Field<CopyRecord> = only(
+export const replicationRecordField: Field<ReplicationRecord> = only(
   object({
     epoch: number,
     version: number,

@@ -1,29 +1,34 @@
 /**
  * Decides when the primary no longer has to honor an older replication record.
  *
- * A record contains a *quorum*: a list of replicas (`copies`), of which at least `acks` have every
- * confirmed write. A peer is promoted according to the newest record that it knows. So if the
- * primary drops a replica from the record, its commits must keep waiting for that replica until no
- * peer can act on the older record. `copies.earlierQuorums` lists the quorums of such records, and
- * is reduced in these steps:
+ * A record contains a *synchronous set*: a list of replicas (`copies`), of which at least `acks`
+ * have every confirmed write. A peer is promoted according to the newest record that it knows. So
+ * if the primary drops a replica from the record, its commits must keep waiting for that replica
+ * until no peer can act on the older record. `replication.earlierSyncSets` lists the synchronous
+ * sets of such records, and is reduced in these steps:
  * 1. Determine whether the new record is stored where a peer can read it after this node has
  *    failed.
  * 2. Find the peers that are unaware of the new record. A peer is not among them if it repeats the
  *    record in its heartbeats, if the record is stored and the peer has promised to read it before
  *    a takeover, or if the peer is known to be down.
- * 3. Keep an earlier quorum only if the new record does not imply it, and an unaware peer could be
+ * 3. Keep an earlier set only if the new record does not imply it, and an unaware peer could be
  *    promoted under it. Also keep it while the new record is not stored, if a peer relies on the
  *    stored record after a reboot (ownership/store-promise.ts).
  *
  * For example, the network between node1 and its standby node2 fails, and node1 publishes a record
  * without node2. Once that record is on the heartbeat disk, which node2 has promised to read before
- * a takeover, the earlier quorum is dropped and node1 can commit alone.
+ * a takeover, the earlier set is dropped and node1 can commit alone.
  *
- * `copies.heard` holds what each peer announces about its replica, and `copies.sent` is what this
- * node has announced.
+ * `replication.heard` holds what each peer announces about its replica, and `replication.sent` is
+ * what this node has announced.
  */
 
-import {implies, isComplete, isCoveredBy, type Quorum} from '../../base/common/copy-record.ts';
+import {
+  implies,
+  isComplete,
+  isCoveredBy,
+  type SyncSet,
+} from '../../base/common/replication-record.ts';
 import {isLeasedByMajority} from '../../config/times/inequalities.ts';
 import {hasPromisedToRead} from '../../ownership/read-promise.ts';
 import {peerAwaitingStore} from '../../ownership/store-promise.ts';
@@ -35,16 +40,16 @@ import {reportOf, type Engine} from '../../state/state.ts';
 import {isNodeDown} from './replication-status.ts';
 
 /**
- * Removes from `copies.earlierQuorums` the older records under which no node can be promoted any
- * more.
+ * Removes from `replication.earlierSyncSets` the older records under which no node can be promoted
+ * any more.
  */
-export function dropHarmlessEarlierQuorums(engine: Engine, service: ServiceRuntime): void {
-  const {copies, replica} = service;
-  if (copies.earlierQuorums.length === 0) return;
+export function dropHarmlessSyncSets(engine: Engine, service: ServiceRuntime): void {
+  const {replication, replica} = service;
+  if (replication.earlierSyncSets.length === 0) return;
   const record = replica.record!;
   const peers = [...engine.peers.values()];
   const announcesRecord = ({name}: PeerRuntime): boolean => {
-    const {epoch, version} = copies.heard.get(name)?.record ?? {};
+    const {epoch, version} = replication.heard.get(name)?.record ?? {};
     return epoch === record.epoch && version === record.version;
   };
   // The new record is written once it is on the heartbeat disks and the witness (an etcd server),
@@ -52,7 +57,7 @@ export function dropHarmlessEarlierQuorums(engine: Engine, service: ServiceRunti
   // leases, it counts as written once a majority, including this node, announces it.
   const isWritten = isLeasedByMajority(engine.config)
     ? 2 * (peers.filter(announcesRecord).length + 1) > peers.length + 1
-    : copies.sent?.stored === 'yes' && hasReadDisksSince(engine, copies.sent.sequence);
+    : replication.sent?.stored === 'yes' && hasReadDisksSince(engine, replication.sent.sequence);
   // It counts as stored only while this node holds its lease, because a delayed write may have
   // reached the disk or witness after a takeover.
   const isStored = isWritten && !new NodeLease(engine).mustBeginStop(service);
@@ -64,7 +69,7 @@ export function dropHarmlessEarlierQuorums(engine: Engine, service: ServiceRunti
     // the peer has announced that it reads the stored record before any takeover.
     const willRead =
       isStored && hasPromisedToRead(engine, service, peer) && !isTakingOver(service, peer);
-    if (copies.heard.has(peer.name)) return willRead || announcesRecord(peer);
+    if (replication.heard.has(peer.name)) return willRead || announcesRecord(peer);
     // A peer that has announced nothing about its replica is harmless only if that replica has
     // every confirmed write.
     return isComplete(record, peer.name);
@@ -74,17 +79,17 @@ export function dropHarmlessEarlierQuorums(engine: Engine, service: ServiceRunti
   // that of a node that is unaware of the new record.
   const downNodes = peers.map(({name}) => name).filter((name) => isNodeDown(engine, name));
   // Whatever a peer knows now, it may boot later and rely on the record that the medium shows.
-  const isMediumBehind = peerAwaitingStore(engine, service) !== null;
-  const mayAllowPromotion = (one: Quorum): boolean =>
-    isMediumBehind ||
+  const isStoreBehind = peerAwaitingStore(engine, service) !== null;
+  const mayAllowPromotion = (one: SyncSet): boolean =>
+    isStoreBehind ||
     (unaware.some((name) => one.copies.includes(name)) &&
       isCoveredBy(one, [...unaware, ...downNodes]));
-  // Keep an earlier quorum if an unaware peer could be promoted under it, unless the new record
-  // implies it, that is, unless every write that satisfies the new quorum satisfies it too.
-  copies.earlierQuorums = copies.earlierQuorums.filter(
+  // Keep an earlier set if an unaware peer could be promoted under it, unless the new record
+  // implies it, that is, unless every write that satisfies the new set satisfies it too.
+  replication.earlierSyncSets = replication.earlierSyncSets.filter(
     (one) => !implies(record, one) && mayAllowPromotion(one),
   );
-  if (copies.earlierQuorums.length === 0) persistChanged(engine, service);
+  if (replication.earlierSyncSets.length === 0) persistChanged(engine, service);
 }
 
 /**

@@ -1,18 +1,18 @@
 /**
- * Verifies that all nodes see the same data in a *medium* that stores leases, that is, in a
- * heartbeat disk, a bucket or the witness.
+ * Verifies that all nodes see the same data in a *store* of leases, that is, in a heartbeat disk, a
+ * bucket or the witness.
  *
  * Heartbeats on the network links carry a *receipt*, which gives the position (a sequence number or
  * etcd revision) of the sender's last confirmed write. A read that starts after the receipt has
  * arrived must return that write or a newer one. To catch even a short replication lag, a node
  * regularly runs a *test*: it sends the receipt as soon as the write is confirmed, and its peers
- * read at once. A peer that has not verified the medium yet asks for a test without delay, by
+ * read at once. A peer that has not verified the store yet asks for a test without delay, by
  * setting `wantsTest` in its own receipt.
  *
  * For example, node1 writes heartbeat 57 to the disk and sends the receipt 57. If node2 then reads
  * 56 from node1's area of that disk, the two nodes do not see the same disk.
  *
- * The checks put a medium into one of three states:
+ * The checks put a store into one of three states:
  * - It is *verified* with a peer once it has passed a test with that peer. This is saved for the
  *   next daemon, unlike `hasPassed`, which says that this daemon has seen it pass.
  * - It is *unverified* before that, and after a failed check that may have a harmless cause (see
@@ -20,26 +20,26 @@
  * - It is *disqualified* if it has clearly returned outdated data. It then gives neither leases nor
  *   proof, until an operator resets or replaces it.
  *
- * For each peer, `peerStateOnMedium` holds its latest receipt (`reported`) and the receipt that the
+ * For each peer, `peerStateOnStore` holds its latest receipt (`reported`) and the receipt that the
  * next read is checked against (`awaited`).
  */
 
 import type {DiskId} from '../../base/common/ids.ts';
 import type {Frame, Receipt} from '../../heartbeat/types.ts';
-import {needsTest} from '../../ownership/medium-trust.ts';
+import {needsTest} from '../../ownership/store-trust.ts';
 import {cause, notice, record} from '../../state/emit.ts';
-import type {MediumTrust, Version} from '../../state/medium-trust.ts';
+import type {StoreTrust, Version} from '../../state/store-trust.ts';
 import {isAlive, type PeerRuntime} from '../../state/peer.ts';
 import {sendBeatAtOnce, type Engine} from '../../state/state.ts';
-import {peerStateOnMedium, saveTrust} from './saved-trust.ts';
+import {peerStateOnStore, saveTrust} from './saved-trust.ts';
 
-/** A test costs a heartbeat and a read, so a verified medium is tested at most this often. */
+/** A test costs a heartbeat and a read, so a verified store is tested at most this often. */
 const testEveryMs = 9_000;
 
 /**
- * Records that the medium has confirmed our access at `position`, and starts a test if one is due.
+ * Records that the store has confirmed our access at `position`, and starts a test if one is due.
  */
-export function noteConfirmed(engine: Engine, trust: MediumTrust, position: number): void {
+export function noteConfirmed(engine: Engine, trust: StoreTrust, position: number): void {
   const {peers, config, nowMs} = engine;
   const isRegularTestDue = position !== trust.position && nowMs >= trust.nextTestMs;
   trust.position = position;
@@ -61,20 +61,27 @@ export function noteConfirmed(engine: Engine, trust: MediumTrust, position: numb
 export function takeReceipts(engine: Engine): readonly Receipt[] {
   const peers = [...engine.peers.values()].filter(isAlive);
   return [...engine.trust.values()].map((trust): Receipt => {
-    const {hash: medium, position, isTestDue: isTest} = trust;
+    const {hash: store, position, isTestDue: isTest} = trust;
     trust.isTestDue = false;
     const wantsTest = peers.some((peer) => needsTest(engine, trust, peer));
     const isDisqualified = trust.disqualified !== null;
     const isReplaced = trust.brokenMs > -Infinity && !trust.isFirstUse && trust.verified.size === 0;
-    return {medium, position, isTest, wantsTest, isDisqualified, ...(isReplaced && {isReplaced})};
+    return {
+      medium: store,
+      position,
+      isTest,
+      wantsTest,
+      isDisqualified,
+      ...(isReplaced && {isReplaced}),
+    };
   });
 }
 
 /**
- * Returns entries that only say which media are disqualified, for heartbeats that carry no
+ * Returns entries that only say which stores are disqualified, for heartbeats that carry no
  * receipts.
  */
-export function disqualifiedMedia({trust}: Engine): readonly Receipt[] {
+export function disqualifiedStores({trust}: Engine): readonly Receipt[] {
   const bare = {position: 0, isTest: false, wantsTest: false, isDisqualified: true};
   const media = [...trust.values()].filter(({disqualified}) => disqualified !== null);
   return media.map(({hash}) => ({medium: hash, ...bare}));
@@ -90,10 +97,10 @@ export function hearReceipts(
   {frame, isOnLink}: {readonly frame: Frame; readonly isOnLink: boolean},
 ): void {
   for (const trust of engine.trust.values()) {
-    const onMedium = peerStateOnMedium(trust, peer.name);
-    const receipt = frame.receipts?.find(({medium}) => medium === trust.hash) ?? null;
+    const onMedium = peerStateOnStore(trust, peer.name);
+    const receipt = frame.receipts?.find(({medium: store}) => store === trust.hash) ?? null;
     const before = onMedium.reported;
-    // That the peer has disqualified the medium, or no longer does, counts from any heartbeat.
+    // That the peer has disqualified the store, or no longer does, counts from any heartbeat.
     const hasChanged = (receipt?.isDisqualified ?? false) !== (before?.isDisqualified ?? false);
     if (hasChanged || isOnLink) onMedium.reported = receipt;
     if (!isOnLink) continue;
@@ -102,16 +109,16 @@ export function hearReceipts(
   }
 }
 
-/** Remembers a peer's receipt, so that the next read of the medium is checked against it. */
+/** Remembers a peer's receipt, so that the next read of the store is checked against it. */
 function awaitReceipt(
   engine: Engine,
-  trust: MediumTrust,
+  trust: StoreTrust,
   heard: {readonly peer: PeerRuntime; readonly frame: Frame; readonly receipt: Receipt | null},
 ): void {
   const {peer, frame, receipt} = heard;
-  const onMedium = peerStateOnMedium(trust, peer.name);
+  const onMedium = peerStateOnStore(trust, peer.name);
   // Ignore the receipt if the peer has a different configuration, in which the same section name
-  // may refer to a different medium.
+  // may refer to a different store.
   const isComparable = frame.configDigest === engine.config.digest && trust.disqualified === null;
   if (receipt === null || receipt.position === 0 || !isComparable) {
     onMedium.awaited = null;
@@ -129,14 +136,14 @@ function awaitReceipt(
 }
 
 /** Writes to a disk, or accesses the witness, at once, because a peer has asked for a test. */
-function accessNow(engine: Engine, trust: MediumTrust): void {
+function accessNow(engine: Engine, trust: StoreTrust): void {
   const disk = engine.media.find(({id}) => id === trust.id);
   if (disk === undefined) readNow(engine, trust);
   else disk.nextWriteMs = engine.nowMs;
 }
 
 /** Reads the disk, or queries the witness, without waiting for the next regular access. */
-function readNow({config, witness, out, nowMs}: Engine, {id}: MediumTrust): void {
+function readNow({config, witness, out, nowMs}: Engine, {id}: StoreTrust): void {
   if (id !== config.witness?.id) out.push({type: 'read-slots', disk: id as DiskId});
   else if (witness.fault === null && witness.lease.id !== null) witness.nextMs = nowMs;
 }
@@ -152,14 +159,14 @@ interface Read {
 /**
  * Checks the result of a read against the peer's receipt, if the receipt arrived before the read.
  */
-export function checkReceipt(engine: Engine, trust: MediumTrust, read: Read): void {
+export function checkReceipt(engine: Engine, trust: StoreTrust, read: Read): void {
   const {peer, issuedMs, shown} = read;
-  const onMedium = peerStateOnMedium(trust, peer.name);
+  const onMedium = peerStateOnStore(trust, peer.name);
   const {awaited} = onMedium;
   if (awaited === null || issuedMs < awaited.heardMs) return;
   onMedium.awaited = null;
   // Skip the check while two machines use the peer's name. They overwrite each other's entries,
-  // which is not the medium's fault.
+  // which is not the store's fault.
   if (engine.peerView.twinMs(peer.name, engine.nowMs) > 0) return;
   const {receipt, incarnation} = awaited;
   // Positions are comparable only within one run of the peer's daemon (an incarnation). An entry
@@ -174,25 +181,25 @@ export function checkReceipt(engine: Engine, trust: MediumTrust, read: Read): vo
 }
 
 /**
- * Handles a read that lacks a confirmed write. If the medium has already passed a test between the
+ * Handles a read that lacks a confirmed write. If the store has already passed a test between the
  * two running daemons, it is disqualified at once.
  *
  * Otherwise one node may just have been attached to a copy of the disk, which an operator can undo,
- * so the medium only loses its verification. It is disqualified if it then advances and still fails
+ * so the store only loses its verification. It is disqualified if it then advances and still fails
  * the next test, because only a replica or a cache lags behind like that.
  */
 function noteMiss(
   engine: Engine,
-  trust: MediumTrust,
+  trust: StoreTrust,
   miss: {readonly peer: PeerRuntime; readonly receipt: Receipt; readonly position: number},
 ): void {
   const {peer, receipt, position} = miss;
-  const onMedium = peerStateOnMedium(trust, peer.name);
+  const onMedium = peerStateOnStore(trust, peer.name);
   // An earlier pass counts only if the peer does not itself ask for a test, and the read has
   // returned an entry of the peer's current daemon (a position above 0).
   const hadPassed = onMedium.hasPassed && trust.verified.has(peer.name);
   const wasVerified = hadPassed && !receipt.wantsTest && position > 0;
-  // `missedAt` is the position that the medium showed when it last failed a test.
+  // `missedAt` is the position that the store showed when it last failed a test.
   const isLagging = receipt.isTest && position > (onMedium.missedAt ?? Infinity);
   if (wasVerified || isLagging) {
     const write = `a write that ${peer.name} had already confirmed`;
@@ -202,10 +209,10 @@ function noteMiss(
   setVerified(engine, trust, {peer, isVerified: false});
 }
 
-/** Records and saves whether the medium is known to be shared with the peer. */
+/** Records and saves whether the store is known to be shared with the peer. */
 function setVerified(
   engine: Engine,
-  trust: MediumTrust,
+  trust: StoreTrust,
   {peer, isVerified}: {readonly peer: PeerRuntime; readonly isVerified: boolean},
 ): void {
   if (trust.verified.has(peer.name) === isVerified) return;
@@ -215,10 +222,10 @@ function setVerified(
 }
 
 /**
- * Disqualifies a medium, so that it gives this node neither a lease nor a proof for a takeover. The
+ * Disqualifies a store, so that it gives this node neither a lease nor a proof for a takeover. The
  * disqualification is saved, and survives a restart.
  */
-export function disqualify(engine: Engine, trust: MediumTrust, why: string): void {
+export function disqualify(engine: Engine, trust: StoreTrust, why: string): void {
   if (trust.disqualified !== null) return;
   trust.disqualified = why;
   trust.position = 0;

@@ -7,7 +7,7 @@
 
 import {Chance} from '../../base/common/chance.ts';
 import type {Action} from './actions.ts';
-import type {MediumMode} from './medium-faults.ts';
+import type {StoreMode} from './store-faults.ts';
 import type {Schedule, TimedAction} from './schedule.ts';
 import {defaultService, defaultShape, type ClusterShape, type ServiceShape} from './shape.ts';
 import {calmOf, nodesOf} from './swarm.ts';
@@ -15,7 +15,7 @@ import {calmOf, nodesOf} from './swarm.ts';
 /** These runs have seeds of their own: the first of them, and the first one after them. */
 const [firstSeed, endSeed] = [7_000_000, 8_000_000];
 
-export const isMediumSeed = (seed: number): boolean => seed >= firstSeed && seed < endSeed;
+export const isStoreSeed = (seed: number): boolean => seed >= firstSeed && seed < endSeed;
 
 /** A number is a pause, in ms. */
 type Steps = readonly (Action | number)[];
@@ -37,7 +37,7 @@ const pausesMs = [200, 2_000, 5_000, 8_000, 12_000, 20_000];
 const settleMs = 25_000;
 const owner = 'node1';
 
-export function drawMediumRun(seed: number, options: {readonly nodes: number | null}): Schedule {
+export function drawStoreRun(seed: number, options: {readonly nodes: number | null}): Schedule {
   const chance = new Chance(seed ^ 0x3ed1_0000);
   const story = stories[seed % stories.length]!;
   const shape = drawShape(chance.fork(), options.nodes, story === lateWrite ? 70 : 20);
@@ -138,7 +138,7 @@ const restartDaemon = (node: string): Steps => [
 
 const reboot = (node: string): Steps => [{verb: 'crash', node}, 500, {verb: 'boot', node}];
 
-function fault({medium}: Setting, node: string, mode: MediumMode, ms = 0): Action {
+function fault({medium}: Setting, node: string, mode: StoreMode, ms = 0): Action {
   return {verb: 'medium', medium, node, mode, ms};
 }
 
@@ -146,7 +146,7 @@ function fault({medium}: Setting, node: string, mode: MediumMode, ms = 0): Actio
 function requestFault(setting: Setting, node: string): Action {
   const {chance} = setting;
   const timeMs = chance.pick([300, 1_500, 4_000, 10_000, 30_000]);
-  const [mode, ms] = chance.pick<readonly [MediumMode, number]>([
+  const [mode, ms] = chance.pick<readonly [StoreMode, number]>([
     ['discard', 0],
     ['gateway', 0],
     ['redirect', 0],
@@ -182,7 +182,7 @@ function complication(setting: Setting): Steps {
 }
 
 /** Only the medium fails. The nodes reach each other, so the service must keep running. */
-function mediumAlone(setting: Setting): Steps {
+function storeAlone(setting: Setting): Steps {
   const {chance, nodes, medium} = setting;
   const one = (): Steps => {
     const node = chance.pick([...nodes, '*']);
@@ -351,7 +351,7 @@ function lateWrite(setting: Setting): Steps {
 }
 
 const stories: readonly ((setting: Setting) => Steps)[] = [
-  mediumAlone,
+  storeAlone,
   partition,
   twoSites,
   restoreInSuspension,

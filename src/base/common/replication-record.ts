@@ -25,14 +25,14 @@
 import type {NodeName, ResourceId, ServiceName} from './ids.ts';
 
 /** Every confirmed write is on at least `acks` of the nodes in `copies`. */
-export interface Quorum {
+export interface SyncSet {
   /** Never the writer. Their order means nothing. */
   readonly copies: readonly NodeName[];
   /** From 1 to the number of copies, or 0 if there is none. */
   readonly acks: number;
 }
 
-export interface CopyRecord extends Quorum {
+export interface ReplicationRecord extends SyncSet {
   /** The epoch in which `writer` has started. */
   readonly epoch: number;
   /** One more than that of the record before. It is 0 if the writer has not made the record. */
@@ -51,33 +51,33 @@ export interface Copied {
 }
 
 /** Each of these copies has every confirmed write. */
-export function allOf(copies: readonly NodeName[]): Quorum {
+export function allOf(copies: readonly NodeName[]): SyncSet {
   return {copies, acks: copies.length};
 }
 
-export function isNewer(one: CopyRecord, other: CopyRecord | null): boolean {
+export function isNewer(one: ReplicationRecord, other: ReplicationRecord | null): boolean {
   return other === null || (one.epoch - other.epoch || one.version - other.version) > 0;
 }
 
 /** True if a write that is confirmed by `one` is also confirmed by `other`. */
-export function implies(one: Quorum, other: Quorum): boolean {
+export function implies(one: SyncSet, other: SyncSet): boolean {
   const outside = one.copies.filter((node) => !other.copies.includes(node));
   return Math.max(0, one.acks - outside.length) >= other.acks;
 }
 
-export function isSameQuorum(one: Quorum, other: Quorum): boolean {
+export function isSameSyncSet(one: SyncSet, other: SyncSet): boolean {
   const isSameSize = one.acks === other.acks && one.copies.length === other.copies.length;
   return isSameSize && one.copies.every((node) => other.copies.includes(node));
 }
 
 /** True if one of `nodes`, the furthest, has every confirmed write. */
-export function isCoveredBy({copies, acks}: Quorum, nodes: readonly NodeName[]): boolean {
+export function isCoveredBy({copies, acks}: SyncSet, nodes: readonly NodeName[]): boolean {
   return copies.filter((node) => nodes.includes(node)).length > copies.length - acks;
 }
 
 /** True if `node` has every confirmed write, by the record and the known `positions`. */
 export function isComplete(
-  record: CopyRecord,
+  record: ReplicationRecord,
   node: NodeName,
   positions: ReadonlyMap<NodeName, number> = new Map(),
 ): boolean {
@@ -88,7 +88,7 @@ export function isComplete(
 }
 
 /** True if two nodes have written in one epoch, so that neither record is the newer one. */
-export function isRival(one: CopyRecord, other: CopyRecord | null): boolean {
+export function isRival(one: ReplicationRecord, other: ReplicationRecord | null): boolean {
   if (other === null || one.version === 0 || other.version === 0) return false;
   return one.epoch === other.epoch && one.writer !== other.writer;
 }

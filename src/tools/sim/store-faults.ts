@@ -21,15 +21,15 @@ import {parseMs} from './parse-ms.ts';
  */
 export const timedModes = ['delay', 'duplicate', 'stale', 'throttle', 'lag'] as const;
 export const plainModes = ['ok', 'discard', 'gateway', 'split', 'redirect'] as const;
-export type MediumMode = (typeof timedModes)[number] | (typeof plainModes)[number];
+export type StoreMode = (typeof timedModes)[number] | (typeof plainModes)[number];
 
 /** `medium` is the name of a disk or bucket, `etcd`, or `*` for all of them. */
-export type MediumAction =
+export type StoreAction =
   | {
       readonly verb: 'medium';
       readonly medium: string;
       readonly node: string;
-      readonly mode: MediumMode;
+      readonly mode: StoreMode;
       /** Zero for the modes without a time. */
       readonly ms: number;
     }
@@ -41,14 +41,14 @@ export type MediumAction =
       readonly ageMs: number | null;
     };
 
-export function formatMediumAction(action: MediumAction): string {
+export function formatStoreAction(action: StoreAction): string {
   if (action.verb === 'replace')
     return `replace ${action.medium} ${action.identifier} ${action.ageMs ?? 'empty'}`;
   const time = timedModes.some((one) => one === action.mode) ? ` ${action.ms}` : '';
   return `medium ${action.medium} ${action.node} ${action.mode}${time}`;
 }
 
-export function parseMediumAction(words: readonly string[]): MediumAction | null {
+export function parseStoreAction(words: readonly string[]): StoreAction | null {
   const [verb, medium = '', second = '', third = '', time = ''] = words;
   if (verb === 'replace') {
     if (second !== 'same' && second !== 'other') return null;
@@ -63,7 +63,7 @@ export function parseMediumAction(words: readonly string[]): MediumAction | null
 }
 
 interface Fault {
-  readonly mode: MediumMode;
+  readonly mode: StoreMode;
   readonly ms: number;
   readonly sinceMs: number;
 }
@@ -79,9 +79,9 @@ export interface Write<Answer> {
 
 const noFault: Fault = {mode: 'ok', ms: 0, sinceMs: 0};
 
-export class MediumFaults {
+export class StoreFaults {
   /** The kinds of fault that the medium has had in this run. */
-  readonly past = new Set<MediumMode | 'replace'>();
+  readonly past = new Set<StoreMode | 'replace'>();
   /** True once the medium has gone back in time, or a write was torn or went to a copy of it. */
   isDamaged = false;
   /** The nodes of which a delayed or repeated write has arrived. */
@@ -109,7 +109,7 @@ export class MediumFaults {
     return Math.min(this.#clock.nowMs(), this.#splitMs) - this.#lagMs;
   }
 
-  set(node: NodeName, mode: MediumMode, ms: number): void {
+  set(node: NodeName, mode: StoreMode, ms: number): void {
     const nowMs = this.#clock.nowMs();
     if (mode !== 'ok') this.past.add(mode);
     if (mode === 'lag' || mode === 'split') {
@@ -124,7 +124,7 @@ export class MediumFaults {
     [this.#lagMs, this.#splitMs] = [0, Infinity];
   }
 
-  modeOf(node: NodeName): MediumMode {
+  modeOf(node: NodeName): StoreMode {
     return this.#of(node).mode;
   }
 

@@ -1,28 +1,28 @@
 /**
  * Decides whether the local replica of a replicated service may be promoted without losing writes
- * (docs/reference/rules.md). The code calls a replica a `copy`, and the primary the `writer`.
+ * (docs/reference/rules.md).
  *
- * The decision rests on the replication record (base/common/copy-record.ts), which names the last
- * primary and the replicas that have its confirmed writes, like the in-sync set in Kafka. Without
- * `--force`, a replica is promoted only if the newest record that can exist lists it as up to date.
- * This file checks the newest record that this node knows, and doubts.ts checks that no newer one
- * can exist.
+ * The decision rests on the replication record (base/common/replication-record.ts), which names the
+ * last primary and the replicas that have its confirmed writes, like the in-sync set in Kafka.
+ * Without `--force`, a replica is promoted only if the newest record that can exist lists it as up
+ * to date. This file checks the newest record that this node knows, and doubts.ts checks that no
+ * newer one can exist.
  *
  * If the record does not settle the question, the nodes compare their replication positions. Each
  * node reports its position as the `score` of a `Bid`, which is final once it was measured while
  * there was no primary.
  *
- * `copying` describes how the service replicates: through which resources (`feeds`), and whether
- * synchronously (`isSynchronous`). `copies.heard` holds each peer's last report about its replica,
- * and `copies.isReloaded` is true if a database instance has crashed or exited since it last was a
- * standby or the primary.
+ * `scheme` describes how the service replicates: through which resources (`feeds`), and whether
+ * synchronously (`isSynchronous`). `replication.heard` holds each peer's last report about its
+ * replica, and `replication.isReloaded` is true if a database instance has crashed or exited since
+ * it last was a standby or the primary.
  */
 
-import {isComplete, isRival, type CopyRecord} from '../base/common/copy-record.ts';
+import {isComplete, isRival, type ReplicationRecord} from '../base/common/replication-record.ts';
 import type {NodeName} from '../base/common/ids.ts';
 import type {Bid} from '../base/common/roles.ts';
 import {isAcross} from '../config/times/sites.ts';
-import {whyDataStaysBehind} from '../state/copies.ts';
+import {whyDataStaysBehind} from '../state/replication.ts';
 import {isAlive, acceptsNoServices, type PeerRuntime} from '../state/peer.ts';
 import type {ServiceRuntime} from '../state/service.ts';
 import {reportOf, type Engine} from '../state/state.ts';
@@ -42,9 +42,9 @@ export function refuseUnsafePromotion(
   gone: readonly PeerRuntime[],
 ): Refusal | null {
   const {config, replica, pendingStart} = service;
-  const copying = replica.copyingOf(config);
-  if (copying === null || pendingStart.isForced) return null;
-  const question = {engine, service, copying};
+  const scheme = replica.schemeOf(config);
+  if (scheme === null || pendingStart.isForced) return null;
+  const question = {engine, service, scheme};
   const {record} = replica;
   const lack =
     record && (refuseIfRecordsConflict(question, record) ?? refuseIfReplicaStale(question, record));
@@ -54,10 +54,10 @@ export function refuseUnsafePromotion(
 /** Refuses if another node's record names a different primary for the same epoch. */
 function refuseIfRecordsConflict(
   {engine: {node}, service}: PromotionCheck,
-  record: CopyRecord,
+  record: ReplicationRecord,
 ): Refusal | null {
   const {writer} = record;
-  for (const [name, {record: other}] of service.copies.heard) {
+  for (const [name, {record: other}] of service.replication.heard) {
     if (!isRival(record, other)) continue;
     const both = `${node} has ${writer} as the last writer, and ${name} has ${other!.writer}`;
     return dataLossRefusal(
@@ -73,22 +73,22 @@ function refuseIfRecordsConflict(
  * reachable, a mirror (DRBD, HAST) or a scheduled replica (such as rsync) need not be up to date,
  * because its start fetches from that primary or compares itself with it.
  */
-function refuseIfReplicaStale(question: PromotionCheck, record: CopyRecord): Refusal | null {
-  const {engine, service, copying} = question;
+function refuseIfReplicaStale(question: PromotionCheck, record: ReplicationRecord): Refusal | null {
+  const {engine, service, scheme} = question;
   const {node} = engine;
   const {writer} = record;
   const barred = writer === node ? null : refuseIfDataStaysBehind(question, writer);
   if (barred !== null) return barred;
   // No replication is needed between two nodes that share their storage.
-  if (writer !== node && !copying.feeds.some((feed) => feed.reaches(writer, node))) return null;
+  if (writer !== node && !scheme.feeds.some((feed) => feed.reaches(writer, node))) return null;
   const isPrimaryReachable = livingPeer(question, writer) !== null;
-  if (isPrimaryReachable && copying.kind === 'mirror') return null;
+  if (isPrimaryReachable && scheme.kind === 'mirror') return null;
   // `isUnsure` means that this node's saved state may have been lost or restored from a backup.
   if (service.replica.isUnsure) {
     const why = `the saved state of ${node} is older than the last run on ${writer}, or was lost`;
     return dataLossRefusal('copy-behind', `${why}, so its replica may be old too. Check its data`);
   }
-  if (isPrimaryReachable && copying.kind === 'scheduled') return null;
+  if (isPrimaryReachable && scheme.kind === 'scheduled') return null;
   if (writer === node) return refuseIfCrashLostWrites(question, record);
   return refuseIfIncomplete(question, record) ?? refuseIfBehindPrimary(question, writer);
 }
@@ -99,10 +99,10 @@ function refuseIfReplicaStale(question: PromotionCheck, record: CopyRecord): Ref
  * at once. That would be too late for a mirror, which is promoted before the volume starts.
  */
 function refuseIfDataStaysBehind(question: PromotionCheck, writer: NodeName): Refusal | null {
-  const {service, copying} = question;
-  if (copying.kind !== 'mirror' && livingPeer(question, writer) !== null) return null;
+  const {service, scheme} = question;
+  if (scheme.kind !== 'mirror' && livingPeer(question, writer) !== null) return null;
   const checks = [...service.ready.answers.values()].map(({check}) => check);
-  const why = whyDataStaysBehind(copying, checks);
+  const why = whyDataStaysBehind(scheme, checks);
   return why === null ? null : dataLossRefusal('copy-behind', why);
 }
 
@@ -110,9 +110,12 @@ function refuseIfDataStaysBehind(question: PromotionCheck, writer: NodeName): Re
  * Refuses to restart a primary that has crashed while one of its standbys stayed up. The primary
  * may have reloaded an older file, and would then overwrite the standby's newer data.
  */
-function refuseIfCrashLostWrites(question: PromotionCheck, {copies}: CopyRecord): Refusal | null {
+function refuseIfCrashLostWrites(
+  question: PromotionCheck,
+  {copies}: ReplicationRecord,
+): Refusal | null {
   const {engine, service} = question;
-  if (!service.copies.isReloaded) return null;
+  if (!service.replication.isReloaded) return null;
   const standby = copies.find((name) => hasStayedUp(question, name));
   if (standby === undefined) return null;
   const what = `the instance on ${engine.node} has crashed, and may have lost writes`;
@@ -134,7 +137,7 @@ function hasStayedUp(question: PromotionCheck, name: NodeName): boolean {
   const bid = service.ready.election?.bids.get(name);
   const isRefused =
     reportOf(service, peer)?.state === 'START_FAILED' || (bid?.isFinal && bid.isBarred);
-  return isRefused !== true && service.copies.heard.get(name)?.isReloaded !== true;
+  return isRefused !== true && service.replication.heard.get(name)?.isReloaded !== true;
 }
 
 /**
@@ -144,14 +147,14 @@ function hasStayedUp(question: PromotionCheck, name: NodeName): boolean {
  * monitored (`hasRunUninterrupted`) can only lack writes that were never confirmed to a client.
  */
 function refuseIfBehindPrimary(question: PromotionCheck, writer: NodeName): Refusal | null {
-  const {engine, service, copying} = question;
+  const {engine, service, scheme} = question;
   const peer = livingPeer(question, writer);
   const bids = service.ready.election?.bids;
   if (
     peer === null ||
     bids === undefined ||
-    !copying.isSynchronous ||
-    service.copies.hasRunUninterrupted
+    !scheme.isSynchronous ||
+    service.replication.hasRunUninterrupted
   )
     return null;
   const [own, theirs] = [bids.get(engine.node) ?? noBid, bids.get(writer) ?? noBid];
@@ -176,7 +179,7 @@ function willReportPosition(service: ServiceRuntime, writer: PeerRuntime): boole
  * Refuses unless the record and the reported positions show that the local replica has every
  * confirmed write.
  */
-function refuseIfIncomplete(question: PromotionCheck, record: CopyRecord): Refusal | null {
+function refuseIfIncomplete(question: PromotionCheck, record: ReplicationRecord): Refusal | null {
   const {node} = question.engine;
   const {writer} = record;
   if (isComplete(record, node, positionsOf(question))) return null;
@@ -200,7 +203,7 @@ function refuseIfIncomplete(question: PromotionCheck, record: CopyRecord): Refus
  * empty unless the replication is synchronous (`isSynchronous`).
  */
 function positionsOf(question: PromotionCheck): ReadonlyMap<NodeName, number> {
-  const bids = question.copying.isSynchronous ? livingBids(question) : [];
+  const bids = question.scheme.isSynchronous ? livingBids(question) : [];
   return new Map(
     bids.flatMap(([name, {isFinal, score}]) => (isFinal && score > 0 ? [[name, score]] : [])),
   );

@@ -1,6 +1,6 @@
 /**
  * Compares this node's slot with what this process has written to it. A slot has only one writer,
- * so a healthy medium always shows the last acknowledged write, or a later one.
+ * so a healthy store always shows the last acknowledged write, or a later one.
  */
 
 import {isRequest, requestBytes} from '../../base/common/lease-request.ts';
@@ -29,7 +29,7 @@ export class OwnHistory {
   /** The write that a read has failed to show, or 0. */
   #missed = 0;
 
-  /** Call this before a write is sent. Even a write that then fails may reach the medium. */
+  /** Call this before a write is sent. Even a write that then fails may reach the store. */
   noteSent(bytes: Uint8Array): void {
     this.#sent += 1;
     this.#numbers.set(checksumOf(bytes), this.#sent);

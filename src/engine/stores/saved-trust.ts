@@ -1,9 +1,9 @@
 /**
- * Loads and saves `MediumTrust`, which is what this node has verified about each *medium* that
- * stores leases (a heartbeat disk, a bucket or the witness). The saved data lets the next daemon
- * detect a medium that was replaced or restored in the meantime (history.ts).
+ * Loads and saves `StoreTrust`, which is what this node has verified about each *store* of leases
+ * (a heartbeat disk, a bucket or the witness). The saved data lets the next daemon detect a store
+ * that was replaced or restored in the meantime (history.ts).
  *
- * Each node writes its own entry on a medium, which on a disk is called its *slot*. An entry's
+ * Each node writes its own entry on a store, which on a disk is called its *slot*. An entry's
  * *version* grows with each write. `seen` holds the newest version that this node has read from
  * each writer, so an older one reveals a restore. `brokenMs` is when such a loss of data was last
  * found. `verified` lists the peers whose writes this node has been shown to see (receipts.ts).
@@ -12,8 +12,8 @@
 import {hashName} from '../../base/common/hash.ts';
 import type {NodeName} from '../../base/common/ids.ts';
 import {remember} from '../../ownership/epoch.ts';
-import {isOlderVersion, noVersion} from '../../state/medium-trust.ts';
-import type {MediumFacts, MediumTrust, PeerOnMedium} from '../../state/medium-trust.ts';
+import {isOlderVersion, noVersion} from '../../state/store-trust.ts';
+import type {StoreFacts, StoreTrust, PeerOnStore} from '../../state/store-trust.ts';
 import {isAlive} from '../../state/peer.ts';
 import type {Engine} from '../../state/state.ts';
 
@@ -25,11 +25,10 @@ import type {Engine} from '../../state/state.ts';
 const saveEveryMs = 300_000;
 
 /**
- * Creates or drops the trust data to match the configured media. Call this at the start and after
- * each reload. A medium that is new, or is configured at another location, begins without a
- * history.
+ * Creates or drops the trust data to match the configured stores. Call this at the start and after
+ * each reload. A store that is new, or is configured at another location, begins without a history.
  */
-export function adoptMedia(engine: Engine): void {
+export function adoptStores(engine: Engine): void {
   const {config, node, trust, facts, nowMs} = engine;
   const wanted = new Map<string, string>();
   for (const {id, device} of config.disks) wanted.set(id, device.get(node) ?? '');
@@ -55,15 +54,15 @@ export function adoptMedia(engine: Engine): void {
  * Forgets the data about removed nodes, because a node that is added later under the same name may
  * be another machine with another disk.
  */
-function forgetRemovedNodes({config}: Engine, {peers, verified, seen}: MediumTrust): void {
+function forgetRemovedNodes({config}: Engine, {peers, verified, seen}: StoreTrust): void {
   for (const node of [...peers.keys(), ...verified]) {
     if (config.nodes.includes(node)) continue;
     for (const known of [peers, verified, seen]) known.delete(node);
   }
 }
 
-/** Builds the trust data for one medium from its saved form. */
-function trustFrom(facts: MediumFacts, isFirstUse: boolean, nowMs: number): MediumTrust {
+/** Builds the trust data for one store from its saved form. */
+function trustFrom(facts: StoreFacts, isFirstUse: boolean, nowMs: number): StoreTrust {
   const {id, location, identity = null, disqualified = null, replaced = null} = facts;
   return {
     id,
@@ -84,10 +83,8 @@ function trustFrom(facts: MediumFacts, isFirstUse: boolean, nowMs: number): Medi
   };
 }
 
-/**
- * Returns what is known about one peer's use of the medium, and creates that entry if necessary.
- */
-export function peerStateOnMedium({peers}: MediumTrust, node: NodeName): PeerOnMedium {
+/** Returns what is known about one peer's use of the store, and creates that entry if necessary. */
+export function peerStateOnStore({peers}: StoreTrust, node: NodeName): PeerOnStore {
   const known = peers.get(node);
   if (known !== undefined) return known;
   const unchecked = {hasPassed: false, missedAt: null, leaseless: null};
@@ -96,9 +93,9 @@ export function peerStateOnMedium({peers}: MediumTrust, node: NodeName): PeerOnM
   return created;
 }
 
-/** Saves the trust data of all media with this node's state. */
+/** Saves the trust data of all stores with this node's state. */
 export function saveTrust(engine: Engine): void {
-  const media = [...engine.trust.values()].map((trust): MediumFacts => {
+  const media = [...engine.trust.values()].map((trust): StoreFacts => {
     const {id, location, identity, disqualified, replaced} = trust;
     trust.nextSaveMs = engine.nowMs + saveEveryMs;
     return {
@@ -123,16 +120,16 @@ export function saveTrustIfDue(engine: Engine): void {
 }
 
 /**
- * Returns true if the medium's trust data must be saved now. Apart from the regular interval, a
- * version is saved as soon as its writer or the medium fails, because it is then the last one seen.
+ * Returns true if the store's trust data must be saved now. Apart from the regular interval, a
+ * version is saved as soon as its writer or the store fails, because it is then the last one seen.
  */
-function isSaveDue(engine: Engine, trust: MediumTrust): boolean {
+function isSaveDue(engine: Engine, trust: StoreTrust): boolean {
   const {facts, peers, media, witness, nowMs} = engine;
   const saved = facts.media?.find(({id}) => id === trust.id);
   if (saved === undefined) return trust.seen.size > 0;
   if (saved.isBroken === true && !doesBreakMatter(engine, trust)) return true;
   const {fault} = media.find(({id}) => id === trust.id) ?? witness;
-  // If the interval is over or the medium has failed, a newer version from any writer needs a save.
+  // If the interval is over or the store has failed, a newer version from any writer needs a save.
   // Otherwise only one from an unreachable peer does.
   const coversAllWriters = nowMs >= trust.nextSaveMs || fault !== null;
   for (const [writer, version] of trust.seen) {
@@ -145,11 +142,11 @@ function isSaveDue(engine: Engine, trust: MediumTrust): boolean {
 }
 
 /**
- * Returns true if the next daemon must know that the medium was replaced or lost data. That is
+ * Returns true if the next daemon must know that the store was replaced or lost data. That is
  * unnecessary once every peer has acknowledged a later heartbeat, and no service is still suspended
  * from before that event.
  */
-function doesBreakMatter({peers, peerView, services}: Engine, {brokenMs}: MediumTrust): boolean {
+function doesBreakMatter({peers, peerView, services}: Engine, {brokenMs}: StoreTrust): boolean {
   if (brokenMs === -Infinity) return false;
   // `echoSentMs` is when we sent the newest heartbeat that the peer has acknowledged.
   const isUnheard = (node: NodeName): boolean =>

@@ -9,7 +9,7 @@ import {BucketFault, type BucketPort, type BusyFault} from './bucket-port.ts';
 import type {Matching, Stored} from './bucket-port.ts';
 import {nameOf, RequestObject} from './bucket-request.ts';
 import {tryStore} from './bucket-trial.ts';
-import {behindText, staleText, type OwnSlot, type SlotMedium, type WriteSteps} from './round.ts';
+import {behindText, staleText, type OwnSlot, type SlotStore, type WriteSteps} from './round.ts';
 import {together} from './together.ts';
 
 export interface Seat {
@@ -24,7 +24,7 @@ export interface Seat {
 
 const lateText = 'a write may still arrive late, and the store ignores If-Match: wait a minute';
 
-export class BucketSlots implements SlotMedium {
+export class BucketSlots implements SlotStore {
   readonly timers: Timers;
   readonly #port: BucketPort;
   readonly #objects: BucketObjects;

@@ -1,52 +1,52 @@
 /**
- * Detects that a *medium* that stores leases (a heartbeat disk, a bucket or the witness) was
- * replaced or restored from a backup.
+ * Detects that a *store* of leases (a heartbeat disk, a bucket or the witness) was replaced or
+ * restored from a backup.
  *
- * Such a change has two separate consequences (ownership/medium-trust.ts):
- * - The medium's history is *broken* (`brokenMs`). It may have lost a takeover claim (a node's note
+ * Such a change has two separate consequences (ownership/store-trust.ts):
+ * - The store's history is *broken* (`brokenMs`). It may have lost a takeover claim (a node's note
  *   that it has taken over from another), or the record of which replica is the newest. So it never
  *   again proves anything about the time before this node noticed the change.
- * - The medium is marked as *replaced* (`replaced` holds the reason). The other nodes may still be
+ * - The store is marked as *replaced* (`replaced` holds the reason). The other nodes may still be
  *   using the original, so it grants no lease. This ends as soon as they are known to use it too.
  *
- * A *disqualified* medium is a different case. It has failed the *receipt test*, in which a peer
+ * A *disqualified* store is a different case. It has failed the *receipt test*, in which a peer
  * reports its last write over the network, and this node checks that it can read that write
- * (receipts.ts). `verified` lists the peers with which the medium has passed that test.
+ * (receipts.ts). `verified` lists the peers with which the store has passed that test.
  *
  * The *witness* is an etcd server, and a *slot* is the area of a disk to which one node writes.
- * `MediumTrust` holds what this node knows about one medium, and its field `seen` has the newest
+ * `StoreTrust` holds what this node knows about one store, and its field `seen` has the newest
  * version that was read from each writer.
  */
 
 import {cause, notice, record} from '../../state/emit.ts';
-import {isOlderVersion, type MediumTrust, type Version} from '../../state/medium-trust.ts';
+import {isOlderVersion, type StoreTrust, type Version} from '../../state/store-trust.ts';
 import {isOff, type PeerRuntime} from '../../state/peer.ts';
 import type {Engine} from '../../state/state.ts';
 import {isAnswering} from '../../ownership/quorum.ts';
 import {saveTrust} from './saved-trust.ts';
 
 /**
- * Stores the identifier that the medium reports, and marks the medium as replaced if it had another
+ * Stores the identifier that the store reports, and marks the store as replaced if it had another
  * one before. Call this before any other result of the same access is used.
  */
-export function noteIdentity(engine: Engine, trust: MediumTrust, identity: string): void {
+export function noteIdentity(engine: Engine, trust: StoreTrust, identity: string): void {
   const before = trust.identity;
   if (before === identity) return;
   trust.identity = identity;
   if (before === null) return saveTrust(engine);
-  // Lift any disqualification, because it applied to the medium that has been replaced.
+  // Lift any disqualification, because it applied to the store that has been replaced.
   trust.disqualified = null;
   noteReplaced(engine, trust, `its identifier has changed from ${before} to ${identity}`);
 }
 
 /**
- * Stores the version of an entry. If the entry has gone back to an older version, the medium's
- * history is broken, and normally the medium is also marked as replaced. Call this for each entry
+ * Stores the version of an entry. If the entry has gone back to an older version, the store's
+ * history is broken, and normally the store is also marked as replaced. Call this for each entry
  * that a read has returned.
  */
 export function noteVersion(
   engine: Engine,
-  trust: MediumTrust,
+  trust: StoreTrust,
   {writer, version}: {readonly writer: string; readonly version: Version},
 ): void {
   const seen = trust.seen.get(writer);
@@ -66,46 +66,46 @@ export function noteVersion(
   trust.seen.set(writer, version);
 }
 
-/** Marks a medium as replaced, because it has turned out to be a different one or has lost data. */
-export function noteReplaced(engine: Engine, trust: MediumTrust, why: string): void {
+/** Marks a store as replaced, because it has turned out to be a different one or has lost data. */
+export function noteReplaced(engine: Engine, trust: StoreTrust, why: string): void {
   trust.replaced = why;
   engine.guard.needsFullUpdate = true;
   breakHistory(engine, trust, why);
 }
 
 /**
- * Accepts a replaced medium once the peers are known to use it too. A node that is known to be off
- * is not waited for, provided that another peer shares the medium or an operator has confirmed all
+ * Accepts a replaced store once the peers are known to use it too. A node that is known to be off
+ * is not waited for, provided that another peer shares the store or an operator has confirmed all
  * of them dead.
  */
-export function acceptIfShared(engine: Engine, trust: MediumTrust): void {
+export function acceptIfShared(engine: Engine, trust: StoreTrust): void {
   if (trust.replaced === null) return;
   const peers = [...engine.peers.values()];
   const unverifiedPeers = peers.filter((peer) => !isSharedWith(engine, trust, peer));
   const isExcused = (peer: PeerRuntime): boolean =>
     peer.confirmedDead !== null ||
     (unverifiedPeers.length < peers.length && (peer.left || isOff(peer)));
-  if (unverifiedPeers.every(isExcused)) acceptReplacedMedium(engine, trust);
+  if (unverifiedPeers.every(isExcused)) acceptReplacedStore(engine, trust);
 }
 
 /**
- * Returns true if the peer is known to use this medium. Normally a receipt test shows that
+ * Returns true if the peer is known to use this store. Normally a receipt test shows that
  * (receipts.ts). Without a working network link, the only evidence is that the peer's slot changes.
  *
  * A witness can be tested only by nodes that hold leases on it. So it is enough there that the peer
  * has found it replaced too. That peer no longer uses the original, and takes nothing over until
  * the new witness has passed the test.
  */
-export function isSharedWith(engine: Engine, trust: MediumTrust, peer: PeerRuntime): boolean {
+export function isSharedWith(engine: Engine, trust: StoreTrust, peer: PeerRuntime): boolean {
   const {name} = peer;
   const hasNoticed = isAnswering(peer) && trust.peers.get(name)?.reported?.isReplaced === true;
   if (hasNoticed && trust.id === engine.config.witness?.id) return true;
-  const slot = engine.peerView.tracksOf(name).find(({medium}) => medium.id === trust.id);
+  const slot = engine.peerView.tracksOf(name).find(({medium: store}) => store.id === trust.id);
   return trust.verified.has(name) || (slot !== undefined && slot.lastMs > trust.brokenMs);
 }
 
-/** Lets a replaced medium grant leases again. Its history stays broken. */
-export function acceptReplacedMedium(engine: Engine, trust: MediumTrust): void {
+/** Lets a replaced store grant leases again. Its history stays broken. */
+export function acceptReplacedStore(engine: Engine, trust: StoreTrust): void {
   if (trust.replaced === null) return;
   trust.replaced = null;
   saveTrust(engine);
@@ -114,16 +114,16 @@ export function acceptReplacedMedium(engine: Engine, trust: MediumTrust): void {
 }
 
 /**
- * Makes this node treat the medium as a new one. The medium must pass the receipt test with each
- * peer again, and supports no conclusion about earlier times.
+ * Makes this node treat the store as a new one. The store must pass the receipt test with each peer
+ * again, and supports no conclusion about earlier times.
  */
-export function breakHistory(engine: Engine, trust: MediumTrust, why: string): void {
+export function breakHistory(engine: Engine, trust: StoreTrust, why: string): void {
   const hadHistory = trust.verified.size > 0 || trust.seen.size > 0;
   trust.brokenMs = engine.nowMs;
   trust.isFirstUse = false;
   trust.seen.clear();
   trust.verified.clear();
-  // Discard what was observed about each peer on the old medium, such as an awaited receipt.
+  // Discard what was observed about each peer on the old store, such as an awaited receipt.
   for (const onMedium of trust.peers.values())
     onMedium.awaited = onMedium.missedAt = onMedium.leaseless = null;
   if (hadHistory) {

@@ -1,10 +1,10 @@
 /**
  * Describes how a service replicates its data, and holds what the nodes report about that.
  *
- * The code calls a replica a `copy`, and the primary the `writer`. The replication record
- * (`CopyRecord`) names the last primary and the replicas that have its confirmed writes, and only a
- * replica that it lists as up to date is promoted automatically. The record's `Quorum` says that
- * every confirmed write is on at least so many nodes of a given set.
+ * The replication record (`ReplicationRecord`) names the last primary and the replicas that have
+ * its confirmed writes, and only a replica that it lists as up to date is promoted automatically.
+ * The record's `SyncSet` says that every confirmed write is on at least so many nodes of a given
+ * set.
  *
  * Only the primary makes new records, and every node sends the newest one that it knows in its
  * heartbeats. Before the primary confirms writes without a standby, it must be sure that the
@@ -16,9 +16,9 @@
  *    (ownership/read-promise.ts).
  */
 
-import type {CopyRecord, Quorum} from '../base/common/copy-record.ts';
+import type {ReplicationRecord, SyncSet} from '../base/common/replication-record.ts';
 import type {NodeName, ResourceId} from '../base/common/ids.ts';
-import type {CopyReport} from '../heartbeat/types.ts';
+import type {ReplicaReport} from '../heartbeat/types.ts';
 import type {Positions} from './positions.ts';
 import type {Check} from '../base/common/readiness.ts';
 
@@ -33,11 +33,11 @@ import type {Check} from '../base/common/readiness.ts';
  * - `scheduled`: periodic transfers, such as rsync, carry the writes. A start compares its replica
  *   with that of a reachable node.
  */
-export type CopyKind = 'awaited' | 'mirror' | 'agent' | 'scheduled';
+export type ReplicationKind = 'awaited' | 'mirror' | 'agent' | 'scheduled';
 
 /** A resource that replicates writes to other nodes. */
 export interface Feed {
-  readonly kind: CopyKind;
+  readonly kind: ReplicationKind;
   readonly rid: ResourceId;
   /**
    * Set if the replicas count as outdated until the resource reports that they are up to date. This
@@ -59,9 +59,9 @@ export interface Feed {
 }
 
 /** How one service replicates its data. */
-export interface Copying {
+export interface ReplicationScheme {
   /** The kind of the feed that gives the strongest guarantee. */
-  readonly kind: CopyKind;
+  readonly kind: ReplicationKind;
   /**
    * True if the replication is synchronous, so that an up-to-date replica has every confirmed
    * write.
@@ -71,19 +71,19 @@ export interface Copying {
 }
 
 /** Returns true if any feed of the service may lose confirmed writes in a crash. */
-export function losesInCrash(copying: Copying | null): boolean {
-  return copying?.feeds.some((feed) => feed.losesInCrash === true) === true;
+export function losesInCrash(scheme: ReplicationScheme | null): boolean {
+  return scheme?.feeds.some((feed) => feed.losesInCrash === true) === true;
 }
 
 /** What a peer reports about a service's replicas in its heartbeats. */
-export interface HeardCopies {
+export interface HeardReplica {
   /** The newest record that the peer knows. */
-  readonly record: CopyRecord | null;
+  readonly record: ReplicationRecord | null;
   /** True if the record names the peer, but the peer's saved state was lost or restored since. */
   readonly isUnsure: boolean;
   /** True if the peer's standby replicates from the current primary. */
   readonly follows: boolean;
-  /** Set if the peer's instance may have lost writes in a crash (see `CopiesRuntime`). */
+  /** Set if the peer's instance may have lost writes in a crash (see `ReplicationRuntime`). */
   readonly isReloaded?: true;
   /**
    * Set if the peer promises to read the primary's stored record before it takes over. The promise
@@ -114,13 +114,13 @@ export interface StorePromise {
 }
 
 /** The replication state of one service on this node, apart from the record (replica.ts). */
-export interface CopiesRuntime {
+export interface ReplicationRuntime {
   /** The last report of each peer. */
-  readonly heard: Map<NodeName, HeardCopies>;
+  readonly heard: Map<NodeName, HeardReplica>;
   /** What this node reports to its peers. Null if the service has no replicas. */
   sent: {
-    /** The report itself, which has the same fields as `HeardCopies`. */
-    readonly word: CopyReport;
+    /** The report itself, which has the same fields as `HeardReplica`. */
+    readonly word: ReplicaReport;
     /** True from when this node announces a start until that start has ended. */
     readonly starts: boolean;
     /** The sequence number of the first heartbeat with this report. 0 if none was sent yet. */
@@ -172,17 +172,17 @@ export interface CopiesRuntime {
    * The replicas that each feed has most recently reported as up to date, since the service
    * started.
    */
-  readonly reports: Map<ResourceId, Quorum>;
+  readonly reports: Map<ResourceId, SyncSet>;
   /**
-   * The quorums of earlier records that are not obsolete yet, because a node that has not learned
-   * of the new record could still be promoted on their basis. While any remain, the primary must
-   * not stop waiting for a standby.
+   * The synchronous sets of earlier records that are not obsolete yet, because a node that has not
+   * learned of the new record could still be promoted on their basis. While any remain, the primary
+   * must not stop waiting for a standby.
    */
-  earlierQuorums: readonly Quorum[];
+  earlierSyncSets: readonly SyncSet[];
   /** The start of the service that is in progress on this node, or the most recent one. */
   start: {
     /** The record from before the start. It is needed if the start fails without a write. */
-    readonly before: CopyRecord | null;
+    readonly before: ReplicationRecord | null;
     /**
      * The replicas that were up to date when the start began, and have received no transfer from
      * this node since.
@@ -211,10 +211,10 @@ export interface CopiesRuntime {
  * such as that of a local volume. Returns null if there is no such check.
  */
 export function whyDataStaysBehind(
-  copying: Copying | null,
+  scheme: ReplicationScheme | null,
   checks: readonly Check[],
 ): string | null {
   const isBarring = ({about, bars}: Check): boolean =>
-    bars === true && !!copying?.feeds.some(({kind, rid}) => kind === 'scheduled' && rid === about);
+    bars === true && !!scheme?.feeds.some(({kind, rid}) => kind === 'scheduled' && rid === about);
   return checks.find(isBarring)?.detail ?? null;
 }

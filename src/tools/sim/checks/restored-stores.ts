@@ -23,7 +23,7 @@ interface Wait {
   readonly sharing: Set<NodeName>;
 }
 
-export class RestoredMedia implements Observer {
+export class RestoredStores implements Observer {
   readonly #world: World;
   readonly #history: History;
   readonly #waits = new Set<Wait>();

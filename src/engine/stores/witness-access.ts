@@ -24,12 +24,12 @@ import type {WitnessOutcome, WitnessRow} from '../../arbitration/witness.ts';
 import {proofNeeded, proofRank} from '../../base/common/proof.ts';
 import {holdsWitnessLease} from '../../ownership/witness.ts';
 import {isDown} from '../../state/reports.ts';
-import type {MediumTrust} from '../../state/medium-trust.ts';
+import type {StoreTrust} from '../../state/store-trust.ts';
 import {isAlive, isOff, type PeerRuntime} from '../../state/peer.ts';
 import type {ServiceRuntime} from '../../state/service.ts';
 import type {Engine} from '../../state/state.ts';
 import {
-  acceptReplacedMedium,
+  acceptReplacedStore,
   acceptIfShared,
   breakHistory,
   isSharedWith,
@@ -37,13 +37,13 @@ import {
   noteVersion,
 } from './history.ts';
 import {checkReceipt, disqualify, noteConfirmed} from './receipts.ts';
-import {peerStateOnMedium} from './saved-trust.ts';
+import {peerStateOnStore} from './saved-trust.ts';
 
 /** The key under which the revision of the whole etcd is tracked. No node can have this name. */
 const wholeStore = '*';
 
 /** Returns what this node has verified about the witness. */
-function trustOf({trust, config}: Engine): MediumTrust {
+function trustOf({trust, config}: Engine): StoreTrust {
   return trust.get(config.witness!.id)!;
 }
 
@@ -93,7 +93,7 @@ export function acceptWitness(engine: Engine): void {
   const isAtRisk =
     engine.services.some(runsExclusively) &&
     [...engine.peers.values()].some((peer) => mayUseOriginal(engine, trust, peer));
-  if (!isAtRisk) acceptReplacedMedium(engine, trust);
+  if (!isAtRisk) acceptReplacedStore(engine, trust);
 }
 
 /** Returns true if the service may be running here, and must never run on two nodes. */
@@ -103,7 +103,7 @@ function runsExclusively({config, state, lease}: ServiceRuntime): boolean {
 }
 
 /** Returns true if the peer may be running, and is not known to use the same witness. */
-function mayUseOriginal(engine: Engine, trust: MediumTrust, peer: PeerRuntime): boolean {
+function mayUseOriginal(engine: Engine, trust: StoreTrust, peer: PeerRuntime): boolean {
   return !peer.left && !isOff(peer) && !isSharedWith(engine, trust, peer);
 }
 
@@ -121,7 +121,7 @@ function checkLease(engine: Engine, {node, present, member}: WitnessRow, issuedM
   const {config, peers, peerView, nowMs} = engine;
   const trust = trustOf(engine);
   const mayBePaused = nowMs - peers.get(node)!.lastSignOfLifeMs > 2 * config.timing.beatMs;
-  const onMedium = peerStateOnMedium(trust, node);
+  const onMedium = peerStateOnStore(trust, node);
   const memberRevision = member?.revision ?? 0;
   // Track since when the witness has shown the peer as a member without a lease (`leaseless`).
   if (present !== null || member === null) onMedium.leaseless = null;
@@ -150,7 +150,7 @@ function checkEntries(
   {revision, issuedMs}: {readonly revision: number; readonly issuedMs: number},
 ): void {
   const trust = trustOf(engine);
-  const {awaited} = peerStateOnMedium(trust, node);
+  const {awaited} = peerStateOnStore(trust, node);
   if (awaited === null || awaited.heardMs > issuedMs) return;
   // The entries are rightly missing if the witness was replaced, or has lost data since the
   // receipt.
@@ -191,7 +191,7 @@ export function isWitnessTestUnfinished(engine: Engine): boolean {
   // A `position` of 0 means that the node has no lease, so it cannot take part in a test.
   if (trust.position === 0) return false;
   return [...peers.values()].some((peer) => {
-    const {awaited, reported} = peerStateOnMedium(trust, peer.name);
+    const {awaited, reported} = peerStateOnStore(trust, peer.name);
     if (awaited?.receipt.isTest === true) return true;
     const canTest = isAlive(peer) && peer.configDigest === config.digest;
     return canTest && reported?.wantsTest === true && reported.position > 0;
