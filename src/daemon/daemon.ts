@@ -426,16 +426,16 @@ export class Daemon {
       copies: this.#copies,
       applier: this.#applier,
       patch: () => this.#patch,
-      rehearse: (order) => dryRunCode.get().rehearse(this.#live(), order),
-      drill: (order, actor) => {
-        if (!('fault' in order)) {
-          this.#loop.give({type: 'drill', forMs: order.forMs}, () => undefined);
+      rehearse: (command) => dryRunCode.get().rehearse(this.#live(), command),
+      drill: (command, actor) => {
+        if (!('fault' in command)) {
+          this.#loop.give({type: 'drill', forMs: command.forMs}, () => undefined);
           return {exit: exitCodes.done, text: ''};
         }
         const note = (detail: string): void => this.#note({reason: 'drill', detail});
-        if (order.fault === 'pause') this.#setup.manager.allowPause(order.forMs);
-        const begun = this.#media.drill(order, actor, note);
-        if (begun.exit === 0) this.#orders.noteDrill(this.#node, actor, order.forMs);
+        if (command.fault === 'pause') this.#setup.manager.allowPause(command.forMs);
+        const begun = this.#media.drill(command, actor, note);
+        if (begun.exit === 0) this.#orders.noteDrill(this.#node, actor, command.forMs);
         return begun;
       },
     };

@@ -36,7 +36,7 @@ import {createWatchdog} from './proof/watchdog.ts';
 import {onGuard} from './proof/guard-reports.ts';
 import {createGuard} from '../state/guard.ts';
 import type {ServiceRuntime} from '../state/service.ts';
-import {chooseNames, renameOrders} from './orders/follow-renames.ts';
+import {chooseNames, renameDirectives} from './directives/follow-renames.ts';
 import {createStanding} from '../state/standing.ts';
 import {adoptStores} from './stores/saved-trust.ts';
 import {createOwnLease} from './proof/own-lease.ts';
@@ -178,7 +178,7 @@ function addFirstServices(engine: Engine, options: EngineOptions): void {
   presumeHoldsOnPeers(engine, before);
   refreshHolds(engine);
   // Make the stored directives, such as freezes, refer to the new names.
-  for (const {from, to} of renames) renameOrders(engine, from, to);
+  for (const {from, to} of renames) renameDirectives(engine, from, to);
   chooseNames(engine);
   if (proposed !== undefined) followFolders(engine, proposed);
   // Take over the actions that the previous daemon left running (`leftovers`) and the reports of

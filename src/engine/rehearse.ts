@@ -58,7 +58,7 @@ export interface Rehearsal {
  * The command to simulate. `handedBy` is the node that would hand the services `handed` over, if
  * any.
  */
-export interface RehearsedOrder {
+export interface RehearsedCommand {
   readonly command: Command;
   /**
    * The services that another node would hand over to this one, in the order in which they are
@@ -79,7 +79,7 @@ const actor = 'a dry run';
 const roundsMax = 3_000;
 
 /** Simulates a command, and returns what it would do. The real engine is not changed. */
-export function rehearse(engine: Engine, order: RehearsedOrder): Rehearsal {
+export function rehearse(engine: Engine, command: RehearsedCommand): Rehearsal {
   const copy = copyEngine(engine);
   // Null keeps a switchover from waiting for the other nodes' readiness checks.
   copy.preparing = null;
@@ -93,16 +93,16 @@ export function rehearse(engine: Engine, order: RehearsedOrder): Rehearsal {
   runUntilIdle(copy, seen);
   // If services would be handed over to this node, start all but the last, which the command itself
   // starts.
-  simulateHandOver(copy, order);
-  for (const service of order.handed.slice(0, -1)) {
+  simulateHandOver(copy, command);
+  for (const service of command.handed.slice(0, -1)) {
     giveCommand(copy, {verb: 'start', service}, {id: auxiliaryId, actor});
     runUntilIdle(copy, seen);
   }
-  const unfreezeEffects = liftFreeze(copy, order.command) ? runUntilIdle(copy, seen) : [];
-  giveCommand(copy, forThisNode(order.command), {id, actor});
+  const unfreezeEffects = liftFreeze(copy, command.command) ? runUntilIdle(copy, seen) : [];
+  giveCommand(copy, forThisNode(command.command), {id, actor});
   const effects = [...unfreezeEffects, ...runUntilIdle(copy, seen)];
   const plans = effects.flatMap((effect) => (effect.type === 'run-plan' ? [effect.plan] : []));
-  const isLeaving = order.command.verb === 'shutdown';
+  const isLeaving = command.command.verb === 'shutdown';
   const reply = effects.find((effect) => effect.type === 'reply' && effect.id === id);
   // `handTo` is the position of the switchover's target in `nodes`, counted from 1, or 0 if there
   // is none.
@@ -164,7 +164,7 @@ function liftFreeze(copy: Engine, command: Command): boolean {
 }
 
 /** Simulates that the other node has stopped the services and handed them over to this node. */
-function simulateHandOver(copy: Engine, {handed, handedBy}: RehearsedOrder): void {
+function simulateHandOver(copy: Engine, {handed, handedBy}: RehearsedCommand): void {
   const peer = handedBy === null ? undefined : copy.peers.get(handedBy);
   if (peer === undefined) return;
   for (const name of handed) {

@@ -20,7 +20,7 @@ import {announceService, forgetReport, storePeerReport, isDown} from '../state/r
 import {addPeer, createMedia, createPeerView} from './create-peers.ts';
 import {addService, savedFacts} from './create-service.ts';
 import {answer, cause, notice, persistChanged, record, reply} from '../state/emit.ts';
-import {chooseNames, renameOrders} from './orders/follow-renames.ts';
+import {chooseNames, renameDirectives} from './directives/follow-renames.ts';
 import {makeRetryDue} from './service/failed-start.ts';
 import {withdrawStart} from './service/commands-in-progress.ts';
 import {asRemoved, mayStillRun, hasStandbyResourceUp} from './service/removed.ts';
@@ -157,7 +157,7 @@ function renameServices(engine: Engine, before: ClusterConfig): void {
     const next = engine.config.services.find(({name}) => name === to)!;
     if (engine.byName.has(to)) continue;
     renameService(engine, engine.byName.get(from)!, next);
-    renameOrders(engine, from, to);
+    renameDirectives(engine, from, to);
   }
 }
 

@@ -14,7 +14,7 @@ import {deadlineOf, type BothLeases} from '../ownership/deadline.ts';
 import {NodeLease} from '../ownership/node-lease.ts';
 import {willSuspend} from './proof/guard-abilities.ts';
 import {peerRunningService} from './service/whereabouts.ts';
-import {ordersAbout} from '../state/order-record.ts';
+import {directivesAbout} from '../state/directive-record.ts';
 import type {ServiceRuntime} from '../state/service.ts';
 import type {Engine} from '../state/state.ts';
 import {keepingMsMax} from './turn/peer-memory.ts';
@@ -33,9 +33,9 @@ export function shortestDeadMs({timing, links}: ClusterConfig): number {
  */
 export function keepEndMs({leaving, standing, node, keepMs}: Engine): number | null {
   if (leaving !== 'keeping') return null;
-  // The maintenance is stored among the operator's directives (orders), with the kind `keep`.
-  const orders = ordersAbout(standing.record, null);
-  const untilMs = orders.find((one) => one.kind === 'keep' && one.node === node)?.info.untilMs;
+  // The maintenance is stored among the operator's directives, with the kind `keep`.
+  const directives = directivesAbout(standing.record, null);
+  const untilMs = directives.find((one) => one.kind === 'keep' && one.node === node)?.info.untilMs;
   // Peers respect a maintenance for at most `keepingMsMax`, so cut off the excess.
   return untilMs == null ? null : untilMs - Math.max(0, keepMs - keepingMsMax);
 }

@@ -19,7 +19,7 @@ import {ordersMax, servicesPerTurnMax} from '../base/common/limits.ts';
 import {unreachable} from '../base/common/assert.ts';
 import {witnessDueMs, onWitnessAnswer, sendDueWitnessRequest} from './proof/witness.ts';
 import {refreshAlarms} from './status/alarms.ts';
-import {processOrders} from './commands/process-orders.ts';
+import {processDirectives} from './commands/process-directives.ts';
 import {updateLeaseExemption, noteAnnouncedFreezeOrKeep} from './proof/spared.ts';
 import {continueMoves} from './service/companions.ts';
 import {onCommand} from './commands/commands.ts';
@@ -308,7 +308,7 @@ function decideAndSend(engine: Engine): readonly ServiceRuntime[] {
   markForChanges(engine);
   if (beat) markPeriodically(engine);
   const reviewed = reviewDirty(engine, evidence);
-  if (!isRecoveringFromStall(engine)) processOrders(engine);
+  if (!isRecoveringFromStall(engine)) processDirectives(engine);
   continueMoves(engine);
   releasePauses(engine);
   if (engine.config.fences.length > 0) driveFencing(engine, () => new TurnEvidence(engine));

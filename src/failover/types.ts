@@ -349,7 +349,7 @@ export interface Round {
   readonly awaited: readonly ResourceId[];
 }
 
-export interface ProbeOrder extends Grounds {
+export interface ProbeRequest extends Grounds {
   readonly round?: Round;
 }
 

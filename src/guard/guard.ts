@@ -3,7 +3,7 @@
  * even if the daemon hangs (docs/safety.md). The guard keeps a deadline for each service that
  * depends on the lease, and lets no part of the service run past that deadline.
  *
- * The daemon sets and postpones the deadlines with messages called orders. Without the daemon, a
+ * The daemon sets and postpones the deadlines with *deadline messages*. Without the daemon, a
  * deadline can be postponed in two ways:
  * - While all other nodes are off, a helper process (the lease watcher) keeps confirming that no
  *   node has taken over.
@@ -32,7 +32,7 @@ import type {
   LeaseExtension,
   KillTargets,
   GuardNews,
-  GuardOrder,
+  DeadlineMessage,
   ServiceDeadline,
 } from './types.ts';
 import type {SavedDeadlines} from './types.ts';
@@ -132,12 +132,12 @@ export class Guard {
     return this.#situation.noTakeoverBeforeMs;
   }
 
-  /** When and how to request the long lease, according to the daemon's last order. */
+  /** When and how to request the long lease, according to the daemon's last deadline message. */
   get ask(): LeaseRequestTimes | undefined {
     return this.#requestTimes;
   }
 
-  /** Returns true if the daemon has disconnected, or if its next order is overdue. */
+  /** Returns true if the daemon has disconnected, or if its next deadline message is overdue. */
   isDaemonAbsent(nowMs: number): boolean {
     return nowMs >= this.#situation.daemonAbsentMs;
   }
@@ -190,8 +190,8 @@ export class Guard {
   }
 
   /**
-   * Stores when to request the long lease. If the lease has become short since the last
-   * order, all extensions that were gained under the long lease are discarded.
+   * Stores when to request the long lease. If the lease has become short since the last deadline
+   * message, all extensions that were gained under the long lease are discarded.
    */
   #storeRequestTimes(ask: LeaseRequestTimes | undefined): void {
     this.#requestTimes = ask;
@@ -201,10 +201,10 @@ export class Guard {
     this.#situation.grantedMs = nothingGranted;
   }
 
-  /** Applies an order from the daemon, which sets, postpones or releases deadlines. */
-  order({atMs, quietMs, mayReset, isAlone, ask, terms, resumed, released}: GuardOrder): void {
+  /** Applies a deadline message from the daemon, which sets, postpones or releases deadlines. */
+  order({atMs, quietMs, mayReset, isAlone, ask, terms, resumed, released}: DeadlineMessage): void {
     this.#storeRequestTimes(ask);
-    // The daemon counts as absent if it sends no further order within `quietMs`.
+    // The daemon counts as absent if it sends no further deadline message within `quietMs`.
     this.#situation.daemonAbsentMs = atMs + quietMs;
     this.#situation.isDaemonStarting = false;
     this.#situation.mayReset = mayReset;
@@ -220,17 +220,17 @@ export class Guard {
         } else enforcer.applyNewDeadline(deadline, atMs, resumed?.includes(name) === true);
       }
     }
-    // `others` releases every service that this order gives no deadline.
+    // `others` releases every service that this deadline message gives no deadline.
     for (const name of released === 'others' ? this.#servicesMissingFrom(terms) : released) {
       this.#enforcers.get(name)?.release(resumed?.includes(name) === true);
       this.#forget(name);
     }
   }
 
-  /** Applies a renewal, which is the last order with later times (renewals.ts). */
-  renew({order, atMs, movedMs}: Renewal): void {
-    this.order(order);
-    this.#situation.daemonAbsentMs = atMs + order.quietMs;
+  /** Applies a renewal, which is the last deadline message with later times (renewals.ts). */
+  renew({order: message, atMs, movedMs}: Renewal): void {
+    this.order(message);
+    this.#situation.daemonAbsentMs = atMs + message.quietMs;
     // The next tick is due later as well. Otherwise it would seem late, and be mistaken for a
     // stall.
     this.#dueMs += movedMs;
@@ -250,8 +250,8 @@ export class Guard {
   }
 
   /**
-   * Notes that a daemon is starting. Until its first order, the guard delays each normal stop by
-   * half of the time reserved for it, so that the daemon has a chance to renew the lease.
+   * Notes that a daemon is starting. Until its first deadline message, the guard delays each normal
+   * stop by half of the time reserved for it, so that the daemon has a chance to renew the lease.
    */
   expectDaemon(): void {
     this.#situation.isDaemonStarting = true;
@@ -303,8 +303,8 @@ export class Guard {
   }
 
   /**
-   * Performs the actions that are due, and returns when to call it again. Pass all waiting orders
-   * to the guard before calling this.
+   * Performs the actions that are due, and returns when to call it again. Pass all waiting deadline
+   * messages to the guard before calling this.
    */
   tick(nowMs: number): number {
     const enforcers = [...this.#enforcers.values()];

@@ -5,8 +5,7 @@
  * targets, which it calls measuring, and passes on each change. The daemon and the simulator both
  * use it.
  *
- * An order is the daemon's message that sets the guard's deadlines. A kill target is complete
- * (`isWhole`) if applying it leaves nothing of the resource running.
+ * A kill target is complete (`isWhole`) if applying it leaves nothing of the resource running.
  */
 
 import {leasedResources, reachOf} from '../config/times/guard.ts';
@@ -14,7 +13,7 @@ import type {ResourceConfig, ServiceConfig} from '../config/types.ts';
 import {traitsOf} from '../drivers/traits.ts';
 import type {PlanProgress} from '../failover/types.ts';
 import {canSuspend} from './suspension.ts';
-import type {KillTargets, GuardOrder, GuardReport, ServiceDeadline} from './types.ts';
+import type {KillTargets, DeadlineMessage, GuardReport, ServiceDeadline} from './types.ts';
 import {noKillTarget, type KillTarget} from '../base/common/kill-target.ts';
 import type {ServiceName} from '../base/common/ids.ts';
 
@@ -78,11 +77,11 @@ export class KillTargetBook {
   }
 
   /**
-   * Tracks the services to which an order gives a deadline (`terms`), and stops tracking those that
-   * it releases, which are returned. The value `others` releases every service that `terms` does
-   * not name. Call this before the guard receives the order.
+   * Tracks the services to which a deadline message gives a deadline (`terms`), and stops tracking
+   * those that it releases, which are returned. The value `others` releases every service that
+   * `terms` does not name. Call this before the guard receives the deadline message.
    */
-  trackOrder({terms, released}: GuardOrder): readonly ServiceName[] {
+  trackOrder({terms, released}: DeadlineMessage): readonly ServiceName[] {
     for (const term of terms) for (const name of term.services) this.#track(name, term);
     const held = new Set(terms.flatMap(({services}) => services));
     const named = released === 'others' ? [...this.#entries.keys()] : released;

@@ -22,7 +22,7 @@ import {recordBytes} from '../heartbeat/layout.ts';
 import type {FromLeaseWatcher} from './messages.ts';
 
 /** What the daemon tells the lease watcher. A slot is one node's heartbeat area on a disk. */
-export interface WatchOrder {
+export interface WatchInstructions {
   readonly node: NodeName;
   readonly config: Pick<ClusterConfig, 'name' | 'nodes' | 'timing' | 'disks' | 'witness'>;
   /** The heartbeat that the daemon last read from each slot, by `slotKey`. */
@@ -37,7 +37,7 @@ export interface WatchOrder {
 }
 
 /** The parts of the engine's state that `watchOf` reads. */
-interface Known extends Pick<WatchOrder, 'node' | 'config'> {
+interface Known extends Pick<WatchInstructions, 'node' | 'config'> {
   readonly peers: ReadonlyMap<NodeName, {readonly left: boolean; readonly incarnation: number}>;
   readonly incarnation: number;
   readonly nonce: NodeEntry['nonce'];
@@ -46,14 +46,14 @@ interface Known extends Pick<WatchOrder, 'node' | 'config'> {
 /** Builds the lease watcher's instructions from the engine's state and the last slots read. */
 export function watchOf(
   {node, config, peers, incarnation, nonce}: Known,
-  slots: WatchOrder['slots'],
-): WatchOrder {
+  slots: WatchInstructions['slots'],
+): WatchInstructions {
   const gone = [...peers].filter(([, {left}]) => left);
   const left = new Map(gone.map(([name, peer]) => [name, peer.incarnation]));
   return {node, config, slots: new Map(slots), left, entry: {life: incarnation, nonce}};
 }
 
-/** Returns the key of a node's slot in `WatchOrder.slots`. */
+/** Returns the key of a node's slot in `WatchInstructions.slots`. */
 export function slotKey(disk: DiskId, node: NodeName): string {
   return `${disk} ${node}`;
 }
@@ -88,12 +88,12 @@ export interface WatcherPorts {
 type Keep = (keptMs: number) => void;
 
 /** Starts watching the disks and the witness, and reports each extension to the guard. */
-export function watchLeases(order: WatchOrder, ports: WatcherPorts): void {
+export function watchLeases(instructions: WatchInstructions, ports: WatcherPorts): void {
   const keep: Keep = (keptMs) => {
     if (keptMs > ports.timers.nowMs()) ports.say({keptMs});
   };
-  watchDisks(order, ports, keep);
-  drive(ports.timers, watchWitness(order, ports, keep), () => undefined);
+  watchDisks(instructions, ports, keep);
+  drive(ports.timers, watchWitness(instructions, ports, keep), () => undefined);
 }
 
 /**
@@ -102,7 +102,7 @@ export function watchLeases(order: WatchOrder, ports: WatcherPorts): void {
  * period. So a read that finds no new write is as good as a renewal of our own lease.
  */
 function watchDisks(
-  {config: {disks}, slots, left}: WatchOrder,
+  {config: {disks}, slots, left}: WatchInstructions,
   ports: WatcherPorts,
   keep: Keep,
 ): void {
@@ -134,7 +134,7 @@ function watchDisks(
  * not be enough here, because a node that gets a lease may take over at once if ours has expired.
  */
 function* watchWitness(
-  {node, config, entry}: WatchOrder,
+  {node, config, entry}: WatchInstructions,
   {timers, ask}: WatcherPorts,
   keep: Keep,
 ): Work<void> {

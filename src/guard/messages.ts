@@ -6,7 +6,13 @@
  */
 
 import type {ServiceName} from '../base/common/ids.ts';
-import type {PendingDeadline, LeaseExtension, GuardNews, GuardOrder, KillTargets} from './types.ts';
+import type {
+  PendingDeadline,
+  LeaseExtension,
+  GuardNews,
+  DeadlineMessage,
+  KillTargets,
+} from './types.ts';
 
 /** Packed instructions for a helper process. The guard passes them on without reading them. */
 export type PackedInstructions = string | object;
@@ -25,8 +31,10 @@ export interface Child<To> {
 
 /** The messages from the daemon to the guard. An `order` sets, postpones or releases deadlines. */
 export type ToGuard =
-  | {readonly order: GuardOrder}
-  /** A packed `WatchOrder`, sent when it has changed. Null if no lease watcher should run. */
+  | {readonly order: DeadlineMessage}
+  /**
+   * A packed `WatchInstructions`, sent when it has changed. Null if no lease watcher should run.
+   */
   | {readonly watch: PackedInstructions | null}
   /**
    * A packed `LeaseRequestInstructions`, which tells how to request the long lease. Sent when it
@@ -77,8 +85,8 @@ export type GuardUpdate =
   | {readonly keptMs: number}
   | {readonly grant: LeaseExtension}
   /**
-   * The answer to an order. If it has a ticket, the daemon may renew the order through shared
-   * memory instead of sending a message (renewals.ts).
+   * The answer to a deadline message. If it has a ticket, the daemon may renew the deadline message
+   * through shared memory instead of sending a message (renewals.ts).
    */
   | {readonly alive: true; readonly ticket?: number};
 

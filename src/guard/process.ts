@@ -4,8 +4,8 @@
  *
  * The process lives as follows:
  * 1. A daemon starts the guard, and any later daemon may connect to it.
- * 2. The daemon sets and postpones the deadlines with messages called orders. If an order would
- *    only postpone the deadlines, the daemon may write the new times to shared memory instead
+ * 2. The daemon sets and postpones the deadlines with *deadline messages*. If a deadline message
+ *    would only postpone the deadlines, the daemon may write the new times to shared memory instead
  *    (renewals.ts).
  * 3. When a deadline is due, guard.ts decides what to do.
  * 4. The guard exits when no daemon is connected and no deadline is left.
@@ -27,7 +27,7 @@ import {resetNode, ticker} from './host.ts';
 import {LongLeaseRequester} from './lease-request.ts';
 import type {PackedInstructions, ToGuard} from './messages.ts';
 import {RenewalReader} from './renewals.ts';
-import type {GuardNews, GuardOrder} from './types.ts';
+import type {GuardNews, DeadlineMessage} from './types.ts';
 import {type ProcessPorts, type Connection, pauseMs} from './process-ports.ts';
 import {NormalStops} from './normal-stops.ts';
 import {SuspensionWatch} from './suspension-watch.ts';
@@ -50,8 +50,8 @@ export class GuardProcess {
   #daemon: Connection | null = null;
   #stopLeaseWatcher: (() => void) | undefined;
   /**
-   * The deadlines that this process has saved since its last order, as text. It is empty if nothing
-   * has been saved since then, and null until the first order has arrived.
+   * The deadlines that this process has saved since its last deadline message, as text. It is empty
+   * if nothing has been saved since then, and null until the first deadline message has arrived.
    */
   #savedText: string | null = null;
 
@@ -125,7 +125,7 @@ export class GuardProcess {
       guard.order(message.order);
       this.#savedText = '';
       // Tell the daemon if the lease watcher has ruled out a takeover until a future time
-      // (`keptMs`), and acknowledge the order.
+      // (`keptMs`), and acknowledge the deadline message.
       if (guard.keptMs > this.#ports.host.nowMs()) this.#daemon?.say({keptMs: guard.keptMs});
       this.#daemon?.say({alive: true, ...(ticket !== undefined && {ticket})});
     } else if ('request' in message) {
@@ -166,13 +166,13 @@ export class GuardProcess {
   }
 
   /**
-   * Applies the last renewal of the previous order, and then accepts only renewals of `order`, or
-   * none if that is null. Returns the ticket, a number that the daemon must quote in each renewal,
-   * so that a renewal cannot be applied to the wrong order.
+   * Applies the last renewal of the previous deadline message, and then accepts only renewals of
+   * `order`, or none if that is null. Returns the ticket, a number that the daemon must quote in
+   * each renewal, so that a renewal cannot be applied to the wrong deadline message.
    */
-  #switchRenewals(order: GuardOrder | null): number | undefined {
+  #switchRenewals(message: DeadlineMessage | null): number | undefined {
     this.#applyRenewal();
-    return this.#renewals?.switchToOrder(order, this.#ports.host.nowMs());
+    return this.#renewals?.switchToOrder(message, this.#ports.host.nowMs());
   }
 
   /**
@@ -180,8 +180,8 @@ export class GuardProcess {
    * when the next tick is due.
    */
   #tick(): number {
-    // Read the clock before the renewal. In the other order, a stall between the two reads would
-    // compare an old renewal with a later time.
+    // Read the clock before the renewal. In the other deadline message, a stall between the two
+    // reads would compare an old renewal with a later time.
     const nowMs = this.#ports.host.nowMs();
     this.#applyRenewal(nowMs);
     const dueMs = this.#guard.tick(nowMs);
@@ -196,8 +196,8 @@ export class GuardProcess {
   }
 
   /**
-   * Saves the deadlines while no daemon is connected to do so. A guard that has not received an
-   * order yet knows less than the file, and so does not overwrite it.
+   * Saves the deadlines while no daemon is connected to do so. A guard that has not received a
+   * deadline message yet knows less than the file, and so does not overwrite it.
    */
   #saveDeadlines(): void {
     if (this.#daemon !== null || this.#savedText === null) return;

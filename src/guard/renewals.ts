@@ -1,15 +1,15 @@
 /**
  * Passes lease renewals from the daemon to the guard, the process that enforces the lease, without
- * waking the guard. The daemon normally sends its deadlines (`terms`) in a message called an order.
- * If a new order only moves the times later, the daemon instead writes them to shared memory, which
- * the guard reads before it does anything.
+ * waking the guard. The daemon normally sends its deadlines (`terms`) in a deadline message. If a
+ * new deadline message only moves the times later, the daemon instead writes them to shared memory,
+ * which the guard reads before it does anything.
  *
- * The guard answers each order with a ticket number, and a renewal must quote that ticket. So a
- * renewal can never overtake a message, and it becomes invalid with the next order or the next
- * daemon.
+ * The guard answers each deadline message with a ticket number, and a renewal must quote that
+ * ticket. So a renewal can never overtake a message, and it becomes invalid with the next deadline
+ * message or the next daemon.
  */
 
-import {leaseRequestTimeKeys, type GuardOrder} from './types.ts';
+import {leaseRequestTimeKeys, type DeadlineMessage} from './types.ts';
 
 /**
  * An array of numbers that the daemon and the guard share, where `at` is an index. Neither function
@@ -43,10 +43,12 @@ const overdueMs = 1_000;
 /** The largest rounding error between two computations of the same time, ms. */
 const roundingMs = 1e-4;
 
-/** Writes renewals in the daemon. The times in its orders must be on the guard's clock. */
+/**
+ * Writes renewals in the daemon. The times in its deadline messages must be on the guard's clock.
+ */
 export class RenewalWriter {
   readonly #memory: SharedMemory;
-  #last: {readonly order: GuardOrder; readonly shape: string} | null = null;
+  #last: {readonly order: DeadlineMessage; readonly shape: string} | null = null;
   #ticket: number | undefined;
   #serial = 0;
   readonly #guardReadMs = new Float64Array(1);
@@ -56,8 +58,8 @@ export class RenewalWriter {
   }
 
   /**
-   * Permits renewals with this ticket. Call it once the guard has answered all orders. Without a
-   * ticket, the next order must be sent as a message.
+   * Permits renewals with this ticket. Call it once the guard has answered all deadline messages.
+   * Without a ticket, the next deadline message must be sent through the socket.
    */
   setTicket(ticket: number | undefined): void {
     this.#ticket = ticket;
@@ -70,41 +72,44 @@ export class RenewalWriter {
   silentMs(nowMs: number): number {
     const last = this.#last?.order;
     if (this.#ticket === undefined || last === undefined) return 0;
-    // The daemon is late if it has issued no order for `quietMs`.
+    // The daemon is late if it has issued no deadline message for `quietMs`.
     if (nowMs > last.atMs + last.quietMs || !this.#memory.read(0, this.#guardReadMs)) return 0;
     return Math.min(overdueMs, Math.max(0, nowMs - this.#guardReadMs[0]!));
   }
 
-  /** Writes the order as a renewal. Returns false if it must be sent as a message instead. */
-  write(order: GuardOrder, nowMs: number): boolean {
-    // A renewal needs a ticket, the same order apart from its times, times that only move later,
-    // and a guard that still reads the memory.
-    const shape = textWithoutTimes(order);
+  /**
+   * Writes the deadline message as a renewal. Returns false if it must be sent as a message
+   * instead.
+   */
+  write(message: DeadlineMessage, nowMs: number): boolean {
+    // A renewal needs a ticket, the same deadline message apart from its times, times that only
+    // move later, and a guard that still reads the memory.
+    const shape = textWithoutTimes(message);
     const last = this.#last;
     if (this.#ticket === undefined || last?.shape !== shape) return false;
-    if (!onlyPostpones(order, last.order, nowMs) || !this.#hasGuardReadRecently(nowMs))
+    if (!onlyPostpones(message, last.order, nowMs) || !this.#hasGuardReadRecently(nowMs))
       return false;
     this.#serial += 1;
-    const slot = new Float64Array(headSize + 2 * order.terms.length);
+    const slot = new Float64Array(headSize + 2 * message.terms.length);
     slot.set(
       [
         this.#ticket,
         this.#serial,
-        order.atMs,
-        ...leaseRequestTimeKeys.map((name) => order.ask?.[name] ?? 0),
+        message.atMs,
+        ...leaseRequestTimeKeys.map((name) => message.ask?.[name] ?? 0),
       ],
       ticketAt,
     );
-    order.terms.forEach(({stopMs, endMs}, at) => slot.set([stopMs, endMs], headSize + 2 * at));
+    message.terms.forEach(({stopMs, endMs}, at) => slot.set([stopMs, endMs], headSize + 2 * at));
     slot[0] = checksumOfSlot(slot);
     if (!this.#memory.write(slotAt(this.#serial), slot)) return false;
-    this.#last = {order, shape};
+    this.#last = {order: message, shape};
     return true;
   }
 
-  /** Invalidates the ticket. Call this before an order is sent as a message. */
-  noteSentAsMessage(order: GuardOrder): void {
-    this.#last = {order, shape: textWithoutTimes(order)};
+  /** Invalidates the ticket. Call this before a deadline message is sent through the socket. */
+  noteSentAsMessage(message: DeadlineMessage): void {
+    this.#last = {order: message, shape: textWithoutTimes(message)};
     this.#ticket = undefined;
   }
 
@@ -115,24 +120,24 @@ export class RenewalWriter {
   }
 }
 
-/** The last order with its most recent times. */
+/** The last deadline message with its most recent times. */
 export interface Renewal {
   /**
-   * The renewed order, which keeps its original `atMs`. The daemon writes a renewal only before the
-   * previous times have been reached, so no lease has expired since then.
+   * The renewed deadline message, which keeps its original `atMs`. The daemon writes a renewal only
+   * before the previous times have been reached, so no lease has expired since then.
    */
-  readonly order: GuardOrder;
+  readonly order: DeadlineMessage;
   /** When the daemon issued the renewal. */
   readonly atMs: number;
-  /** The smallest amount by which any time of the order has moved. */
+  /** The smallest amount by which any time of the deadline message has moved. */
   readonly movedMs: number;
 }
 
 /** Reads renewals in the guard. */
 export class RenewalReader {
   readonly #memory: SharedMemory;
-  /** The last order with its renewals applied. Null if it cannot be renewed. */
-  #order: GuardOrder | null = null;
+  /** The last deadline message with its renewals applied. Null if it cannot be renewed. */
+  #deadlines: DeadlineMessage | null = null;
   #ticket = 0;
   #serial = 0;
 
@@ -142,19 +147,20 @@ export class RenewalReader {
 
   /** Returns the latest time for the next read. */
   dueMs(nowMs: number): number {
-    return this.#order === null ? Infinity : nowMs + readIntervalMs;
+    return this.#deadlines === null ? Infinity : nowMs + readIntervalMs;
   }
 
   /**
-   * Switches to a new order, and returns the ticket for its renewals if it can be renewed. Call
-   * this with each order, and with null when a daemon connects or disconnects.
+   * Switches to a new deadline message, and returns the ticket for its renewals if it can be
+   * renewed. Call this with each deadline message, and with null when a daemon connects or
+   * disconnects.
    */
-  switchToOrder(order: GuardOrder | null, nowMs: number): number | undefined {
+  switchToOrder(message: DeadlineMessage | null, nowMs: number): number | undefined {
     this.#ticket += 1;
     this.#serial = 0;
-    this.#order = order !== null && isRenewable(order) ? order : null;
+    this.#deadlines = message !== null && isRenewable(message) ? message : null;
     this.read(nowMs);
-    return this.#order === null ? undefined : this.#ticket;
+    return this.#deadlines === null ? undefined : this.#ticket;
   }
 
   /**
@@ -162,7 +168,7 @@ export class RenewalReader {
    * read to the memory, which shows the daemon that the guard is alive.
    */
   read(nowMs: number): Renewal | null {
-    const before = this.#order;
+    const before = this.#deadlines;
     if (before === null) return null;
     let newest: Float64Array | null = null;
     for (const at of [slotAt(0), slotAt(1)]) {
@@ -178,50 +184,55 @@ export class RenewalReader {
     this.#memory.write(0, Float64Array.of(nowMs));
     if (newest === null) return null;
     this.#serial = newest[serialAt]!;
-    this.#order = withTimes(before, newest);
-    return {order: this.#order, atMs: newest[issuedAt]!, movedMs: leastMoveMs(this.#order, before)};
+    this.#deadlines = withTimes(before, newest);
+    return {
+      order: this.#deadlines,
+      atMs: newest[issuedAt]!,
+      movedMs: leastMoveMs(this.#deadlines, before),
+    };
   }
 }
 
-/** Returns the order with its times replaced by those in the slot. */
-function withTimes(order: GuardOrder, slot: Float64Array): GuardOrder {
+/** Returns the deadline message with its times replaced by those in the slot. */
+function withTimes(message: DeadlineMessage, slot: Float64Array): DeadlineMessage {
   const times = slot.subarray(headSize);
-  const terms = order.terms.map((deadline, at) => {
+  const terms = message.terms.map((deadline, at) => {
     return {...deadline, stopMs: times[2 * at]!, endMs: times[2 * at + 1]!};
   });
-  if (order.ask === undefined) return {...order, terms};
-  const ask = {...order.ask};
+  if (message.ask === undefined) return {...message, terms};
+  const ask = {...message.ask};
   leaseRequestTimeKeys.forEach((name, at) => (ask[name] = slot[askAt + at]!));
-  return {...order, terms, ask};
+  return {...message, terms, ask};
 }
 
 /**
- * Returns true if the order may be renewed through the memory. Orders about a stop, a suspension or
- * a node whose peers are all off are rare, so they are always sent as messages.
+ * Returns true if the deadline message may be renewed through the memory. Deadline messages about a
+ * stop, a suspension or a node whose peers are all off are rare, so they are always sent through
+ * the socket.
  */
-function isRenewable({terms, released, resumed, isAlone}: GuardOrder): boolean {
+function isRenewable({terms, released, resumed, isAlone}: DeadlineMessage): boolean {
   // `others` means that `terms` is the complete list of deadlines.
   if (released !== 'others' || resumed !== undefined || isAlone === true) return false;
   const isPlain = terms.every((one) => !one.isStopping && !(one.isSuspended ?? one.isTaken));
   return isPlain && headSize + 2 * terms.length <= slotSize;
 }
 
-/** Returns the order without its times, as text that can be compared. */
-function textWithoutTimes(order: GuardOrder): string {
-  const terms = order.terms.map((deadline) => ({...deadline, stopMs: 0, endMs: 0}));
-  return JSON.stringify({...order, atMs: 0, terms, ask: order.ask?.sinceMs});
+/** Returns the deadline message without its times, as text that can be compared. */
+function textWithoutTimes(message: DeadlineMessage): string {
+  const terms = message.terms.map((deadline) => ({...deadline, stopMs: 0, endMs: 0}));
+  return JSON.stringify({...message, atMs: 0, terms, ask: message.ask?.sinceMs});
 }
 
 /** Returns true if no time moves earlier, and none of the previous times has been reached. */
-function onlyPostpones(order: GuardOrder, before: GuardOrder, nowMs: number): boolean {
+function onlyPostpones(message: DeadlineMessage, before: DeadlineMessage, nowMs: number): boolean {
   const isNoneDue = before.terms.every(({stopMs, endMs}) => nowMs < Math.min(stopMs, endMs));
-  return isNoneDue && leastMoveMs(order, before) > -roundingMs;
+  return isNoneDue && leastMoveMs(message, before) > -roundingMs;
 }
 
 /**
  * Returns the smallest amount by which a deadline has moved. It is negative for an earlier time.
  */
-function leastMoveMs({terms}: GuardOrder, before: GuardOrder): number {
+function leastMoveMs({terms}: DeadlineMessage, before: DeadlineMessage): number {
   return terms.reduce((ms, {stopMs, endMs}, at) => {
     const former = before.terms[at]!;
     return Math.min(ms, stopMs - former.stopMs, endMs - former.endMs);

@@ -5,18 +5,18 @@
  * The supervisor makes sure that some process always enforces the deadlines:
  * 1. When the daemon starts, the supervisor adopts the previous daemon's guard if that has the same
  *    version, and otherwise starts a new one (`open`). Any other guard keeps running until the
- *    current one has answered an order.
+ *    current one has answered a deadline message.
  * 2. It sends the guard each service's *kill targets*, which list the processes and addresses of
  *    its resources (`grips` in the message).
- * 3. It passes on each *order* of the engine, which sets the deadlines, and saves these for the
- *    next daemon (`order`). An order that only postpones deadlines can be written to shared memory
- *    instead, as a *renewal*, if the guard has permitted that with a *ticket*.
+ * 3. It passes on each *deadline message* of the engine, which sets the deadlines, and saves these
+ *    for the next daemon (`order`). A deadline message that only postpones deadlines can be written
+ *    to shared memory instead, as a *renewal*, if the guard has permitted that with a *ticket*.
  * 4. It reports the guard's actions to the engine (`hear`).
- * 5. It replaces a guard that has exited, or that does not answer an order in time.
+ * 5. It replaces a guard that has exited, or that does not answer a deadline message in time.
  *
  * In addition, the daemon runs the guard's logic itself, as a *backup guard*. That gets the same
- * orders, but acts `backupMs` later. For example, node1's guard hangs just as node1's lease
- * expires. The backup guard then suspends `db`, still before node2 may start it.
+ * deadline messages, but acts `backupMs` later. For example, node1's guard hangs just as node1's
+ * lease expires. The backup guard then suspends `db`, still before node2 may start it.
  *
  * The guard can also postpone a deadline without the daemon, in two ways. With `lease = short`, it
  * can request the long lease (lease-request.ts). And while all other nodes are off, a helper
@@ -37,7 +37,7 @@ import {remeasureMs, KillTargetBook, reportOf} from './kill-target-book.ts';
 import type {LeaseRequestInstructions} from './lease-request.ts';
 import type {GuardUpdate, PackedInstructions} from './messages.ts';
 import {RenewalWriter} from './renewals.ts';
-import type {PendingDeadline, GuardNews, GuardOrder, KillTargets} from './types.ts';
+import type {PendingDeadline, GuardNews, DeadlineMessage, KillTargets} from './types.ts';
 import type {GuardConnection, SupervisorPorts} from './supervisor-ports.ts';
 import {shifted, shiftedGrant} from './clock-shift.ts';
 
@@ -69,9 +69,12 @@ export class Supervisor {
   readonly #recoveredMs = new Map<ServiceName, number>();
   #connection: GuardConnection | null = null;
   #renewals: RenewalWriter | null = null;
-  /** Earlier guards, which keep running until their successor has answered its first order. */
+  /**
+   * Earlier guards, which keep running until their successor has answered its first deadline
+   * message.
+   */
   #former: GuardConnection[] = [];
-  /** How many orders the current guard has not answered yet. */
+  /** How many deadline messages the current guard has not answered yet. */
   #unanswered = 0;
   /** The instructions that the guard has for its lease watcher. Undefined if that is not known. */
   #sentWatcherInstructions: PackedInstructions | null | undefined;
@@ -81,10 +84,10 @@ export class Supervisor {
   #sentLookoutInstructions: PackedInstructions | undefined;
   #isGuardNeeded = false;
   /**
-   * False until the first order. Until then the backup guard knows less than the saved deadlines,
-   * and must not overwrite them.
+   * False until the first deadline message. Until then the backup guard knows less than the saved
+   * deadlines, and must not overwrite them.
    */
-  #hasOrder = false;
+  #hasDeadlines = false;
   #lastStartError = '';
   /** Cancels the next poll, or the next attempt to start a guard. */
   #cancelWait: (() => void) | undefined;
@@ -146,23 +149,25 @@ export class Supervisor {
   }
 
   /**
-   * Passes an order of the engine to the guard and to the backup guard, and saves the deadlines. It
-   * also updates the guard's instructions for the lease request and the lease watcher.
+   * Passes a deadline message of the engine to the guard and to the backup guard, and saves the
+   * deadlines. It also updates the guard's instructions for the lease request and the lease
+   * watcher.
    */
-  order(order: GuardOrder): void {
-    for (const name of this.#killTargetBook.trackOrder(order)) this.#sentConfigs.delete(name);
+  order(message: DeadlineMessage): void {
+    for (const name of this.#killTargetBook.trackOrder(message)) this.#sentConfigs.delete(name);
     // `ask` is set while the lease is short, and `isAlone` while all other nodes are off.
-    if (order.ask !== undefined) this.#sendLeaseRequestOrder();
-    this.#sendOrder(shifted(order, this.#ports.offsetMs));
-    const watch = order.isAlone === true ? this.#ports.watch() : null;
+    if (message.ask !== undefined) this.#sendLeaseRequestInstructions();
+    this.#sendDeadlines(shifted(message, this.#ports.offsetMs));
+    const watch = message.isAlone === true ? this.#ports.watch() : null;
     if (watch !== this.#sentWatcherInstructions) this.#connection?.send({watch});
     this.#sentWatcherInstructions = watch;
-    if (order.terms.some(({suspendMs}) => suspendMs !== undefined)) this.#sendLookoutInstructions();
+    if (message.terms.some(({suspendMs}) => suspendMs !== undefined))
+      this.#sendLookoutInstructions();
     const wasIdle = this.#backupGuard.isIdle;
-    this.#backupGuard.order(order);
-    this.#hasOrder = true;
+    this.#backupGuard.order(message);
+    this.#hasDeadlines = true;
     this.#saveDeadlines();
-    if (order.terms.length > 0 || !wasIdle) this.#wakeBackupGuard();
+    if (message.terms.length > 0 || !wasIdle) this.#wakeBackupGuard();
   }
 
   /** Updates the kill targets when the daemon starts or stops a resource. */
@@ -180,8 +185,8 @@ export class Supervisor {
 
   /**
    * Handles a message from a guard: an action that it has taken (`news`), a deadline that it has
-   * extended with the long lease (`grant`) or through the lease watcher (`keptMs`),
-   * or its answer to an order.
+   * extended with the long lease (`grant`) or through the lease watcher (`keptMs`), or its answer
+   * to a deadline message.
    */
   hear(connection: GuardConnection, message: GuardUpdate): void {
     if ('news' in message) {
@@ -203,8 +208,8 @@ export class Supervisor {
       this.#saveDeadlines();
       this.#wakeBackupGuard();
     } else if (connection === this.#connection) {
-      // The current guard has answered an order. Once it has answered all of them, its ticket
-      // permits renewals through shared memory. The earlier guards are no longer needed.
+      // The current guard has answered a deadline message. Once it has answered all of them, its
+      // ticket permits renewals through shared memory. The earlier guards are no longer needed.
       this.#unanswered -= 1;
       if (this.#unanswered === 0) this.#renewals?.setTicket(message.ticket);
       this.#awaitAnswer(silentPollsMax);
@@ -244,7 +249,7 @@ export class Supervisor {
    * that announces the short lease.
    */
   #saveDeadlines(): void {
-    if (!this.#hasOrder) return;
+    if (!this.#hasDeadlines) return;
     const saved = this.#backupGuard.toSave();
     const deadlines = saved.deadlines.map(({service, endMs}) => ({
       service,
@@ -254,7 +259,7 @@ export class Supervisor {
   }
 
   /** Sends the guard the instructions for requesting the long lease, if they have changed. */
-  #sendLeaseRequestOrder(): void {
+  #sendLeaseRequestInstructions(): void {
     const order = this.#ports.request();
     const sent = this.#sentRequestInstructions;
     const isAlreadySent = order.config === sent?.config && order.leaseId === sent.leaseId;
@@ -271,16 +276,19 @@ export class Supervisor {
     this.#connection?.send({lookout});
   }
 
-  /** Sends an order as a renewal in shared memory if possible, and otherwise as a message. */
-  #sendOrder(order: GuardOrder): void {
+  /**
+   * Sends a deadline message as a renewal in shared memory if possible, and otherwise through the
+   * socket.
+   */
+  #sendDeadlines(message: DeadlineMessage): void {
     const nowMs = this.#ports.host.nowMs() + this.#ports.offsetMs;
-    if (this.#renewals?.write(order, nowMs) === true) return;
+    if (this.#renewals?.write(message, nowMs) === true) return;
     const silentMs = this.#renewals?.silentMs(nowMs) ?? 0;
-    this.#renewals?.noteSentAsMessage(order);
+    this.#renewals?.noteSentAsMessage(message);
     if (this.#connection !== null) this.#unanswered += 1;
-    // Earlier guards get the order too. One of a different version may not understand it, but
-    // without it the guard would act on outdated deadlines.
-    for (const connection of this.#allConnections) connection.send({order});
+    // Earlier guards get the deadline message too. One of a different version may not understand
+    // it, but without it the guard would act on outdated deadlines.
+    for (const connection of this.#allConnections) connection.send({order: message});
     if (this.#unanswered === 1) this.#awaitAnswer(silentPollsMax - Math.floor(silentMs / pollMs));
     this.#scheduleTargetRefresh();
   }

@@ -15,10 +15,10 @@ import {verifyTag} from '../heartbeat/decode-frame.ts';
 import {readFrame} from '../heartbeat/read-frame.ts';
 import {peekLiveness, readPages} from '../heartbeat/read-slot.ts';
 import type {Authenticator} from '../heartbeat/types.ts';
-import {heartbeatIn, slotKey, type WatchOrder} from './lease-watcher.ts';
+import {heartbeatIn, slotKey, type WatchInstructions} from './lease-watcher.ts';
 
 /** What the daemon tells the lookout in advance. */
-export interface LookoutInstructions extends Pick<WatchOrder, 'node' | 'config'> {
+export interface LookoutInstructions extends Pick<WatchInstructions, 'node' | 'config'> {
   /** The `flex_max` of each clone. */
   readonly clones: ReadonlyMap<ServiceName, number>;
   /** Where the daemon of each other node accepts requests. */

@@ -81,10 +81,10 @@ export interface LeaseExtension {
 }
 
 /** A message in which the engine sets, postpones or releases the guard's deadlines. */
-export interface GuardOrder {
-  /** When the engine issued this order. */
+export interface DeadlineMessage {
+  /** When the engine issued this deadline message. */
   readonly atMs: number;
-  /** The daemon counts as absent if no further order follows within this time. */
+  /** The daemon counts as absent if no further deadline message follows within this time. */
   readonly quietMs: number;
   /** True if the guard may reset the node when something survives a kill. */
   readonly mayReset: boolean;

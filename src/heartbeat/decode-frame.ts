@@ -22,7 +22,7 @@ import {
   type ServiceReport,
 } from './types.ts';
 import {readOff} from './off-reports.ts';
-import {readOrders} from './orders-report.ts';
+import {readDirectives} from './directives-report.ts';
 import {readBids} from './bids.ts';
 import {readHeld} from './held-report.ts';
 import {readReceipts} from './receipts.ts';
@@ -183,7 +183,7 @@ export function parseFrame(header: FrameHeader): Frame | DropReason {
     ...readLease(view.getUint16(at.flags)),
     ...((view.getUint16(at.flags) & layout.flagBit.claims) !== 0 && {storesClaims: true}),
     ...((view.getUint16(at.flags) & layout.flagBit.orders) !== 0 && {
-      orders: readOrders(view, extensionsAt, end),
+      directives: readDirectives(view, extensionsAt, end),
     }),
   };
 }

@@ -77,11 +77,13 @@ export const extensionUnguarded = 0x8005;
 export const extensionProposal = 0x8006;
 export const proposalBytes = 9;
 
-/** Extension `orders`: the digest of the record of orders. It is left out if that is empty. */
-export const extensionOrders = 0x8007;
-export const ordersDigestBytes = 4;
+/** Extension `orders`: the digest of the record of directives. It is left out if that is empty. */
+export const extensionDirectives = 0x8007;
+export const directivesDigestBytes = 4;
 
-/** Extension `parcel`: id and length of a parcel of orders, the place of a piece, and its bytes. */
+/**
+ * Extension `parcel`: id and length of a parcel of directives, the place of a piece, and its bytes.
+ */
 export const extensionParcel = 0x8008;
 export const pieceHeadBytes = 12;
 

@@ -9,14 +9,14 @@ import {assert} from '../base/common/assert.ts';
 import {takePiece} from './arena.ts';
 import {encodeFrameInto} from './encode-frame.ts';
 import {recordBytes} from './layout.ts';
-import type {Authenticator, DropReason, Frame, OrdersPiece} from './types.ts';
+import type {Authenticator, DropReason, Frame, DirectivesPiece} from './types.ts';
 
 export interface SlotOptions {
   /** The number of records in the slot, at least 1: DiskConfig.slotBlocks. */
   readonly slotBlocks: number;
   readonly auth: Authenticator;
-  /** A piece of orders for the records that the services leave free. */
-  readonly piece?: OrdersPiece;
+  /** A piece of directives for the records that the services leave free. */
+  readonly piece?: DirectivesPiece;
   /** True if the piece gets a part of the last record even if the services need it. */
   readonly isUrgent?: boolean;
 }
@@ -58,7 +58,8 @@ function encodeRecords(frame: Frame, options: SlotOptions): EncodedSlot {
     const piece = isCarrier ? restOf(options.piece, slot.pieceWritten) : undefined;
     if (isFree && piece === undefined) break;
     const page = index === 0 ? frame : {...frame, heard: []};
-    const record = piece && frame.orders ? {...page, orders: {...frame.orders, piece}} : page;
+    const record =
+      piece && frame.directives ? {...page, orders: {...frame.directives, piece}} : page;
     const budget = {budgetBytes: recordBytes, auth, reportsFrom: slot.reportsWritten};
     const written = encodeFrameInto(bytes, index * recordBytes, record, budget);
     slot.reportsWritten += written.reportsWritten;
@@ -68,7 +69,7 @@ function encodeRecords(frame: Frame, options: SlotOptions): EncodedSlot {
   return slot;
 }
 
-function restOf(piece: OrdersPiece | undefined, written: number): OrdersPiece | undefined {
+function restOf(piece: DirectivesPiece | undefined, written: number): DirectivesPiece | undefined {
   if (piece === undefined || written >= piece.bytes.length) return undefined;
   return {...piece, from: piece.from + written, bytes: piece.bytes.subarray(written)};
 }

@@ -152,7 +152,7 @@ export interface ProbeNumber {
 }
 
 /**
- * The steps by which a proposed configuration goes in force, in their order
+ * The steps by which a proposed configuration goes in force, in their directive
  * (docs/reference/rules.md).
  */
 export const proposalSteps = ['loaded', 'proposed', 'decided', 'ready'] as const;
@@ -163,14 +163,14 @@ export interface ProposalReport {
   readonly step: (typeof proposalSteps)[number];
 }
 
-export interface OrdersReport {
+export interface DirectivesReport {
   /** 0 for an empty record. */
   readonly digest: number;
-  readonly piece?: OrdersPiece;
+  readonly piece?: DirectivesPiece;
 }
 
 /** A piece of a parcel with rows of the record. The encoder sends as much of `bytes` as fits. */
-export interface OrdersPiece {
+export interface DirectivesPiece {
   /** The checksum of the parcel. */
   readonly id: number;
   /** The length of the parcel, and the place of this piece in it. */
@@ -232,8 +232,8 @@ export interface Frame {
    * long one, and waits for that of others.
    */
   readonly lease?: 'short' | 'long';
-  /** The sender's record of orders. Absent only if its release is too old. */
-  readonly orders?: OrdersReport;
+  /** The sender's record of directives. Absent only if its release is too old. */
+  readonly directives?: DirectivesReport;
   /** The nodes that a fence device has shown to the sender as off. Absent if there are none. */
   readonly off?: readonly OffReport[];
   /** How long the sender would need to take services over. Absent if it would take none over. */

@@ -1,18 +1,18 @@
 /**
- * Applies the cluster-wide directives to starts and takeovers. A directive (`order` in the code) is
- * an operator's instruction that all nodes store, such as a freeze (maintenance mode), a stop or a
- * drain. A node must not start a service before it has received all directives, and must not take a
- * service over from a frozen node.
+ * Applies the cluster-wide directives to starts and takeovers. A directive is an operator's
+ * instruction that all nodes store, such as a freeze (maintenance mode), a stop or a drain. A node
+ * must not start a service before it has received all directives, and must not take a service over
+ * from a frozen node.
  *
  * `engine.standing` holds this node's record of the directives, and how much of each peer's record
  * it has received.
  */
 
 import {isDown} from '../state/reports.ts';
-import {isNodeFrozen} from '../state/order-record.ts';
+import {isNodeFrozen} from '../state/directive-record.ts';
 import {isAlive, type PeerRuntime} from '../state/peer.ts';
 import type {ServiceRuntime} from '../state/service.ts';
-import {hasOrdersOf} from '../state/standing.ts';
+import {hasDirectivesOf} from '../state/standing.ts';
 import {reportOf, type Engine} from '../state/state.ts';
 import {no, type Refusal} from './refusal.ts';
 
@@ -22,7 +22,7 @@ import {no, type Refusal} from './refusal.ts';
  */
 export function refuseIfDirectivesMissing({peers, standing}: Engine): Refusal | null {
   for (const peer of peers.values()) {
-    if (!isAlive(peer) || hasOrdersOf(standing, peer.name)) continue;
+    if (!isAlive(peer) || hasDirectivesOf(standing, peer.name)) continue;
     return no(
       'peer-state-unknown',
       `${peer.name} has operator commands that this node has not received yet`,
@@ -36,7 +36,7 @@ export function refuseIfDirectivesMissing({peers, standing}: Engine): Refusal | 
  * directives have not arrived yet.
  */
 export function isFrozenPeer({standing}: Engine, {name, frozen}: PeerRuntime): boolean {
-  return isNodeFrozen(standing.record, name) || (frozen && !hasOrdersOf(standing, name));
+  return isNodeFrozen(standing.record, name) || (frozen && !hasDirectivesOf(standing, name));
 }
 
 /**

@@ -19,7 +19,7 @@
 import type {WitnessQuestion} from '../arbitration/witness.ts';
 import type {WatchdogConfig} from '../config/types.ts';
 import type {ActionPlan, Expectation, PlanId, Round} from '../failover/types.ts';
-import type {GuardOrder} from '../guard/types.ts';
+import type {DeadlineMessage} from '../guard/types.ts';
 import type {DiskId, LinkId, NodeName, ResourceId, ServiceName} from '../base/common/ids.ts';
 import type {UrlCheck} from '../base/common/check-url.ts';
 import type {RunAs} from '../base/common/run-as.ts';
@@ -185,7 +185,7 @@ export type Effect =
    * Moves the guard's deadlines. This effect is carried out before all others, and does not wait
    * for any disk write.
    */
-  | {readonly type: 'guard'; readonly order: GuardOrder}
+  | {readonly type: 'guard'; readonly order: DeadlineMessage}
   /**
    * Powers `node` off with its fence devices, which are tried one after the other. The result is
    * the input `fence-result`.

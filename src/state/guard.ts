@@ -1,8 +1,8 @@
 /**
  * Holds what the engine knows about this node's guard and about those of its peers. The guard is a
  * separate process that suspends or stops each service at a deadline, so that none outlives the
- * node's lease. The engine sends the guard an update (`GuardOrder`) to move these deadlines, for
- * example after a lease renewal.
+ * node's lease. The engine sends the guard an update (`DeadlineMessage`) to move these deadlines,
+ * for example after a lease renewal.
  */
 
 import type {GuardNews, KillCapabilities} from '../guard/types.ts';

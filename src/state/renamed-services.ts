@@ -11,7 +11,7 @@
  */
 
 import type {ServiceConfig} from '../config/types.ts';
-import type {LeaseRequestTimes, GuardOrder, GuardReport} from '../guard/types.ts';
+import type {LeaseRequestTimes, DeadlineMessage, GuardReport} from '../guard/types.ts';
 import type {ServiceName} from '../base/common/ids.ts';
 import type {ServiceRuntime} from './service.ts';
 import type {Engine} from './state.ts';
@@ -94,12 +94,14 @@ function effectWithNames(effect: Effect, translate: Translate): Effect {
       to: translated(effect.to, translate),
     };
   }
-  return type === 'guard' ? {...effect, order: orderWithNames(effect.order, translate)} : effect;
+  return type === 'guard'
+    ? {...effect, order: directiveWithNames(effect.order, translate)}
+    : effect;
 }
 
 /** Returns a message to the guard with every service name translated. */
-function orderWithNames(order: GuardOrder, translate: Translate): GuardOrder {
-  const {terms, resumed, released, ...rest} = order;
+function directiveWithNames(message: DeadlineMessage, translate: Translate): DeadlineMessage {
+  const {terms, resumed, released, ...rest} = message;
   return {
     // This makes the compiler reject any new list field, because it could hold names to translate.
     ...(rest satisfies Record<string, number | boolean | LeaseRequestTimes>),

@@ -1,9 +1,9 @@
 /**
  * Defines the state of services and nodes that the engine saves to disk, and loads after a restart.
  *
- * A freeze is an operator's maintenance mode. An `order` is a cluster-wide directive that all nodes
- * store, such as a freeze, a stop or a drain. An incarnation is one run of a daemon, and its number
- * grows with each start.
+ * A freeze is an operator's maintenance mode. A directive is an instruction that all nodes store,
+ * such as a freeze, a stop or a drain. An incarnation is one run of a daemon, and its number grows
+ * with each start.
  */
 
 import type {NodeName, ResourceId, ServiceName, DiskId} from '../base/common/ids.ts';
@@ -222,7 +222,7 @@ export interface NodeFacts {
    * All cluster-wide directives. The fields `frozen`, `drained` and `clusterFrozen` repeat what
    * they say about this node.
    */
-  readonly orders?: readonly OrderRow[];
+  readonly orders?: readonly DirectiveRow[];
 }
 
 /**
@@ -288,18 +288,18 @@ export type Outliving = 'service' | 'frozen';
  * The kinds of directive. `keep` announces that a node's daemon exits and leaves its services
  * running, and `confirm-dead` is an operator's statement that a node is off.
  */
-export type OrderKind = 'freeze' | 'stop' | 'drain' | 'keep' | 'confirm-dead';
+export type DirectiveKind = 'freeze' | 'stop' | 'drain' | 'keep' | 'confirm-dead';
 
 /** The tombstone of a directive that was lifted. */
-export interface LiftedOrder {
+export interface LiftedDirective {
   readonly id: string;
   /** Higher than every version that the node knew when it issued or lifted the directive. */
   readonly version: number;
 }
 
 /** A directive that is active. */
-export interface StandingOrder extends LiftedOrder {
-  readonly kind: OrderKind;
+export interface Directive extends LiftedDirective {
+  readonly kind: DirectiveKind;
   /** Absent if the directive is about a node or the cluster. */
   readonly service?: ServiceName;
   /**
@@ -326,7 +326,7 @@ export interface StandingOrder extends LiftedOrder {
 }
 
 /** One entry in the set of directives: an active directive or a tombstone. */
-export type OrderRow = StandingOrder | LiftedOrder;
+export type DirectiveRow = Directive | LiftedDirective;
 
 /** The node's state if nothing was saved. */
 export const noNodeFacts: NodeFacts = {

@@ -1,23 +1,19 @@
 /**
- * Holds the state of replicating the cluster-wide directives between the nodes. A directive, called
- * an `order` in the code, is an operator's instruction that all nodes store, such as a freeze, a
- * stop or a drain.
+ * Holds the state of replicating the cluster-wide directives between the nodes. A directive is an
+ * operator's instruction that all nodes store, such as a freeze, a stop or a drain.
  *
- * Each node keeps all directives in a record (order-record.ts), and announces the record's digest
- * in its heartbeats. If the digests differ, a node sends its changed rows in a parcel.
+ * Each node keeps all directives in a record (directive-record.ts), and announces the record's
+ * digest in its heartbeats. If the digests differ, a node sends its changed rows in a parcel.
  */
 
 import type {NodeName, ServiceName} from '../base/common/ids.ts';
-import {createRecord, markOfDigest, type OrderRecord} from './order-record.ts';
-import type {OrderRow} from './saved-state.ts';
+import {createRecord, markOfDigest, type DirectiveRecord} from './directive-record.ts';
+import type {DirectiveRow} from './saved-state.ts';
 import type {Answer, CommandSender, Command} from './commands.ts';
 
-/**
- * The directives that this node knows (its "standing orders"), and the progress of their
- * replication.
- */
+/** The directives that this node knows, and the progress of their replication. */
 export interface Standing {
-  readonly record: OrderRecord;
+  readonly record: DirectiveRecord;
   /** What is known about the record of each peer that has announced one. */
   readonly peers: Map<NodeName, PeerRecord>;
   /** How many directives this daemon has issued. */
@@ -109,7 +105,7 @@ export interface Awaited {
 }
 
 /** Creates the state from the saved directives. */
-export function createStanding(saved: readonly OrderRow[] = []): Standing {
+export function createStanding(saved: readonly DirectiveRow[] = []): Standing {
   return {
     record: createRecord(saved),
     peers: new Map(),
@@ -128,7 +124,7 @@ export function createStanding(saved: readonly OrderRow[] = []): Standing {
  * Returns true if this node has every directive that `node` has announced. That is so if it has
  * merged that node's rows, or if its own record has had the same digest.
  */
-export function hasOrdersOf({record, peers}: Standing, node: NodeName): boolean {
+export function hasDirectivesOf({record, peers}: Standing, node: NodeName): boolean {
   const peer = peers.get(node);
   if (peer === undefined || peer.digest === peer.merged) return true;
   return markOfDigest(record, peer.digest) !== undefined;

@@ -12,13 +12,13 @@ import type {ServiceClass} from '../config/types.ts';
 import type {NodeName, ServiceName} from '../base/common/ids.ts';
 import type {AgedCheck, CopyOrigin, ReadyWord} from '../base/common/readiness.ts';
 import type {Cause, ServiceState} from '../base/common/words.ts';
-import type {FreezeInfo, OrderKind} from './saved-state.ts';
+import type {FreezeInfo, DirectiveKind} from './saved-state.ts';
 import type {LocalInstanceView} from './view-local-instance.ts';
 
 /** One service across all its nodes. */
 export interface ServiceView {
   /** The active directives about the service. Absent if there are none. */
-  readonly orders?: readonly OrderView[];
+  readonly orders?: readonly DirectiveView[];
   readonly name: ServiceName;
   readonly serviceClass: ServiceClass;
   /** True if the service is in OpenHA's services file. Absent if it is not. */
@@ -76,8 +76,8 @@ export interface ServiceView {
 }
 
 /** One active directive. */
-export interface OrderView extends FreezeInfo {
-  readonly kind: OrderKind;
+export interface DirectiveView extends FreezeInfo {
+  readonly kind: DirectiveKind;
   /** Null if the directive is about a node or the cluster. */
   readonly service: ServiceName | null;
   /** Null if the directive applies to all nodes except those in `except`. */

@@ -15,7 +15,7 @@ import type {NodeName, ServiceName} from '../base/common/ids.ts';
 import type {FreezeInfo} from './saved-state.ts';
 import type {Work} from './work.ts';
 import type {NodeView, MediumView} from './view-nodes.ts';
-import type {ServiceView, OrderView} from './view-services.ts';
+import type {ServiceView, DirectiveView} from './view-services.ts';
 import type {GuardView, WatchdogView, PingView, WitnessView} from './view-protection.ts';
 
 /** The whole cluster, as this node sees it. */
@@ -59,7 +59,7 @@ export interface EngineView {
   readonly clusterFrozen: FreezeInfo | null;
   readonly nodeFrozen: FreezeInfo | null;
   /** The active directives about nodes and the cluster. */
-  readonly orders?: readonly OrderView[];
+  readonly orders?: readonly DirectiveView[];
   /** True while any peer is in the state `joining`. */
   readonly joining: boolean;
   /** The operator commands that are in progress. The daemon adds those of the other nodes. */

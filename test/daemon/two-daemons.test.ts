@@ -149,8 +149,8 @@ describe('two daemons', {timeout: 90_000}, () => {
     await node2.up();
     await node1.sees('node2', 'alive');
     await eventually(async () => {
-      const {orders = [], services} = await node2.view();
-      expect(orders).toMatchObject([{kind: 'drain', node: 'node2', why: 'kernel'}]);
+      const {orders: directives = [], services} = await node2.view();
+      expect(directives).toMatchObject([{kind: 'drain', node: 'node2', why: 'kernel'}]);
       expect(services[0]!.orders).toContainEqual(
         expect.objectContaining({kind: 'stop', why: 'repair'}),
       );

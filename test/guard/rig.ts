@@ -1,7 +1,12 @@
 /** A guard with a clock and resources in memory. */
 
 import {Guard} from '../../src/guard/guard.ts';
-import type {KillTargets, GuardNews, GuardOrder, ServiceDeadline} from '../../src/guard/types.ts';
+import type {
+  KillTargets,
+  GuardNews,
+  DeadlineMessage,
+  ServiceDeadline,
+} from '../../src/guard/types.ts';
 import type {KillTarget} from '../../src/base/common/kill-target.ts';
 import {serviceName} from '../../src/base/common/ids.ts';
 
@@ -43,7 +48,10 @@ export function rig(
   );
   if (killTargets !== null) guard.setKillTargets(web, killTargets);
   const tick = (): void => void (world.dueMs = guard.tick(world.nowMs));
-  const order = (term: Partial<ServiceDeadline> | null, rest: Partial<GuardOrder> = {}): void => {
+  const order = (
+    term: Partial<ServiceDeadline> | null,
+    rest: Partial<DeadlineMessage> = {},
+  ): void => {
     const times = {stopMs: world.nowMs + 4_000, endMs: world.nowMs + 8_000};
     const whole: ServiceDeadline = {
       services: [web],

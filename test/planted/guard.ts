@@ -90,7 +90,7 @@ export const guard: readonly Defect[] = [
   {
     name: 'a deadline that moves earlier is not told to the guard',
     file: 'guard/renewals.ts',
-    find: 'return isNoneDue && leastMoveMs(order, before) > -roundingMs;',
+    find: 'return isNoneDue && leastMoveMs(message, before) > -roundingMs;',
     replace: 'return isNoneDue;',
     by: {test: 'test/guard/renewals.test.ts'},
   },

@@ -64,7 +64,7 @@ export const retries: readonly Defect[] = [
   },
   {
     name: 'an unfreeze forgets a stop that failed on a silent node',
-    file: 'engine/orders/obey-service.ts',
+    file: 'engine/directives/obey-service.ts',
     find: 'service.holders.thaw({mayRunTwice});',
     replace:
       'if (mayRunTwice) assumeStoppedOnUnreachablePeers(engine, service);\n' +

@@ -69,7 +69,7 @@ export const starts: readonly Defect[] = [
   },
   {
     name: 'an unfreeze of all believes the old state',
-    file: 'engine/orders/obey-node.ts',
+    file: 'engine/directives/obey-node.ts',
     find: 'if (isLifted) for',
     replace: 'if (isLifted && next.clusterFrozen !== null) for',
     by: {scenario: 'moved-unfreeze-all'},

@@ -27,7 +27,7 @@ export interface WatchdogPorts {
   readonly open?: typeof openWatchdog;
 }
 
-export interface WatchdogOrder {
+export interface WatchdogCommand {
   readonly device: string;
   readonly timeoutMs: number;
   readonly assume: WatchdogNature['assume'];
@@ -67,15 +67,15 @@ export class Watchdog {
    * previous daemon. Reports the state `counting` for such a watchdog, because it will reset this
    * node unless it is fed.
    */
-  async lookForLeft(order: WatchdogOrder | undefined): Promise<void> {
+  async lookForLeft(command: WatchdogCommand | undefined): Promise<void> {
     const isLeft =
-      order !== undefined && (await watchdog.isCounting(order.device, ask).catch(() => false));
+      command !== undefined && (await watchdog.isCounting(command.device, ask).catch(() => false));
     if (isLeft) this.#ports.report({state: 'counting'});
   }
 
   /** Opens and arms the watchdog, and reports the result. */
-  arm(order: WatchdogOrder): void {
-    this.#opening = this.#open(order).then(
+  arm(command: WatchdogCommand): void {
+    this.#opening = this.#open(command).then(
       (report) => this.#ports.report(report),
       (error: unknown) => this.#ports.report({state: 'failed', detail: messageOf(error)}),
     );
@@ -115,9 +115,9 @@ export class Watchdog {
    * time until the reset, ms. Rejects if the watchdog cannot be opened, or if it would not reset
    * this node.
    */
-  async fence(order: WatchdogOrder): Promise<number> {
+  async fence(command: WatchdogCommand): Promise<number> {
     this.#isFencing = true;
-    this.#device ??= await answerOf(this.#openDevice(order.device, order.timeoutMs), callMsMax);
+    this.#device ??= await answerOf(this.#openDevice(command.device, command.timeoutMs), callMsMax);
     const weakness = resetsNothing(this.#device);
     if (weakness !== null) throw new Error(weakness);
     await answerOf(this.#device.shorten(), callMsMax);
@@ -136,11 +136,11 @@ export class Watchdog {
     await this.#closing;
   }
 
-  async #open(order: WatchdogOrder): Promise<WatchdogReport> {
-    const opening = this.#openDevice(order.device, order.timeoutMs);
+  async #open(command: WatchdogCommand): Promise<WatchdogReport> {
+    const opening = this.#openDevice(command.device, command.timeoutMs);
     const device = await answerOf(opening, callMsMax, () => void opening.then(releaseLate, ignore));
     const {timeoutMs, identity} = device;
-    const unfit = this.#isEnding ? 'this daemon is shutting down' : unfitness(device, order);
+    const unfit = this.#isEnding ? 'this daemon is shutting down' : unfitness(device, command);
     const mayRelease = device.nowayout !== true;
     // Disarm and close an unsuitable watchdog, unless its driver has `nowayout`. Such a watchdog
     // can not be disarmed, and closing it would reset the node. So we keep feeding it until the
@@ -154,7 +154,7 @@ export class Watchdog {
     const isVirtual = await watchdog.isVirtual(ask);
     const grade =
       unfit === null
-        ? gradeWatchdog({...device, isVirtual, assume: order.assume})
+        ? gradeWatchdog({...device, isVirtual, assume: command.assume})
         : ({proof: 'P2', detail: unfit} as const);
     const early = device.earlyMs === undefined ? {} : {earlyMs: device.earlyMs};
     return {state: 'armed', timeoutMs, ...early, identity, mayRelease, ...grade};
@@ -186,15 +186,15 @@ class DeadlineError extends Error {}
  * Returns why this device can not be relied on to reset the node within the requested time. Null if
  * it can.
  */
-function unfitness(device: WatchdogDevice, order: WatchdogOrder): string | null {
-  if (device.timeoutMs > order.timeoutMs * roundingMax) {
+function unfitness(device: WatchdogDevice, command: WatchdogCommand): string | null {
+  if (device.timeoutMs > command.timeoutMs * roundingMax) {
     return (
       `the watchdog set a timeout of ${device.timeoutMs} ms instead of the requested ` +
-      `${order.timeoutMs} ms, so it would reset this node too late`
+      `${command.timeoutMs} ms, so it would reset this node too late`
     );
   }
-  if (device.isDriver || order.assume === 'external-watchdog') return null;
-  return `${order.device} is a FIFO, not a kernel watchdog device`;
+  if (device.isDriver || command.assume === 'external-watchdog') return null;
+  return `${command.device} is a FIFO, not a kernel watchdog device`;
 }
 
 /**

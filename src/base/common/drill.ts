@@ -13,7 +13,7 @@
 export const drillFaults = ['cut', 'deafen', 'disk-fail', 'pause', 'kill'] as const;
 export type DrillFault = (typeof drillFaults)[number];
 
-export interface DrillOrder {
+export interface DrillCommand {
   readonly fault: DrillFault;
   /**
    * The affected link or disk, such as `hb#1`. Null if the fault affects all links, or is not a

@@ -171,12 +171,12 @@ const running = table({
     of: 'characters in a response from the daemon (the largest status needs about ten million)',
     beyond: 'The command fails.',
   },
-  standingOrders: {
+  activeDirectives: {
     most: 4_096,
     of: 'freezes, stops and drains that are in effect at the same time',
     beyond: 'Refused with exit code 109.',
   },
-  liftedOrders: {
+  liftedDirectives: {
     most: 2_048,
     of: 'cancelled directives, such as freezes, that the cluster remembers',
     beyond:

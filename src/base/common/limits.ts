@@ -33,11 +33,11 @@ export const servicesPerTurnMax = 64;
  */
 export const ordersMax = limits.running.orders.most;
 
-export const standingOrdersMax = limits.running.standingOrders.most;
-export const liftedOrdersMax = limits.running.liftedOrders.most;
+export const activeDirectivesMax = limits.running.activeDirectives.most;
+export const liftedDirectivesMax = limits.running.liftedDirectives.most;
 
 /** The largest parcel of orders that is accepted from another node. */
-export const orderParcelBytesMax = 16 * 2 ** 20;
+export const directiveParcelBytesMax = 16 * 2 ** 20;
 /**
  * Maximum number of starts and stops at the same time on a node. More would not be faster, because
  * all scripts share the processors.

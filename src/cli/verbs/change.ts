@@ -120,10 +120,10 @@ function startSteps(target: Target, node: NodeName, consent: Consent | null): re
     toldByStart: true,
   };
   // An order may stand for a node that is absent, or that has not probed the service yet.
-  const orders = service.orders ?? [];
+  const directives = service.orders ?? [];
   const isFrozenThere =
     frozen.includes(node) ||
-    orders.some((one) => (one.node ?? node) === node && !one.except.includes(node));
+    directives.some((one) => (one.node ?? node) === node && !one.except.includes(node));
   const everywhere: Step = {
     node: view.node,
     command: {verb: 'unfreeze', scope, on: '*'},
@@ -141,7 +141,9 @@ function startSteps(target: Target, node: NodeName, consent: Consent | null): re
       duty: 'needed',
       ...claimantsOf(view, service),
     },
-    ...(service.flex === undefined && orders.some((one) => one.node !== node) ? [everywhere] : []),
+    ...(service.flex === undefined && directives.some((one) => one.node !== node)
+      ? [everywhere]
+      : []),
   ];
 }
 
@@ -345,7 +347,7 @@ function cloneSteps(
   verb: 'start' | 'stop' | 'restart',
   {view, service}: {readonly view: DaemonView; readonly service: ServiceView},
 ): readonly Step[] {
-  const {name, flex, orders} = service;
+  const {name, flex, orders: directives} = service;
   const select = selectionOf(invocation);
   const force = invocation.flags['force'] === true ? {force: true} : {};
   const command: Command = {verb, service: name, ...(select !== null && {select}), ...force};
@@ -362,7 +364,7 @@ function cloneSteps(
     : up;
   const steps =
     invocation.flags['dry-run'] === true && nodes.length > 0 ? nodes.map(on) : [on(null)];
-  if (!isStart || (orders === undefined && !service.frozen)) return steps;
+  if (!isStart || (directives === undefined && !service.frozen)) return steps;
   const unfreeze: Step = {
     node: view.node,
     command: {verb: 'unfreeze', scope: {kind: 'service', service: name}, on: '*'},

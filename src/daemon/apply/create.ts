@@ -1,7 +1,7 @@
 /** Connects `ha apply` to the engine and to the rest of the daemon. */
 
 import {activeNode, admit, type Engine} from '../../engine/index.ts';
-import {standingOrders} from '../../state/order-record.ts';
+import {activeDirectives} from '../../state/directive-record.ts';
 import type {ConfFiles, ConfFilesPorts} from '../reload/conf-files.ts';
 import type {Log} from '../log/log.ts';
 import {resourcesOutdatedBy} from '../../engine/inventory/differences.ts';
@@ -31,7 +31,7 @@ export function createApplier({log, engine, files, note, ...ports}: ApplierSetup
     nodeOf: (service) => activeNode(engine(), service),
     olderUnder: (config) => resourcesOutdatedBy(engine(), config),
     frozen: () =>
-      new Set(standingOrders(engine().standing.record).flatMap(({service}) => service ?? [])),
+      new Set(activeDirectives(engine().standing.record).flatMap(({service}) => service ?? [])),
     admit: (config) => admit(config, engine()),
     warn: (text) => log.warn(text),
     note: (detail, data) => note({reason: 'operator-order', detail}, data),

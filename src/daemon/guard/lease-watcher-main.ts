@@ -11,12 +11,12 @@ import {hostRuntime} from '../../base/host/runtime.ts';
 import type {DiskConfig} from '../../config/types.ts';
 import {lineOf, machineMs as nowMs} from '../../guard/io/wire.ts';
 import {storeRequest, type LeaseRequestInstructions} from '../../guard/lease-request.ts';
-import {watchLeases, type WatchOrder, type WatcherPorts} from '../../guard/lease-watcher.ts';
+import {watchLeases, type WatchInstructions, type WatcherPorts} from '../../guard/lease-watcher.ts';
 import {DiskClient} from '../../heartbeat/io/disk-client.ts';
 import {unpack, type WithKeys} from './parcel.ts';
 import {witnessClient} from './witness-client.ts';
 
-type Order = WithKeys<WatchOrder> | WithKeys<LeaseRequestInstructions>;
+type Order = WithKeys<WatchInstructions> | WithKeys<LeaseRequestInstructions>;
 
 function writeRequest({node}: Order, disk: DiskConfig, done: () => void): void {
   const block = disk.slotBlock.get(node)! + disk.slotBlocks - requestBlocks;

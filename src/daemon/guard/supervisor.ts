@@ -14,17 +14,17 @@ import {dropNotes, readNotes} from '../../guard/io/notes.ts';
 import {DeadlinesFile} from '../../guard/io/saved-deadlines.ts';
 import {machineMs, type GuardSetup} from '../../guard/io/wire.ts';
 import {requestOf} from '../../guard/lease-request.ts';
-import {watchOf, type WatchOrder} from '../../guard/lease-watcher.ts';
+import {watchOf, type WatchInstructions} from '../../guard/lease-watcher.ts';
 import type {LookoutInstructions} from '../../guard/takeover-lookout.ts';
 import type {ClusterKey} from '../../base/host/key-file.ts';
 import type {PeerAddress} from '../../operator/control/io/peer-path.ts';
 import type {Engine} from '../../state/state.ts';
 import {Supervisor} from '../../guard/supervisor.ts';
 import type {SupervisorPorts} from '../../guard/supervisor-ports.ts';
-import type {GuardOrder, SavedDeadlines} from '../../guard/types.ts';
+import type {DeadlineMessage, SavedDeadlines} from '../../guard/types.ts';
 import {askKillTarget} from './ask-kill-target.ts';
 import {GuardLine} from './line.ts';
-import {pack, type HelperOrder, type StopHelperSetup} from './parcel.ts';
+import {pack, type HelperInstructions, type StopHelperSetup} from './parcel.ts';
 
 export interface SupervisorOptions extends Pick<SupervisorPorts, 'service' | 'report'> {
   readonly driverFor: (resource: ResourceConfig) => Driver;
@@ -34,7 +34,7 @@ export interface SupervisorOptions extends Pick<SupervisorPorts, 'service' | 're
   /** What the orders for the guard's helper are made of. */
   lease(): {
     readonly engine: Engine;
-    readonly slots: WatchOrder['slots'];
+    readonly slots: WatchInstructions['slots'];
     readonly keys: readonly ClusterKey[];
   };
   /** Where the daemon of another node accepts requests. */
@@ -53,7 +53,7 @@ export class GuardSupervisor {
   constructor(options: SupervisorOptions) {
     const {run, state, version} = options.setup;
     const start = () => GuardLine.start(setupOf(options), this.#supervisor);
-    const packed = (order: HelperOrder): string => {
+    const packed = (order: HelperInstructions): string => {
       const {name, nodes, timing, disks, witness} = order.config;
       const {keys} = options.lease();
       return pack({...order, keys, state, config: {name, nodes, timing, disks, witness}});
@@ -121,8 +121,8 @@ export class GuardSupervisor {
     return new Promise((done) => this.#supervisor.apply(config, done));
   }
 
-  order(order: GuardOrder): void {
-    this.#supervisor.order(order);
+  order(message: DeadlineMessage): void {
+    this.#supervisor.order(message);
   }
 
   step(progress: PlanProgress): void {

@@ -2,7 +2,7 @@
 
 import type {WitnessAnswer, WitnessQuestion} from '../../arbitration/witness.ts';
 import {machineMs as nowMs} from '../../guard/io/wire.ts';
-import type {HelperOrder, WithKeys} from './parcel.ts';
+import type {HelperInstructions, WithKeys} from './parcel.ts';
 
 /**
  * Returns null if this node cannot use a witness. `members` says how the members of etcd are asked.
@@ -10,7 +10,7 @@ import type {HelperOrder, WithKeys} from './parcel.ts';
  * time.
  */
 export async function witnessClient(
-  {node, config, keys}: WithKeys<HelperOrder>,
+  {node, config, keys}: WithKeys<HelperInstructions>,
   members: 'in-turn' | 'at-once',
 ): Promise<((question: WitnessQuestion) => Promise<WitnessAnswer>) | null> {
   const {witness, name: cluster, nodes} = config;

@@ -14,7 +14,7 @@ import type {Input} from '../../state/inputs.ts';
 import {unrecordedAnswer} from '../../engine/commands/unrecorded.ts';
 import type {Runner} from '../../failover/io/runner.ts';
 import type {ActionPlan, ServiceProbe} from '../../failover/types.ts';
-import type {GuardOrder} from '../../guard/types.ts';
+import type {DeadlineMessage} from '../../guard/types.ts';
 import {assert, unreachable} from '../../base/common/assert.ts';
 import {exitCodes} from '../../base/common/exit-codes.ts';
 import type {DiskId, LinkId, NodeName, ServiceName} from '../../base/common/ids.ts';
@@ -42,7 +42,7 @@ export interface EffectPorts {
     feed(untilMs: number): void;
     release(): void;
   };
-  readonly guard: {order(order: GuardOrder): void};
+  readonly guard: {order(message: DeadlineMessage): void};
   readonly fencer: {
     /**
      * Fences a node, trying its fence devices in order. The engine gets the result as the input

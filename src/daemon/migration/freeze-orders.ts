@@ -6,25 +6,25 @@
 
 import {hashName, hex32} from '../../base/common/hash.ts';
 import {nodeName} from '../../base/common/ids.ts';
-import {createRecord, nodeOrders} from '../../state/order-record.ts';
-import type {NodeFacts, StandingOrder} from '../../state/saved-state.ts';
+import {createRecord, nodeDirectives} from '../../state/directive-record.ts';
+import type {NodeFacts, Directive} from '../../state/saved-state.ts';
 import type {StoredFacts} from '../saved-state/facts-format.ts';
 
 /** Returns the facts of the node, with an order for each freeze or drain that has none. */
-export function withFreezeOrders({node: name, incarnation, nodeFacts}: StoredFacts): NodeFacts {
-  const {frozen, drained, clusterFrozen, orders = []} = nodeFacts;
-  const [node, record] = [nodeName(name), createRecord(orders)];
+export function withFreezeDirectives({node: name, incarnation, nodeFacts}: StoredFacts): NodeFacts {
+  const {frozen, drained, clusterFrozen, orders: directives = []} = nodeFacts;
+  const [node, record] = [nodeName(name), createRecord(directives)];
   const subjects = [
     {kind: 'freeze', node, info: frozen},
     {kind: 'drain', node, info: drained},
     {kind: 'freeze', node: undefined, info: clusterFrozen},
   ] as const;
-  const added = subjects.flatMap(({kind, node: about, info}, index): StandingOrder[] => {
-    if (info === null || nodeOrders(record, kind, about).length > 0) return [];
+  const added = subjects.flatMap(({kind, node: about, info}, index): Directive[] => {
+    if (info === null || nodeDirectives(record, kind, about).length > 0) return [];
     // The id is unique in the cluster, because it names this node and the daemon that saved the
     // state. That daemon has not used it, because the engine's ids end in a number.
     const id = `${hex32(hashName(node))}.${incarnation.toString(36)}.saved${index}`;
     return [{id, version: record.version + 1, kind, ...(about && {node: about}), info}];
   });
-  return added.length === 0 ? nodeFacts : {...nodeFacts, orders: [...orders, ...added]};
+  return added.length === 0 ? nodeFacts : {...nodeFacts, orders: [...directives, ...added]};
 }

@@ -14,7 +14,7 @@ import {storageError} from '../../journal/io/storage-error.ts';
 import type {BothClocks} from '../saved-state/facts-format.ts';
 import {readFacts, type FactsReading} from '../saved-state/facts-store.ts';
 import {convertAlerts} from './alerts.ts';
-import {withFreezeOrders} from './freeze-orders.ts';
+import {withFreezeDirectives} from './freeze-orders.ts';
 import {isStateOf03, parentsWarnings, type Warning} from './parents-down.ts';
 import {convertService} from './service-entry.ts';
 import {convertSnapshot} from './snapshot-version-1.ts';
@@ -66,7 +66,7 @@ export async function migrateState(
   if (!writers.ok) return writers;
   const {services, isConverted} = writers.value;
   const marked = (await isStateOf03(state)) ? new Set(services.keys()) : flagged;
-  const nodeFacts = withFreezeOrders(reading.facts);
+  const nodeFacts = withFreezeDirectives(reading.facts);
   return ok({
     reading: {...reading, facts: {...reading.facts, services, nodeFacts}},
     warnings: parentsWarnings(config, marked),

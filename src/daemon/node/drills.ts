@@ -1,7 +1,7 @@
 /** The faults that `ha drill` causes on this node for a limited time. */
 
 import {run} from '../../base/host/run.ts';
-import type {DrillOrder} from '../../base/common/drill.ts';
+import type {DrillCommand} from '../../base/common/drill.ts';
 import {formatDuration} from '../../base/common/duration.ts';
 import {exitCodes} from '../../base/common/exit-codes.ts';
 
@@ -67,7 +67,7 @@ export interface DrillPorts {
 }
 
 export function beginDrill(
-  {fault, medium, forMs}: DrillOrder,
+  {fault, medium, forMs}: DrillCommand,
   actor: string,
   ports: DrillPorts,
 ): {readonly exit: number; readonly text: string} {

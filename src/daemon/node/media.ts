@@ -10,7 +10,7 @@ import type {Input} from '../../state/inputs.ts';
 import {apart, attempt} from '../../base/host/faults.ts';
 import type {DiskClient} from '../../heartbeat/io/disk-client.ts';
 import {UdpLink} from '../../heartbeat/io/udp-link.ts';
-import type {DrillOrder} from '../../base/common/drill.ts';
+import type {DrillCommand} from '../../base/common/drill.ts';
 import type {DiskId, LinkId, NodeName} from '../../base/common/ids.ts';
 import {heartbeatIn, slotKey} from '../../guard/lease-watcher.ts';
 import {beginDrill, Outages} from './drills.ts';
@@ -170,7 +170,7 @@ export class Media {
    * drill in the journal, so that nobody mistakes it for a real fault.
    */
   drill(
-    order: DrillOrder,
+    command: DrillCommand,
     actor: string,
     note: (text: string) => void,
   ): ReturnType<typeof beginDrill> {
@@ -179,7 +179,7 @@ export class Media {
       this.#options.log.warn({reason: 'drill'}, text);
       note(text);
     };
-    return beginDrill(order, actor, {outages: this.#outages, links, disks, note: tell});
+    return beginDrill(command, actor, {outages: this.#outages, links, disks, note: tell});
   }
 
   /**

@@ -3,7 +3,7 @@
  * configured method is tried first. If the daemon survives it, the next method is tried.
  */
 
-import type {Watchdog, WatchdogOrder} from '../../arbitration/io/watchdog.ts';
+import type {Watchdog, WatchdogCommand} from '../../arbitration/io/watchdog.ts';
 import {attempt, settled} from '../../base/host/faults.ts';
 import {resetByCommand} from '../../base/host/reset.ts';
 import {exitCodes} from '../../base/common/exit-codes.ts';
@@ -17,7 +17,7 @@ type Method = (typeof methods)[number];
 export interface SelfFencePorts {
   readonly watchdog: Pick<Watchdog, 'fence'>;
   /** The settings with which the watchdog is armed if it is not armed yet. */
-  readonly order: WatchdogOrder;
+  readonly order: WatchdogCommand;
   readonly say: (text: string) => void;
   /** Exits this process immediately. Its child processes keep running. */
   readonly exit: () => void;
@@ -27,19 +27,23 @@ export interface SelfFencePorts {
 /** Resets this node, as the engine has decided. Returns before the reset. */
 export function endNode(
   method: Method,
-  {log, onEnd, watchdog, order = orderDefault}: NodeEnd,
+  {log, onEnd, watchdog, order: command = orderDefault}: NodeEnd,
 ): void {
   const say = (text: string): void => log.error({reason: 'self-fenced'}, text);
   const exit = (): void => onEnd(exitCodes.failed);
   const {reset} = system.machine;
-  void settled('self-fencing', () => selfFence(method, {watchdog, order, say, exit, reset}), exit);
+  void settled(
+    'self-fencing',
+    () => selfFence(method, {watchdog, order: command, say, exit, reset}),
+    exit,
+  );
 }
 
 interface NodeEnd extends Pick<SelfFencePorts, 'watchdog'> {
   readonly log: Log;
   readonly onEnd: (code: number) => void;
   /** The settings of the watchdog. Undefined if the node has none. */
-  readonly order: WatchdogOrder | undefined;
+  readonly order: WatchdogCommand | undefined;
 }
 
 /**

@@ -1,7 +1,7 @@
 /**
  * Carries out `ha patch` on this node: keeps the record, exchanges it with the other nodes, and
- * does what engine/orders/patch-steps.ts decides. The record travels only over the encrypted TCP
- * connections, never in heartbeats or disk slots, because it has the command.
+ * does what engine/directives/patch-steps.ts decides. The record travels only over the encrypted
+ * TCP connections, never in heartbeats or disk slots, because it has the command.
  */
 
 import type {PatchEcho, PatchRequest} from '../../operator/control/parse-patch.ts';
@@ -10,9 +10,9 @@ import {
   patchRefusal,
   servicesOn,
   whyPatchStopsWrites,
-} from '../../engine/orders/patch-obstacles.ts';
-import type {PatchClusterStatus} from '../../engine/orders/patch-obstacles.ts';
-import {nextPatchDecision, resume, type Job} from '../../engine/orders/patch-steps.ts';
+} from '../../engine/directives/patch-obstacles.ts';
+import type {PatchClusterStatus} from '../../engine/directives/patch-obstacles.ts';
+import {nextPatchDecision, resume, type Job} from '../../engine/directives/patch-steps.ts';
 import {exitCodes} from '../../base/common/exit-codes.ts';
 import type {NodeName, ServiceName} from '../../base/common/ids.ts';
 import {holderOf, isOpen, mergePatches, patchText, recordLine} from '../../base/common/patch.ts';

@@ -7,7 +7,7 @@ import {settled} from '../../base/host/faults.ts';
 import {LastingCommand} from '../../base/host/lasting-command.ts';
 import {run} from '../../base/host/run.ts';
 import {view, type Command, type Engine} from '../../engine/index.ts';
-import type {Job} from '../../engine/orders/patch-steps.ts';
+import type {Job} from '../../engine/directives/patch-steps.ts';
 import {isAlive} from '../../state/peer.ts';
 import {isTooOld} from '../../state/peer-release.ts';
 import {exitCodes} from '../../base/common/exit-codes.ts';

@@ -5,10 +5,10 @@ import type {PatchRequest} from '../../operator/control/parse-patch.ts';
 import type {Request} from '../../operator/control/types.ts';
 import type {ClusterConfig} from '../../config/types.ts';
 import type {DriverRegistry} from '../../drivers/registry.ts';
-import type {RehearsedOrder, Rehearsal} from '../../engine/rehearse.ts';
+import type {RehearsedCommand, Rehearsal} from '../../engine/rehearse.ts';
 import type {Engine} from '../../state/state.ts';
 import type {Input} from '../../state/inputs.ts';
-import type {DrillNotice, DrillOrder} from '../../base/common/drill.ts';
+import type {DrillNotice, DrillCommand} from '../../base/common/drill.ts';
 import type {NodeName, ServiceName} from '../../base/common/ids.ts';
 import type {Applier} from '../apply/applier.ts';
 import type {ActionNews} from '../log/action-news.ts';
@@ -65,10 +65,10 @@ export interface RequestPorts {
   readonly copies: Pick<Copies, 'serve'>;
   readonly applier: Pick<Applier, 'answer'>;
   patch(): {answer(request: PatchRequest, origin: Origin): Promise<Omit<End, 'kind'>>};
-  rehearse(order: RehearsedOrder): Rehearsal;
+  rehearse(command: RehearsedCommand): Rehearsal;
   reload(actor: string): Promise<{readonly exit: number; readonly text: string}>;
   drill(
-    order: DrillOrder | DrillNotice,
+    command: DrillCommand | DrillNotice,
     actor: string,
   ): {readonly exit: number; readonly text: string};
 }

@@ -13,7 +13,7 @@ import {resourcesMax} from '../../config/findings/limits.ts';
 import {nodesMax} from '../../base/common/limits.ts';
 import type {ServiceName} from '../../base/common/ids.ts';
 import type {OwnLink} from '../../config/cluster/own-link.ts';
-import {readOrders} from './saved-orders.ts';
+import {readDirectives} from './saved-directives.ts';
 import {
   anyText,
   choice,
@@ -292,7 +292,7 @@ export function readNodeFacts(
     frozen: timed(read.frozen, clocks),
     drained: timed(read.drained, clocks),
     clusterFrozen: timed(read.clusterFrozen, clocks),
-    ...('orders' in value && {orders: readOrders(value['orders'], clocks)}),
+    ...('orders' in value && {orders: readDirectives(value['orders'], clocks)}),
   };
 }
 

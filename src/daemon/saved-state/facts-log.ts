@@ -16,14 +16,14 @@ import {sha256Text} from '../../journal/io/journal-directory.ts';
 import type {ServiceName} from '../../base/common/ids.ts';
 import {err, ok, type Result} from '../../base/common/result.ts';
 import {readNodeFacts, readServices, type ReadOptions, type StoredFacts} from './facts-format.ts';
-import {applyOrdersChange, type OrdersChange} from './saved-orders.ts';
+import {applyDirectivesChange, type DirectivesChange} from './saved-directives.ts';
 
 /** The changes of one write. `nodeFacts` is null if the facts of the node itself did not change. */
 export interface FactsChange {
   readonly services: readonly (readonly [ServiceName, ServiceFacts])[];
   readonly nodeFacts: NodeFacts | null;
   /** Absent if the record of orders did not change. `nodeFacts` is written without it. */
-  readonly orders?: OrdersChange;
+  readonly orders?: DirectivesChange;
 }
 
 /**
@@ -70,7 +70,7 @@ export function applyLog(
     hash = read.value.hash;
     for (const [name, facts] of read.value.services) services.set(name, facts);
     nodeFacts = read.value.nodeFacts ?? nodeFacts;
-    if (isObject(read.value.orders)) applyOrdersChange(rows, read.value.orders, options);
+    if (isObject(read.value.orders)) applyDirectivesChange(rows, read.value.orders, options);
   }
   if (rows.size > 0) nodeFacts = {...nodeFacts, orders: [...rows.values()]};
   return ok({...snapshot.facts, services, nodeFacts});

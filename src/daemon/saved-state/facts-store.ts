@@ -20,7 +20,7 @@ import {openNew, syncDirectory} from '../../base/host/durable-file.ts';
 import {formatFacts, parseFacts} from './facts-format.ts';
 import type {BothClocks, FactsSnapshot, ReadOptions, StoredFacts} from './facts-format.ts';
 import {applyLog, formatChange, type FactsChange} from './facts-log.ts';
-import {changeOfOrders} from './saved-orders.ts';
+import {changeOfDirectives} from './saved-directives.ts';
 import {replaceFile} from '../../base/host/replace-file.ts';
 
 export const factsFileName = 'facts.json';
@@ -245,7 +245,7 @@ export class FactsStore {
     const nodeFacts = this.#nodeChanged ? this.#facts.nodeFacts : null;
     this.#changed.clear();
     this.#nodeChanged = false;
-    const orders = changeOfOrders(this.#orders, this.#facts.nodeFacts.orders);
+    const orders = changeOfDirectives(this.#orders, this.#facts.nodeFacts.orders);
     this.#orders = this.#facts.nodeFacts.orders;
     return {services, nodeFacts, ...(orders && {orders})};
   }

@@ -13,7 +13,7 @@ import type {NodeName} from '../../base/common/ids.ts';
 import type {Cause} from '../../base/common/words.ts';
 import type {TurnEvidence} from '../../ownership/evidence.ts';
 import {censusOf, peersOf} from '../../ownership/instance.ts';
-import {peersLackingOrders} from '../orders/exchange.ts';
+import {peersLackingDirectives} from '../directives/exchange.ts';
 import {isAble} from '../placement/candidates.ts';
 import {isUpState} from '../placement/relations.ts';
 import {moveAway} from '../service/companions.ts';
@@ -141,9 +141,9 @@ function nextDrainStep(engine: Engine, service: ServiceRuntime): 'stop' | number
   const {name, nodes, flex} = service.config;
   const peers = peersOf(engine, service).filter((peer) => isAlive(peer) && peer.proven);
   // Two nodes that are drained at once must know of each other's drain. Otherwise each would rely
-  // on the other's instance. So wait for a peer that has not yet stored all operator instructions
-  // (*orders*) that this node has, and for a peer whose own instance is moving.
-  const unaware = peersLackingOrders(engine, engine.standing.record.mark);
+  // on the other's instance. So wait for a peer that has not yet stored all directives that this
+  // node has, and for a peer whose own instance is moving.
+  const unaware = peersLackingDirectives(engine, engine.standing.record.mark);
   const busy = peers.find(
     (peer) => unaware.includes(peer) || (reportOf(service, peer)?.handTo ?? 0) !== 0,
   );

@@ -13,7 +13,7 @@
 import {killSuspended} from '../resources/suspension.ts';
 import {exitCodes} from '../../base/common/exit-codes.ts';
 import {announceService} from '../../state/reports.ts';
-import {assumeStoppedOnUnreachablePeers} from '../orders/obey-service.ts';
+import {assumeStoppedOnUnreachablePeers} from '../directives/obey-service.ts';
 import {answer, cause, persistChanged, reply} from '../../state/emit.ts';
 import {forgetFailbacks} from '../service/failback.ts';
 import {confirmProbes, noteFreezeEnded} from '../service/probe-freshness.ts';

@@ -1,28 +1,28 @@
 /**
  * Handles the commands that impose or lift a freeze, a stop or a drain. Each of them changes the
- * record of orders (the directives that all nodes store), which is saved BEFORE the operator
- * receives the reply. A freeze by itself neither starts nor stops a service.
+ * record of directives, which is saved BEFORE the operator receives the reply. A freeze by itself
+ * neither starts nor stops a service.
  *
- * To "lift" an order is to cancel it. A command's field `on` names the node to which it applies, or
- * is `*` for all nodes. Without `on`, it applies to this node, and the reply does not wait for the
- * peers. `asked` identifies the request to reply to, and its sender.
+ * To "lift" a directive is to cancel it. A command's field `on` names the node to which it applies,
+ * or is `*` for all nodes. Without `on`, it applies to this node, and the reply does not wait for
+ * the peers. `asked` identifies the request to reply to, and its sender.
  */
 
 import {exitCodes} from '../../base/common/exit-codes.ts';
 import type {NodeName} from '../../base/common/ids.ts';
-import {standingOrdersMax} from '../../base/common/limits.ts';
+import {activeDirectivesMax} from '../../base/common/limits.ts';
 import {setFreeze} from '../../ownership/epoch.ts';
 import {refuseIfDirectivesMissing} from '../../ownership/directives-rule.ts';
-import {awaitNodes, patienceMs} from '../orders/awaited.ts';
-import {obeyNodeOrders} from '../orders/obey-node.ts';
+import {awaitNodes, patienceMs} from '../directives/awaited.ts';
+import {obeyNodeDirectives} from '../directives/obey-node.ts';
 import {
-  addOrderForLocalFreeze,
-  obeyOrders,
+  addDirectiveForLocalFreeze,
+  obeyDirectives,
   stopHere,
   updateUnreachablePeersAfterUnfreeze,
   unfreezeHere,
-} from '../orders/obey-service.ts';
-import {giveOrder, liftOrders, makeRoom, type Subject} from '../orders/write.ts';
+} from '../directives/obey-service.ts';
+import {giveOrder, liftDirectives, makeRoom, type Subject} from '../directives/write.ts';
 import {sendEvent} from '../service/machine.ts';
 import {trackCommand} from '../service/commands-in-progress.ts';
 import {stopRefusal} from '../service/stop-conditions.ts';
@@ -40,10 +40,10 @@ type CommandWithVerb<Verb> = Command & {readonly verb: Verb};
 
 /**
  * Carries out a freeze, stop or drain command or its reversal. A reversal that must first wait for
- * the peers' orders is queued in `standing.early` for `runPostponedLifts`.
+ * the peers' directives is queued in `standing.early` for `runPostponedLifts`.
  */
 export function onFreezeCommand(engine: Engine, command: Command, asked: CommandSender): void {
-  if (mustWaitForPeerOrders(engine, command)) {
+  if (mustWaitForPeerDirectives(engine, command)) {
     engine.standing.early.push({command, asked, untilMs: engine.nowMs + patienceMs(engine)});
   } else dispatchCommand(engine, command, asked);
 }
@@ -54,17 +54,17 @@ export function onFreezeCommand(engine: Engine, command: Command, asked: Command
  */
 export function runPostponedLifts(engine: Engine): void {
   for (const one of engine.standing.early.splice(0)) {
-    if (engine.nowMs < one.untilMs && mustWaitForPeerOrders(engine, one.command))
+    if (engine.nowMs < one.untilMs && mustWaitForPeerDirectives(engine, one.command))
       engine.standing.early.push(one);
     else dispatchCommand(engine, one.command, one.asked);
   }
 }
 
 /**
- * Returns true if an `unfreeze` or `undrain` must be postponed. It lifts only the orders that this
- * node knows, so it waits for orders that are still on their way from other nodes.
+ * Returns true if an `unfreeze` or `undrain` must be postponed. It lifts only the directives that
+ * this node knows, so it waits for directives that are still on their way from other nodes.
  */
-function mustWaitForPeerOrders(engine: Engine, command: Command): boolean {
+function mustWaitForPeerDirectives(engine: Engine, command: Command): boolean {
   if ((command.verb !== 'unfreeze' && command.verb !== 'undrain') || !('on' in command))
     return false;
   const {peers, nowMs, startedMs, config} = engine;
@@ -115,7 +115,7 @@ function refusalOf(engine: Engine, command: Command): Answer | null {
   if ('freeze' in command && !makeRoom(engine)) {
     return answer(
       exitCodes.busy,
-      `${standingOrdersMax} stop, freeze or drain commands are already in effect, which is ` +
+      `${activeDirectivesMax} stop, freeze or drain commands are already in effect, which is ` +
         'the limit. Undo some of them first',
     );
   }
@@ -128,7 +128,8 @@ function nodeOf({node}: Engine, on: On | undefined): NodeName | undefined {
 }
 
 /**
- * Replies with success: at once without `on`, otherwise when the reachable nodes have the order.
+ * Replies with success: at once without `on`, otherwise when the reachable nodes have the
+ * directive.
  */
 function replyWhenStored(
   engine: Engine,
@@ -141,12 +142,12 @@ function replyWhenStored(
 }
 
 /**
- * Issues the command's order if it is a freeze or a drain, and otherwise lifts the orders about the
- * subject.
+ * Issues the command's directive if it is a freeze or a drain, and otherwise lifts the directives
+ * about the subject.
  */
-function issueOrCancelOrder(engine: Engine, subject: Subject, command: Command): void {
+function issueOrCancelDirective(engine: Engine, subject: Subject, command: Command): void {
   if ('freeze' in command) giveOrder(engine, {...subject, info: command.freeze});
-  else liftOrders(engine, subject);
+  else liftDirectives(engine, subject);
 }
 
 /** Handles `ha drain` and `ha undrain`, for this node or another one. */
@@ -156,8 +157,8 @@ function onDrain(
   asked: CommandSender,
 ): void {
   const node = nodeOf(engine, command.on)!;
-  issueOrCancelOrder(engine, {kind: 'drain', node}, command);
-  obeyNodeOrders(engine);
+  issueOrCancelDirective(engine, {kind: 'drain', node}, command);
+  obeyNodeDirectives(engine);
 
   if (command.verb === 'undrain')
     replyWhenStored(engine, command, asked, `${node} accepts services again`);
@@ -189,15 +190,15 @@ function onFreeze(
   const node = scope.kind === 'cluster' ? undefined : nodeOf(engine, command.on);
   const where = node === undefined ? {} : {node};
   if (scope.kind !== 'service') {
-    issueOrCancelOrder(engine, {kind: 'freeze', ...where}, command);
-    obeyNodeOrders(engine);
+    issueOrCancelDirective(engine, {kind: 'freeze', ...where}, command);
+    obeyNodeDirectives(engine);
     return replyWhenStored(engine, command, asked, `${node ?? 'the cluster'} is ${word}`);
   }
   const service = engine.byName.get(scope.service)!;
   // First add any local freeze to the record, so that this command replaces or lifts it too.
-  obeyOrders(engine, service);
-  issueOrCancelOrder(engine, {kind: 'freeze', service: scope.service, ...where}, command);
-  if (verb === 'freeze') obeyOrders(engine, service);
+  obeyDirectives(engine, service);
+  issueOrCancelDirective(engine, {kind: 'freeze', service: scope.service, ...where}, command);
+  if (verb === 'freeze') obeyDirectives(engine, service);
   else if ((node ?? engine.node) === engine.node) {
     unfreezeHere(engine, service, cause('unfrozen', `unfrozen by ${asked.actor}`));
   } else {
@@ -221,15 +222,15 @@ function freezeStop(
   if (refusal !== null) return reply(engine, asked.id, refusal);
   // A stop on this node alone begins at once, and `trackCommand` replies when it has finished.
   if (node === engine.node) {
-    addOrderForLocalFreeze(engine, service, info, 'stop');
+    addDirectiveForLocalFreeze(engine, service, info, 'stop');
     setFreeze(service, info);
     stopHere(engine, service, {by: asked.actor, force});
     return trackCommand(engine, service, {...asked, verb: 'freeze-stop', target: null});
   }
-  // Otherwise issue an order that each affected node has yet to carry out (`isOwed`).
+  // Otherwise issue a directive that each affected node has yet to carry out (`isOwed`).
   const more = {...(node !== undefined && {node}), ...(force === true && {force})};
   giveOrder(engine, {kind: 'stop', service: name, info, isOwed: true, ...more});
-  obeyOrders(engine, service);
+  obeyDirectives(engine, service);
   if (node === undefined)
     awaitNodes(engine, asked, answer(exitCodes.done, `${name} is stopped`), {stops: name});
   else awaitNodes(engine, asked, replyForOtherNode(engine, node, `${name} must stop on ${node}`));

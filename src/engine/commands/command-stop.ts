@@ -6,12 +6,12 @@
  * node2 can run it, and otherwise freezes `web`, which keeps it from being started automatically.
  *
  * `asked` identifies the request to reply to and its sender, and `trackCommand` delays that reply
- * until the command has finished. An *order* is a directive that all nodes store. The *disaster
- * site* consists of the nodes that start a service only on an operator's command.
+ * until the command has finished. The *disaster site* consists of the nodes that start a service
+ * only on an operator's command.
  */
 
 import {isDisasterNode} from '../../config/times/sites.ts';
-import {addOrderForLocalFreeze} from '../orders/obey-service.ts';
+import {addDirectiveForLocalFreeze} from '../directives/obey-service.ts';
 import {cause, persistChanged, reply} from '../../state/emit.ts';
 import {chooseTarget, beginHandOver} from '../service/hand-over.ts';
 import {moveAway} from '../service/companions.ts';
@@ -72,7 +72,7 @@ export function onStop(
   else if (movesByItself) {
     // No node takes over, so freeze the service. Otherwise the cluster would start it again.
     const info = service.freeze ?? freezeForStop(engine, asked);
-    addOrderForLocalFreeze(engine, service, info, 'stop');
+    addDirectiveForLocalFreeze(engine, service, info, 'stop');
     setFreeze(service, info);
   }
   const type = service.freeze === null ? 'stop' : 'freeze.stop';

@@ -1,19 +1,19 @@
 /**
  * Handles `ha confirm-dead`, with which an operator confirms that a node is powered off. The
  * confirmation counts as the proof for a takeover (rule D23 in docs/reference/rules.md), and is
- * stored as an order that all nodes receive. The command is refused if the node shows a sign of
+ * stored as a directive that all nodes receive. The command is refused if the node shows a sign of
  * life.
  *
  * A confirmation applies to one incarnation of the node, that is, to one run of its daemon. It can
  * also replace the lease that this node would normally need to run services, but only until this
  * node reboots. To "lift" a confirmation is to cancel it for all nodes. `engine.standing` holds the
- * stored orders, and its map `learned` says when this node learned of each confirmation that it has
- * yet to apply.
+ * stored directives, and its map `learned` says when this node learned of each confirmation that it
+ * has yet to apply.
  */
 
 import type {CommandSender, Command} from '../../state/commands.ts';
 import {dateOf, heardAgeMs, type Engine} from '../../state/state.ts';
-import type {Confirmation, StandingOrder} from '../../state/saved-state.ts';
+import type {Confirmation, Directive} from '../../state/saved-state.ts';
 import {isAlive, type PeerRuntime} from '../../state/peer.ts';
 import {NodeLease} from '../../ownership/node-lease.ts';
 import {answer, reply} from '../../state/emit.ts';
@@ -28,11 +28,11 @@ import {peerEvidence} from '../../ownership/evidence.ts';
 import {signOfLife} from '../../judge/signs-of-life.ts';
 import {isExcludedAsDead} from '../../ownership/quorum.ts';
 import {canStoreRecord, usesStorePromise} from '../../ownership/store-promise.ts';
-import {awaitNodes, patienceMs} from '../orders/awaited.ts';
-import {giveOrder, liftOf, markOrderCarriedOut, writeRows} from '../orders/write.ts';
-import {nodeOrders, ordersAbout} from '../../state/order-record.ts';
+import {awaitNodes, patienceMs} from '../directives/awaited.ts';
+import {giveOrder, liftOf, markDirectiveCarriedOut, writeRows} from '../directives/write.ts';
+import {nodeDirectives, directivesAbout} from '../../state/directive-record.ts';
 
-/** Confirms a peer as dead and issues the order, or refuses if the peer may be alive. */
+/** Confirms a peer as dead and issues the directive, or refuses if the peer may be alive. */
 export function confirmDead(
   engine: Engine,
   {node, on}: Command & {readonly verb: 'confirm-dead'},
@@ -66,7 +66,7 @@ export function confirmDead(
     : '';
   const assumed = `${node} is treated as powered off until it sends a heartbeat again`;
   const text = `${assumed}${caution}${bootOrder}`;
-  // If the command has `on`, the reply waits until all reachable nodes have the order.
+  // If the command has `on`, the reply waits until all reachable nodes have the directive.
   if (on === undefined) reply(engine, asked.id, answer(exitCodes.done, text));
   else awaitNodes(engine, asked, answer(exitCodes.done, text), {dead: node});
 }
@@ -83,18 +83,18 @@ function markAsDead(engine: Engine, confirmation: Confirmation): void {
  * one, it is lifted for all nodes. Called once per turn.
  */
 export function obeyConfirmations(engine: Engine): void {
-  for (const order of ordersAbout(engine.standing.record, null)) {
-    const peer = order.kind === 'confirm-dead' ? engine.peers.get(order.node!) : undefined;
+  for (const directive of directivesAbout(engine.standing.record, null)) {
+    const peer = directive.kind === 'confirm-dead' ? engine.peers.get(directive.node!) : undefined;
     if (peer === undefined) continue;
     // `isOwed` marks a confirmation from another node that this node has not applied yet. One that
     // was applied stays valid until a sign of life resets `confirmedDead`.
     const isStillValid =
-      order.isOwed === true
-        ? applyForeignConfirmation(engine, peer, order)
+      directive.isOwed === true
+        ? applyForeignConfirmation(engine, peer, directive)
         : peer.confirmedDead !== null;
     if (isStillValid) continue;
-    engine.standing.learned.delete(order.id);
-    writeRows(engine, [liftOf(engine, order)]);
+    engine.standing.learned.delete(directive.id);
+    writeRows(engine, [liftOf(engine, directive)]);
   }
 }
 
@@ -109,10 +109,10 @@ export function obeyConfirmations(engine: Engine): void {
 function applyForeignConfirmation(
   engine: Engine,
   peer: PeerRuntime,
-  order: StandingOrder,
+  directive: Directive,
 ): boolean {
   const {standing, nowMs} = engine;
-  const {id, incarnation = 0, info} = order;
+  const {id, incarnation = 0, info} = directive;
   const learned = standing.learned.get(id) ?? {atMs: nowMs, isVouched: false};
   standing.learned.set(id, learned);
   if (refusalOf(engine, peer, info.by) !== null) {
@@ -129,7 +129,7 @@ function applyForeignConfirmation(
   // an empty boot id, which never matches.
   const replacesLease = learned.isVouched || isExcludedAsDead(engine, peer);
   standing.learned.delete(id);
-  markOrderCarriedOut(engine, order);
+  markDirectiveCarriedOut(engine, directive);
   noteIncarnation(engine, peer, incarnation);
   markAsDead(engine, {
     node: peer.name,
@@ -144,10 +144,10 @@ function applyForeignConfirmation(
  * Withdraws a confirmation that another node has lifted after a sign of life, unless a newer
  * confirmation has replaced it.
  */
-export function onConfirmationLifted(engine: Engine, {id, node}: StandingOrder): void {
+export function onConfirmationLifted(engine: Engine, {id, node}: Directive): void {
   const peer = engine.peers.get(node!);
   engine.standing.learned.delete(id);
-  if (peer === undefined || nodeOrders(engine.standing.record, 'confirm-dead', node).length > 0)
+  if (peer === undefined || nodeDirectives(engine.standing.record, 'confirm-dead', node).length > 0)
     return;
   cancelDeathConfirmation(engine, peer);
   engine.peerDueMs = engine.nowMs;

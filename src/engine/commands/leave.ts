@@ -22,7 +22,7 @@ import {isOnlyWatched, sendEvent} from '../service/machine.ts';
 import {abortPlan} from '../service/plans.ts';
 import {runsRoleCommand} from '../service/role-commands.ts';
 import {stopStandby} from '../resources/standby.ts';
-import {giveOrder} from '../orders/write.ts';
+import {giveOrder} from '../directives/write.ts';
 import {rememberSlots} from '../proof/last-node.ts';
 import {dateOf, type Engine, type MediumRuntime} from '../../state/state.ts';
 import {guardExitWarning} from '../proof/guard-at-exit.ts';
@@ -77,7 +77,7 @@ export function beginLeave(
 }
 
 /**
- * Stores the maintenance as an *order*, an instruction that all nodes store and pass on. A node
+ * Stores the maintenance as a *directive*, an instruction that all nodes store and pass on. A node
  * that is unreachable now can therefore learn of it from any other node later.
  */
 function orderKeep(engine: Engine, by: string): void {

@@ -3,7 +3,7 @@
  * suspends or kills a service at a deadline, even if the daemon hangs, so that no service outlives
  * this node's lease (docs/safety.md).
  *
- * An update (`order`) is built at most once in each step of the engine:
+ * A deadline message is built at most once in each step of the engine:
  * 1. Choose its extent. A full update covers all services. It is sent with each regular heartbeat,
  *    after a lease renewal, while the daemon exits with `--keep`, and when other code asks for one.
  *    Otherwise a partial update covers the services in `guard.changed`, if there are any.

@@ -9,7 +9,7 @@
 
 import type {SavedDeadlines} from '../../guard/types.ts';
 import type {NodeLease} from '../../ownership/node-lease.ts';
-import {isActiveDirective} from '../../state/order-row.ts';
+import {isActiveDirective} from '../../state/directive-row.ts';
 import type {ServiceRuntime} from '../../state/service.ts';
 import type {Engine} from '../../state/state.ts';
 import {mayRunAndBeTakenOver} from './takeover-risk.ts';
@@ -43,7 +43,7 @@ export function onRecovered(engine: Engine, saved: SavedDeadlines | null): void 
 
 /**
  * Returns true if the previous daemon exited with `ha daemon stop --keep`, which leaves the
- * services running without a deadline. The saved directives (`orders`) record such an exit.
+ * services running without a deadline. The saved directives record such an exit.
  */
 function wasKept({facts, node}: Engine): boolean {
   return (facts.orders ?? []).some(

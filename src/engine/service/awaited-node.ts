@@ -8,7 +8,7 @@
  */
 
 import {namesNode} from '../../ownership/store-promise.ts';
-import {nodeOrders} from '../../state/order-record.ts';
+import {nodeDirectives} from '../../state/directive-record.ts';
 import {isAlive, type PeerRuntime} from '../../state/peer.ts';
 import type {ServiceRuntime} from '../../state/service.ts';
 import type {Engine} from '../../state/state.ts';
@@ -21,7 +21,7 @@ export function noteExpectedPower({standing}: Engine, peer: PeerRuntime): void {
   const {fence, name} = peer;
   // `leaving` may also come from the peer's last heartbeat on a disk, which can be of any age.
   const hasShutDown = peer.leaving && peer.keepingUntilMs === null;
-  const isDrained = peer.drained || nodeOrders(standing.record, 'drain', name).length > 0;
+  const isDrained = peer.drained || nodeDirectives(standing.record, 'drain', name).length > 0;
   if (hasShutDown || isDrained || peer.confirmedDead !== null || fence.boot?.staysOff === true)
     fence.expected = 'off';
   else if (isAlive(peer) && peer.proven) fence.expected = 'on';
@@ -53,7 +53,8 @@ export function powerOnIfAwaited(
 function awaitsDataOf(service: ServiceRuntime, {name}: PeerRuntime): boolean {
   const {state, waiting, waitUntilMs, replica, config, ready} = service;
   if (state !== 'STOPPED' || !config.nodes.includes(name)) return false;
-  // A driver that has measured its data and bars it, as after a restore, waits for a better replica.
+  // A driver that has measured its data and bars it, as after a restore, waits for a better
+  // replica.
   const isDataBarred =
     waiting?.reason === 'not-promotable' &&
     [...ready.answers.values()].some(({check}) => check.bars === true && check.reach !== undefined);

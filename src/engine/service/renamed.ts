@@ -37,7 +37,7 @@ import {renameInventory} from '../inventory/on-reload.ts';
 
 /**
  * Gives `service` the name and configuration `next`, and saves the change. The caller must also
- * call `renameOrders`, which renames the service in the stored directives, such as freezes.
+ * call `renameDirectives`, which renames the service in the stored directives, such as freezes.
  */
 export function renameService(engine: Engine, service: ServiceRuntime, next: ServiceConfig): void {
   const [from, to] = [service.config.name, next.name];

@@ -14,8 +14,7 @@
  * For example, node1 runs `db` and becomes unreachable, and node2 cannot fence it. After six dead
  * times node2 raises NOT_KNOWN, with the reason why it does not start `db`.
  *
- * The *dead time* is the time without heartbeats after which a node counts as unreachable. An
- * *order* is a stored directive of an operator, such as a stop or a freeze.
+ * The *dead time* is the time without heartbeats after which a node counts as unreachable.
  */
 
 import {alarmOf, type Alarm} from '../../base/common/problem-codes.ts';
@@ -24,7 +23,7 @@ import {isAlive} from '../../state/peer.ts';
 import type {ServiceRuntime} from '../../state/service.ts';
 import {reportOf, type Engine} from '../../state/state.ts';
 import {needsOf} from '../placement/relations.ts';
-import {ordersAbout} from '../../state/order-record.ts';
+import {directivesAbout} from '../../state/directive-record.ts';
 import {absences} from '../../base/common/outage.ts';
 import {mayHaveReturned, unheardRunners} from './unheard.ts';
 
@@ -84,9 +83,9 @@ function isExpectedToRun({standing}: Engine, {freeze, config, epoch}: ServiceRun
   if (config.flex?.target === 0 || config.removed === true) return false;
   if (freeze !== null) return false;
   // With `orchestrate = ha`, the cluster starts the service by itself. Any other service must have
-  // been started before (its epoch counts the starts), and no order may exist for it.
+  // been started before (its epoch counts the starts), and no directive may exist for it.
   if (config.orchestrate === 'ha') return true;
-  return epoch > 0 && ordersAbout(standing.record, config.name).length === 0;
+  return epoch > 0 && directivesAbout(standing.record, config.name).length === 0;
 }
 
 /**

@@ -1,7 +1,7 @@
 /**
  * Builds the status of the nodes, and of the network links and disks (the *media*) that carry their
- * heartbeats. A *peer* is another node. `engine.standing` holds the stored directives (the
- * *orders*), such as freezes and drains.
+ * heartbeats. A *peer* is another node. `engine.standing` holds the stored directives, such as
+ * freezes and drains.
  */
 
 import type {NodeName} from '../../base/common/ids.ts';
@@ -14,8 +14,8 @@ import {heardAgeMs, type Engine, type MediumRuntime} from '../../state/state.ts'
 import {isOverdue, isToBlame} from './link-losses.ts';
 import type {MediumView, NodeView} from '../../state/view-nodes.ts';
 import {agreesOnFiles} from './change-view.ts';
-import {isNodeFrozen, nodeOrders} from '../../state/order-record.ts';
-import {hasOrdersOf} from '../../state/standing.ts';
+import {isNodeFrozen, nodeDirectives} from '../../state/directive-record.ts';
+import {hasDirectivesOf} from '../../state/standing.ts';
 import {byAddition} from '../../base/common/proof.ts';
 
 /** Returns the status of a node, which may be this one. */
@@ -83,9 +83,9 @@ function modesOf(engine: Engine, peer: PeerRuntime): Pick<NodeView, 'frozen' | '
   const {standing} = engine;
   // The stored directives count only if a daemon of the peer is known (`incarnation` is not 0), and
   // this node has every directive that the peer has announced.
-  const isKnown = peer.incarnation !== 0 && hasOrdersOf(standing, peer.name);
+  const isKnown = peer.incarnation !== 0 && hasDirectivesOf(standing, peer.name);
   if (isAlive(peer) || !isKnown) return {frozen: peer.frozen, drained: peer.drained};
-  const drained = nodeOrders(standing.record, 'drain', peer.name).length > 0;
+  const drained = nodeDirectives(standing.record, 'drain', peer.name).length > 0;
   return {frozen: isNodeFrozen(standing.record, peer.name), drained};
 }
 

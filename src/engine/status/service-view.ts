@@ -15,9 +15,9 @@ import {reportOf, type Engine} from '../../state/state.ts';
 import {copyStates} from './copy-view.ts';
 import {readinessView} from './readiness-view.ts';
 import {noTakeoverView} from './takeover-view.ts';
-import type {InstanceView, OrderView, ServiceView} from '../../state/view-services.ts';
+import type {InstanceView, DirectiveView, ServiceView} from '../../state/view-services.ts';
 import {lastOwner} from '../../ownership/epoch.ts';
-import {ordersAbout} from '../../state/order-record.ts';
+import {directivesAbout} from '../../state/directive-record.ts';
 import {countInstances} from '../../state/instances.ts';
 import {roleView} from './role-view.ts';
 import {preferredTo} from '../placement/preferred.ts';
@@ -40,7 +40,7 @@ export function serviceView(engine: Engine, service: ServiceRuntime, inFull = fa
     return {...instance, ...readiness, ...roleView(engine, service, instance), ...(copy && {copy})};
   });
   const placement = placementSummary(engine, service);
-  const orders = orderViews(engine, service.config.name);
+  const directives = directiveViews(engine, service.config.name);
   const needs = needsOf(service.config);
   const strictNodes = strictNodesOf(service.config);
   return {
@@ -52,7 +52,7 @@ export function serviceView(engine: Engine, service: ServiceRuntime, inFull = fa
     ...(needs.length > 0 && {needs}),
     ...heldByView(engine, service),
     ...failbackView(engine, service, running?.node),
-    ...(orders.length > 0 && {orders}),
+    ...(directives.length > 0 && {orders: directives}),
     serviceClass: service.config.serviceClass,
     ...(service.config.origin === 'openha' ? {openha: true} : {}),
     orchestrate: service.config.orchestrate,
@@ -158,11 +158,11 @@ function failbackView(
 }
 
 /** Returns the stored directives, such as freezes, for a service or (with null) for the cluster. */
-export function orderViews(
+export function directiveViews(
   {standing, config}: Engine,
   service: ServiceName | null,
-): readonly OrderView[] {
-  return ordersAbout(standing.record, service)
+): readonly DirectiveView[] {
+  return directivesAbout(standing.record, service)
     .filter(({node}) => node === undefined || config.nodes.includes(node))
     .map(({kind, node = null, except = [], version, info}) => ({
       kind,

@@ -18,7 +18,7 @@ import {pendingAlarms, proposalView} from './change-view.ts';
 import {workOf} from './work-view.ts';
 import {nodeView, mediumView} from './node-view.ts';
 import {guardView, watchdogView, witnessView} from './protection-view.ts';
-import {serviceView, orderViews} from './service-view.ts';
+import {serviceView, directiveViews} from './service-view.ts';
 
 /** Returns the status of the cluster as this node sees it. */
 export function buildView(engine: Engine, about?: ServiceName): EngineView {
@@ -56,7 +56,7 @@ export function buildView(engine: Engine, about?: ServiceName): EngineView {
     ...(witness === null ? {} : {arbiter: witness}),
     clusterFrozen: engine.facts.clusterFrozen,
     nodeFrozen: engine.facts.frozen,
-    orders: orderViews(engine, null),
+    orders: directiveViews(engine, null),
     joining: [...engine.peers.values()].some((peer) => peer.state === 'joining'),
     work: workOf(engine),
   };

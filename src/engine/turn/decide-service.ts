@@ -57,7 +57,7 @@ import type {ServiceRuntime} from '../../state/service.ts';
 import {setFreeze} from '../../ownership/epoch.ts';
 import {proposeHere} from '../clones/instance-count.ts';
 import {advanceInstanceRemoval} from '../clones/retire.ts';
-import {obeyOrders} from '../orders/obey-service.ts';
+import {obeyDirectives} from '../directives/obey-service.ts';
 import {updateLeaseExemption} from '../proof/spared.ts';
 import {readyDueMs} from '../readiness/rounds.ts';
 import {cancelObsoleteAddressRestore} from '../resources/removed-addresses.ts';
@@ -75,7 +75,7 @@ import {dropFormerPrimary} from '../service/replication-switchover.ts';
  */
 function applyOperatorChanges(engine: Engine, service: ServiceRuntime): void {
   adoptNewNameIfDown(engine, service);
-  obeyOrders(engine, service);
+  obeyDirectives(engine, service);
   updateLeaseExemption(engine, service);
   keepFormerNodes(engine, service);
 }

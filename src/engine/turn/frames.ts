@@ -14,15 +14,20 @@
  *   with the flag `wantAll` in its heartbeats, for example because it lacks some of a peer's
  *   service states. On the peer, that sets `engine.isResendRequested`.
  *
- * Heartbeats also distribute the operators' cluster-wide directives (`orders`), such as freezes.
- * Each heartbeat has their checksum. Changed directives are packed into a *parcel*, which is sent
- * one *piece* per heartbeat (orders/exchange.ts).
+ * Heartbeats also distribute the operators' cluster-wide directives, such as freezes. Each
+ * heartbeat has their checksum. Changed directives are packed into a *parcel*, which is sent one
+ * *piece* per heartbeat (directives/exchange.ts).
  */
 
 import {encodeFrame} from '../../heartbeat/encode-frame.ts';
 import {reportsMax, recordBytes} from '../../heartbeat/layout.ts';
 import {encodeSlot} from '../../heartbeat/slot.ts';
-import type {Frame, OrdersPiece, OrdersReport, ServiceReport} from '../../heartbeat/types.ts';
+import type {
+  Frame,
+  DirectivesPiece,
+  DirectivesReport,
+  ServiceReport,
+} from '../../heartbeat/types.ts';
 import type {DiskId, LinkId} from '../../base/common/ids.ts';
 import {frameBytesMax} from '../../base/common/limits.ts';
 import {ownReport, ownDigest} from '../../state/reports.ts';
@@ -40,7 +45,7 @@ import type {ServiceRuntime} from '../../state/service.ts';
 import {isDiskless} from '../../ownership/slot-trust.ts';
 import {proposalReport} from '../change/change.ts';
 import {hashName} from '../../base/common/hash.ts';
-import {nextPiece, notePieceSent, parcelDue} from '../orders/exchange.ts';
+import {nextPiece, notePieceSent, parcelDue} from '../directives/exchange.ts';
 import {disqualifiedStores, takeReceipts} from '../stores/receipts.ts';
 import {refreshWitnessReceipt} from '../stores/witness-access.ts';
 import {heldReport} from '../inventory/hold-reports.ts';
@@ -183,12 +188,15 @@ function sendOnLinks(engine: Engine, isFullReport: boolean): void {
   refreshWitnessReceipt(engine);
   const receipts = takeReceipts(engine);
   for (let round = 1; round <= stateRounds + fullFramesMax; round += 1) {
-    const orders = ordersReport(engine, parcel === null ? null : nextPiece(parcel, 'links'));
+    const directives = directivesReport(
+      engine,
+      parcel === null ? null : nextPiece(parcel, 'links'),
+    );
     // Extra heartbeats that are sent only for the parcel can omit the services. This is safe once
     // our heartbeats are partial anyway, because the peers then expect services to be missing.
     const omitsServices = round > stateRounds && engine.isPartial;
     const services = omitsServices ? [] : selectServices(engine, reportsMax(frameBytesMax));
-    const {reportsWritten, pieceWritten} = sendRound(engine, services, {orders, receipts});
+    const {reportsWritten, pieceWritten} = sendRound(engine, services, {directives, receipts});
     noteReportsSent(engine, services, reportsWritten);
     const hasMorePieces = parcel !== null && notePieceSent(parcel, 'links', pieceWritten);
     const areStatesSent = round >= stateRounds || reportsWritten >= engine.services.length;
@@ -203,7 +211,7 @@ function sendOnLinks(engine: Engine, isFullReport: boolean): void {
 function sendRound(
   engine: Engine,
   services: readonly ServiceRuntime[],
-  extras: Pick<Frame, 'orders' | 'receipts'>,
+  extras: Pick<Frame, 'directives' | 'receipts'>,
 ): {readonly reportsWritten: number; readonly pieceWritten: number} {
   const reports = services.map((service) => ownReport(engine, service));
   let fitted = {reportsWritten: 0, pieceWritten: 0};
@@ -223,7 +231,7 @@ function sendRound(
 /**
  * Returns the heartbeat field with the checksum of our directives, and optionally a piece of them.
  */
-function ordersReport({standing}: Engine, piece: OrdersPiece | null): OrdersReport {
+function directivesReport({standing}: Engine, piece: DirectivesPiece | null): DirectivesReport {
   return {digest: standing.record.digest, ...(piece !== null && {piece})};
 }
 
@@ -324,7 +332,7 @@ function nextFrame(
     // without `receipts` (state/peer-release.ts).
     storesClaims: true,
     receipts: disqualifiedStores(engine),
-    orders: ordersReport(engine, null),
+    directives: directivesReport(engine, null),
     peerPort: config.peerPort.get(engine.node) ?? 0,
     load: engine.load,
     heard: engine.peerView.heardList(engine.nowMs),

@@ -13,7 +13,7 @@ import {TurnEvidence} from '../../ownership/evidence.ts';
 import type {StoreTrust} from '../../state/store-trust.ts';
 import {isAlive, type PeerRuntime} from '../../state/peer.ts';
 import {pingReachable} from '../../state/ping.ts';
-import {hasOrdersOf} from '../../state/standing.ts';
+import {hasDirectivesOf} from '../../state/standing.ts';
 import type {Engine} from '../../state/state.ts';
 import {isAnnouncementStored, knowsAnnouncement} from '../proof/spared.ts';
 
@@ -95,7 +95,7 @@ function comparePeerFacts(facts: Comparison, engine: Engine, peer: PeerRuntime):
   facts.add(peer.guard).add(peer.watchdogMs);
   // Whether both nodes have the same configuration, directives and service states.
   facts.add(peer.configDigest).add(peer.greeting).add(peer.isSkewed);
-  facts.add(hasOrdersOf(standing, name)).add(standing.peers.get(name)?.merged);
+  facts.add(hasDirectivesOf(standing, name)).add(standing.peers.get(name)?.merged);
   // If our states do not fit into one heartbeat, an acknowledgement counts only once the peer has
   // stopped asking for them.
   facts.add(peer.lacksReports && engine.isPartial);

@@ -45,7 +45,7 @@ import {
   discardStaleShutdown,
   noteHeartbeat,
 } from '../../ownership/endings.ts';
-import {hearOrders} from '../orders/exchange.ts';
+import {hearDirectives} from '../directives/exchange.ts';
 import {outSince} from '../../ownership/late-write.ts';
 import {noteSlotVersion} from '../stores/disk-access.ts';
 import {hearReceipts} from '../stores/receipts.ts';
@@ -173,7 +173,7 @@ function applyFrame(engine: Engine, peer: PeerRuntime, received: ReceivedFrame):
   if (frame.sequence > peer.appliedSequence) peer.lastSignOfLifeMs = engine.nowMs;
   peer.appliedSequence = frame.sequence;
   rememberPeer(engine, peer, {frame, isCurrent: isCurrentFrame(received)});
-  hearOrders(engine, peer, {frame, isCurrent: isCurrentFrame(received)});
+  hearDirectives(engine, peer, {frame, isCurrent: isCurrentFrame(received)});
   // `off` lists the third nodes that the peer knows to have been fenced.
   if (frame.off !== undefined && isCurrentFrame(received)) hearOff(engine, peer, frame);
   applyNodeFlags(engine, peer, received);

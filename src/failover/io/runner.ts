@@ -9,7 +9,7 @@ import {awaited, promised} from '../../base/common/work.ts';
 import {guarded, type Lingering, type WorkDriver} from '../run/act.ts';
 import type {ReadyQuestion} from '../run/readiness.ts';
 import {PlanRunner, type RunnerPorts} from '../run/runner.ts';
-import type {Driver, ProbeOrder, ServiceProbe, StepOutcome, TriggerCall} from '../types.ts';
+import type {Driver, ProbeRequest, ServiceProbe, StepOutcome, TriggerCall} from '../types.ts';
 import {isBusy} from '../../base/host/busy.ts';
 
 export type {ServiceLine} from '../run/runner.ts';
@@ -33,7 +33,7 @@ export interface Runner extends Pick<
   PlanRunner,
   'run' | 'lookAhead' | 'abort' | 'giveRecord' | 'hold' | 'isQuiet' | 'counts'
 > {
-  probe(service: ServiceConfig, told?: ProbeOrder): Promise<ServiceProbe>;
+  probe(service: ServiceConfig, told?: ProbeRequest): Promise<ServiceProbe>;
   ready(question: ReadyQuestion): Promise<readonly Check[]>;
   close(): Promise<void>;
 }

@@ -11,7 +11,7 @@ import {groundsOf, type Grounds} from '../grounds.ts';
 import {mergeProbes} from '../merge-probes.ts';
 import {ProbesAfterStart, type SeenUp} from '../probes-after-start.ts';
 import {ProbesAtRest} from '../probes-at-rest.ts';
-import type {OverdueCheck, ProbeOrder, ProbeOutcome, ResourceProbe} from '../types.ts';
+import type {OverdueCheck, ProbeRequest, ProbeOutcome, ResourceProbe} from '../types.ts';
 import type {Round, ServiceProbe} from '../types.ts';
 import type {Lingering, WorkDriver} from './act.ts';
 import {check, type Checking} from './check.ts';
@@ -88,10 +88,10 @@ export class Prober {
    * probe begins after it has ended. Right after the service has started, the results that
    * confirmed its resources as up are reused (see `keep`).
    */
-  *probe(service: ServiceConfig, order: ProbeOrder): Work<ServiceProbe> {
+  *probe(service: ServiceConfig, request: ProbeRequest): Work<ServiceProbe> {
     const asked = this.#asked.get(service.name);
-    const grounds = groundsOf(order);
-    if (asked === undefined) return yield* this.#begin(service, grounds, order.round).result();
+    const grounds = groundsOf(request);
+    if (asked === undefined) return yield* this.#begin(service, grounds, request.round).result();
     asked.next ??= new Task(this.#options.runtime, this.#after(asked.running, service, grounds));
     return yield* asked.next.result();
   }

@@ -19,7 +19,7 @@ import type {
   PlanId,
   PlanOutcome,
   PlanProgress,
-  ProbeOrder,
+  ProbeRequest,
   ServiceProbe,
   StepOutcome,
 } from '../types.ts';
@@ -222,7 +222,7 @@ export class PlanRunner {
   }
 
   /** Probes every enabled resource, or those of a round, with a timeout. */
-  probe(service: ServiceConfig, told: ProbeOrder = {}): Work<ServiceProbe> {
+  probe(service: ServiceConfig, told: ProbeRequest = {}): Work<ServiceProbe> {
     return this.#prober.probe(service, told);
   }
 

@@ -7,7 +7,7 @@ import {hostRuntime} from '../../base/host/runtime.ts';
 import type {BucketAccess} from '../../config/types.ts';
 import {recordBytes} from '../layout.ts';
 import type {Seat} from '../store/bucket-slots.ts';
-import type {RoundOrder, RoundReport} from '../store/round.ts';
+import type {RoundRequest, RoundReport} from '../store/round.ts';
 
 /** The part of the device that belongs to one node. */
 export interface SlotRange {
@@ -56,7 +56,7 @@ export type DiskReport =
   | {readonly type: 'slot'; readonly id: number; readonly node: string; readonly packed: string}
   | (Exclude<RoundReport, {type: 'slot'}> & {readonly id: number});
 
-export function orderOf(command: DiskCommand, peers: readonly SlotRange[]): RoundOrder {
+export function orderOf(command: DiskCommand, peers: readonly SlotRange[]): RoundRequest {
   const {write, writeBytes, untilMs} = command;
   const bytes = write === null ? null : unpackSlot(write, writeBytes);
   return {write: bytes, untilMs, peers: peers.map(({node}) => node)};

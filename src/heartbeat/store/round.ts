@@ -42,7 +42,7 @@ export interface SlotStore {
   readPeer(node: string): Work<Uint8Array>;
 }
 
-export interface RoundOrder {
+export interface RoundRequest {
   /** The new content of this node's slot, or the guard's request. Null if the round only reads. */
   readonly write: Uint8Array | null;
   /** The write is cancelled if it has not begun by this time, because its data would be old. */
@@ -123,7 +123,7 @@ export class Rounds {
   }
 
   /** The peers are read even if the write fails, because a read-only disk still shows them. */
-  *run({write, untilMs, peers}: RoundOrder, report: Report): Work<void> {
+  *run({write, untilMs, peers}: RoundRequest, report: Report): Work<void> {
     const {timers} = this.#store;
     const written = write !== null && (yield* this.#write(write, untilMs, report)) ? write : null;
     try {

@@ -155,8 +155,10 @@ function isOrdered(view: DaemonView, {code, node, service: name}: Problem): bool
   const service = view.services.find((one) => one.name === name);
   if (code === 'CLUSTER_FROZEN') return isByPerson([view.clusterFrozen]);
   if (code === 'NODE_FROZEN') {
-    const orders = (view.orders ?? []).filter((one) => one.kind === 'freeze' && one.node === node);
-    return isByPerson([...orders, node === view.node ? view.nodeFrozen : null]);
+    const directives = (view.orders ?? []).filter(
+      (one) => one.kind === 'freeze' && one.node === node,
+    );
+    return isByPerson([...directives, node === view.node ? view.nodeFrozen : null]);
   }
   if (service === undefined) return code === 'NODE_DRAINED';
   if (code === 'DOWN') return planOf(view, service) !== null;

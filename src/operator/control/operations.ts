@@ -185,7 +185,7 @@ export const operations = {
   'outdate-copy': {disk},
   /** Reports an event of the operating system. The affected resources are probed at once. */
   'hint': {hint: object({source: choice(hintSources), words: texts(hintWordsMax, hintCharsMax)})},
-  /** Injects a temporary fault on the node that receives the request (`DrillOrder`). */
+  /** Injects a temporary fault on the node that receives the request (`DrillCommand`). */
   'drill': {fault: choice(drillFaults), medium: orNull(text(64)), forMs: count(0, drillMsMax)},
   /** Says that a drill runs for at most `forMs`, or has ended (0). Its faults cause no damping. */
   'drill-notice': {forMs: count(0, drillMsMax)},
@@ -195,8 +195,8 @@ export const operations = {
    */
   'alert-notes': {notes: optional(texts(limits.running.alertNotes.most, noteCharsMax))},
   /**
-   * Stores `grant` and `revoke`, if they are present, and returns the node's `TokenReport`. A daemon
-   * sends the digest of its own lists as `seen`. If that is new, the other node asks back.
+   * Stores `grant` and `revoke`, if they are present, and returns the node's `TokenReport`. A
+   * daemon sends the digest of its own lists as `seen`. If that is new, the other node asks back.
    */
   'revoked-tokens': {seen: optional(sum), grant: optional(grant), revoke: optional(revocation)},
   ...applyOperations,

@@ -9,7 +9,7 @@ import {countItems, standbyItems} from './abnormal-instances.ts';
 import {failbackItems} from './failback.ts';
 import {causeSentence, failureSentences, isInTheWay, whatFollows} from './failed-start.ts';
 import {confirmCommands, fencingSentences, isFenceBroken, waitDetail} from './fencing.ts';
-import {freezeSentence, orderSentence} from './freeze.ts';
+import {freezeSentence, directiveSentence} from './freeze.ts';
 import {suspensionText, unguardedItem} from './guard.ts';
 import type {Item} from './item.ts';
 import type {Level} from '../../base/common/levels.ts';
@@ -337,7 +337,7 @@ function partlyFrozenText({flex}: ServiceView, isDownThere: boolean): string {
 }
 
 function frozenItem(service: ServiceView): readonly Item[] {
-  const {orders = []} = service;
+  const {orders: directives = []} = service;
   // An absent node reports no state, but the orders for it stand.
   const isOrdered = (one: InstanceView): boolean =>
     one.state === 'UNKNOWN' && (hasOrder(service, one) || one.local?.freeze != null);
@@ -370,8 +370,8 @@ function frozenItem(service: ServiceView): readonly Item[] {
       ageMs: null,
       sentences: [
         isStopped ? 'It serves no clients until an operator starts it.' : effect,
-        ...(orders.length > 0 || freeze === null
-          ? new Set(orders.map(orderSentence))
+        ...(directives.length > 0 || freeze === null
+          ? new Set(directives.map(directiveSentence))
           : [freezeSentence(freeze)]),
       ],
       commands: [`ha ${isStopped ? 'start' : 'unfreeze'} ${service.name}${target}`],

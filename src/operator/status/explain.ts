@@ -21,7 +21,7 @@ import {remarkOn} from './condition.ts';
 import {copyText} from './copy-states.ts';
 import {failbackItems} from './failback.ts';
 import {deviceSentences, fencingSentences, waitDetail} from './fencing.ts';
-import {freezeSentence, orderSentence} from './freeze.ts';
+import {freezeSentence, directiveSentence} from './freeze.ts';
 import {holdSentences} from './guard.ts';
 import {blank, dim, faded, pageWidth, paragraph, strong, type Line, type Piece} from './lines.ts';
 import {instanceCell, nodeTones} from './matrix.ts';
@@ -87,12 +87,14 @@ function orderLines({view, service}: Explanation): readonly Line[] {
   const ofNodes = (view.orders ?? []).filter(
     ({node}) => node === null || service.nodes.includes(node),
   );
-  const texts = [...(service.orders ?? []), ...ofNodes].map((order) => {
+  const texts = [...(service.orders ?? []), ...ofNodes].map((directive) => {
     const nodes =
-      order.node ?? service.nodes.filter((one) => !order.except.includes(one)).join(', ');
+      directive.node ?? service.nodes.filter((one) => !directive.except.includes(one)).join(', ');
     const what =
-      order.service === null ? (order.node ?? 'the cluster') : `${order.service} on ${nodes}`;
-    return `${what}: ${orderSentence(order)}`;
+      directive.service === null
+        ? (directive.node ?? 'the cluster')
+        : `${directive.service} on ${nodes}`;
+    return `${what}: ${directiveSentence(directive)}`;
   });
   return [...new Set(texts)].flatMap((text) => paragraph(text, 0));
 }

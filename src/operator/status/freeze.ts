@@ -1,7 +1,7 @@
 /** Says who gave an order, when, why and until when. */
 
-import type {FreezeInfo, OrderKind} from '../../state/saved-state.ts';
-import type {OrderView} from '../../state/view-services.ts';
+import type {FreezeInfo, DirectiveKind} from '../../state/saved-state.ts';
+import type {DirectiveView} from '../../state/view-services.ts';
 
 export function freezeSentence(freeze: FreezeInfo): string {
   const why = freeze.why === '' ? '' : `: ${freeze.why}`;
@@ -10,7 +10,7 @@ export function freezeSentence(freeze: FreezeInfo): string {
   return `Frozen by ${freeze.by} at ${shortInstant(freeze.since)}, ${until}${why}.`;
 }
 
-const deeds: Readonly<Record<OrderKind, string>> = {
+const deeds: Readonly<Record<DirectiveKind, string>> = {
   'freeze': 'Frozen',
   'stop': 'Stopped',
   'drain': 'Drained',
@@ -19,21 +19,21 @@ const deeds: Readonly<Record<OrderKind, string>> = {
 };
 
 /** The same for an order of the record. */
-export function orderSentence(order: OrderView): string {
-  if (order.kind === 'freeze') return freezeSentence(order);
-  const why = order.why === '' ? '' : `: ${order.why}`;
-  const until = order.until === null ? '' : `, until ${shortInstant(order.until)}`;
-  return `${deeds[order.kind]} by ${order.by} at ${shortInstant(order.since)}${until}${why}.`;
+export function directiveSentence(directive: DirectiveView): string {
+  if (directive.kind === 'freeze') return freezeSentence(directive);
+  const why = directive.why === '' ? '' : `: ${directive.why}`;
+  const until = directive.until === null ? '' : `, until ${shortInstant(directive.until)}`;
+  return `${deeds[directive.kind]} by ${directive.by} at ${shortInstant(directive.since)}${until}${why}.`;
 }
 
 /** The sentences for the orders of one kind about a node, or with `node` null about the cluster. */
 export function nodeSentences(
-  {orders = []}: {readonly orders?: readonly OrderView[]},
-  kind: OrderKind,
+  {orders: directives = []}: {readonly orders?: readonly DirectiveView[]},
+  kind: DirectiveKind,
   node: string | null,
 ): readonly string[] {
-  const about = orders.filter((one) => one.kind === kind && one.node === node);
-  return [...new Set(about.map(orderSentence))];
+  const about = directives.filter((one) => one.kind === kind && one.node === node);
+  return [...new Set(about.map(directiveSentence))];
 }
 
 /** Removes the fraction of a second from a time such as `2026-11-20T22:11:05.120Z`. */

@@ -1,6 +1,6 @@
 /** The words for the instances of a clone, and for primary and standby. All screens use them. */
 
-import type {FlexView, OrderView, RoleView, ServiceView} from '../../state/view-services.ts';
+import type {FlexView, DirectiveView, RoleView, ServiceView} from '../../state/view-services.ts';
 import {lackText} from '../../base/common/copy-readiness.ts';
 import {plural} from '../../base/common/plural.ts';
 
@@ -15,23 +15,23 @@ export interface Whereabouts {
   /** True if the node is known to be off. It reports nothing, and yet nothing runs there. */
   readonly isOff: boolean;
   /** The standing orders about the service. */
-  readonly orders: readonly OrderView[];
+  readonly orders: readonly DirectiveView[];
 }
 
-export function appliesTo({node, except}: OrderView, name: string): boolean {
+export function appliesTo({node, except}: DirectiveView, name: string): boolean {
   return (node ?? name) === name && !except.some((one) => one === name);
 }
 
 /** A state as people read it. JSON, `-c` and the commands of OpenHA have its name instead. */
 export function stateWords(
   {state, role}: {readonly state: string; readonly role?: RoleView | undefined},
-  {node, isOff, orders}: Whereabouts,
+  {node, isOff, orders: directives}: Whereabouts,
 ): string {
   if (isOff) return 'off';
   if (state === 'FROZEN_START') return 'STARTED, frozen';
   const rest = role?.word === 'standby' ? 'STANDBY' : 'STOPPED';
   if (state !== 'FROZEN_STOP') return state === 'STOPPED' ? rest : state;
-  const isOrdered = orders.some((one) => one.kind === 'stop' && appliesTo(one, node));
+  const isOrdered = directives.some((one) => one.kind === 'stop' && appliesTo(one, node));
   return isOrdered && rest === 'STOPPED' ? 'STOPPED by operator' : `${rest}, frozen`;
 }
 

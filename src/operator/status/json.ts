@@ -37,7 +37,10 @@ export function statusJson(view: DaemonView, stale: Stale | null) {
     arbiter: view.arbiter ?? null,
     joining: view.joining,
     frozen: view.clusterFrozen,
-    orders: [...(view.orders ?? []), ...view.services.flatMap(({orders = []}) => orders)],
+    orders: [
+      ...(view.orders ?? []),
+      ...view.services.flatMap(({orders: directives = []}) => directives),
+    ],
     nodes: Object.fromEntries(view.nodes.map((node) => [node.name, nodeJson(view, node)])),
     links: view.media,
     services: Object.fromEntries(

@@ -153,13 +153,13 @@ function isUnverified(instance: InstanceView): boolean {
  */
 export function instanceCell(
   view: Pick<DaemonView, 'nodes'>,
-  {orders = []}: ServiceView,
+  {orders: directives = []}: ServiceView,
   instance: InstanceView | undefined,
 ): Piece {
   if (instance === undefined) return dim('-');
   if (isSuspended(instance)) return {text: 'SUSPENDED', tone: 'bad'};
   const {node} = instance;
-  const words = stateWords(instance, {node, isOff: isOff(view, node), orders});
+  const words = stateWords(instance, {node, isOff: isOff(view, node), orders: directives});
   const tone = words === 'off' ? 'plain' : stateTones[instance.state];
   const progress = instance.local?.progress ?? null;
   const step = progress === null ? '' : ` (step ${progress.step} of ${progress.steps})`;

@@ -80,9 +80,9 @@ export function isFrozenInstance(instance: InstanceView): boolean {
  * that starts it for the first time. A freeze alone is no order to be down.
  */
 export function isRestingOnPurpose(service: ServiceView): boolean {
-  const {orchestrate, epoch, flex, orders} = service;
+  const {orchestrate, epoch, flex, orders: directives} = service;
   if (flex?.target === 0) return true;
-  const stops = orders?.filter(({kind}) => kind === 'stop');
+  const stops = directives?.filter(({kind}) => kind === 'stop');
   if (orchestrate === 'no') {
     const last = service.instances.find(({owner}) => owner);
     const isStopped = stops?.some(
@@ -99,13 +99,13 @@ export function isRestingOnPurpose(service: ServiceView): boolean {
 }
 
 /** True if a standing order about the service applies to the node. */
-export function hasOrder({orders = []}: ServiceView, {node}: InstanceView): boolean {
-  return orders.some((one) => appliesTo(one, node));
+export function hasOrder({orders: directives = []}: ServiceView, {node}: InstanceView): boolean {
+  return directives.some((one) => appliesTo(one, node));
 }
 
 /** True if an operator has stopped the service on all its nodes, as `ha stop` does. */
-export function isStoppedEverywhere({instances, orders = []}: ServiceView): boolean {
-  const stops = orders.filter(({kind}) => kind === 'stop');
+export function isStoppedEverywhere({instances, orders: directives = []}: ServiceView): boolean {
+  const stops = directives.filter(({kind}) => kind === 'stop');
   return instances.every(
     ({node, state}) =>
       (state === 'FROZEN_STOP' || state === 'UNKNOWN') && stops.some((one) => appliesTo(one, node)),

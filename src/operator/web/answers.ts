@@ -88,8 +88,8 @@ function isWell(here: InstanceView): boolean {
 }
 
 function mayStart(view: DaemonView, service: ServiceView, here: InstanceView): boolean {
-  const isForOrders = service.drpnodes?.includes(view.node) === true;
-  const isFree = view.clusterFrozen === null && service.orchestrate === 'ha' && !isForOrders;
+  const isForDirectives = service.drpnodes?.includes(view.node) === true;
+  const isFree = view.clusterFrozen === null && service.orchestrate === 'ha' && !isForDirectives;
   return isFree && here.state === 'STOPPED' && nodeFault(view) === null && !isFrozen(view);
 }
 

@@ -1,6 +1,6 @@
 /** Translates the fault that the user has typed into requests to the nodes. */
 
-import {drillMsMax, type DrillOrder} from '../../base/common/drill.ts';
+import {drillMsMax, type DrillCommand} from '../../base/common/drill.ts';
 import {formatDuration} from '../../base/common/duration.ts';
 import type {NodeName} from '../../base/common/ids.ts';
 import {err, ok, type Result} from '../../base/common/result.ts';
@@ -13,7 +13,7 @@ export interface DrillPlan {
    * and a powered-off node stays off.
    */
   readonly fault: Fault;
-  readonly orders: readonly (DrillOrder & {readonly node: NodeName})[];
+  readonly orders: readonly (DrillCommand & {readonly node: NodeName})[];
   /** The node whose power or kernel the operator ends by hand. Null in other drills. */
   readonly dark: NodeName | null;
   /** Time from the beginning of the fault to its end, in ms. */

@@ -5,7 +5,7 @@ import type {ServiceConfig} from '../../config/types.ts';
 import type {Input} from '../../state/inputs.ts';
 import type {ReadyQuestion} from '../../failover/run/readiness.ts';
 import {PlanRunner} from '../../failover/run/runner.ts';
-import type {ActionPlan, PlanId, ProbeOrder} from '../../failover/types.ts';
+import type {ActionPlan, PlanId, ProbeRequest} from '../../failover/types.ts';
 import type {ServiceName} from '../../base/common/ids.ts';
 import {drive} from '../../base/common/work.ts';
 import {CopyDriver} from './copies/driver.ts';
@@ -98,7 +98,7 @@ export class LocalServices {
     return this.#runner.hold();
   }
 
-  probe(service: ServiceConfig, told: ProbeOrder): void {
+  probe(service: ServiceConfig, told: ProbeRequest): void {
     drive(this.#process, this.#runner.probe(service, told), (probe) =>
       this.#process.give({type: 'probe-result', service: service.name, probe}),
     );

@@ -2,7 +2,7 @@
 
 import {beforeEach, expect, test} from 'vitest';
 import {beginDrill, Outages, type DrillPorts} from '../../../src/daemon/node/drills.ts';
-import type {DrillOrder} from '../../../src/base/common/drill.ts';
+import type {DrillCommand} from '../../../src/base/common/drill.ts';
 import {naming} from '../../naming.ts';
 
 const notes: string[] = [];
@@ -15,7 +15,7 @@ beforeEach(() => {
   ports = {outages: new Outages(() => nowMs), links: ['hb#1', 'hb#2'], disks: ['hb#9'], note};
 });
 
-const begin = (order: Partial<DrillOrder>) =>
+const begin = (order: Partial<DrillCommand>) =>
   beginDrill({fault: 'cut', medium: null, forMs: 30_000, ...order}, 'root@pts/1', ports);
 
 test('a cut link is deaf and mute until its time is over', () => {
@@ -35,7 +35,7 @@ test('a deaf node is still heard, and keeps its disk', () => {
   expect(outages.isDeaf('hb#9')).toBe(false);
 });
 
-test.each<[string, Partial<DrillOrder>]>([
+test.each<[string, Partial<DrillCommand>]>([
   ['a link it does not have', {medium: 'hb#7'}],
   ['a link that is asked to fail as a disk', {fault: 'disk-fail', medium: 'hb#1'}],
 ])('%s is said, and nothing is done', (_name, order) => {

@@ -6,10 +6,10 @@ import {
   type PatchRequest,
 } from '../../../src/operator/control/parse-patch.ts';
 import {Patcher, type PatchEnd, type PatcherPorts} from '../../../src/daemon/patch/patcher.ts';
-import type {Job} from '../../../src/engine/orders/patch-steps.ts';
+import type {Job} from '../../../src/engine/directives/patch-steps.ts';
 import {nodeName, type NodeName} from '../../../src/base/common/ids.ts';
 import {stateOf, type Patch} from '../../../src/base/common/patch.ts';
-import {sceneOf} from '../../engine/orders/patch-scene.ts';
+import {sceneOf} from '../../engine/directives/patch-scene.ts';
 
 export const names = ['a', 'b', 'c'].map(nodeName);
 const order = {command: 'work', reboot: true, commandMs: 20_000, readyMs: 20_000};

@@ -5,9 +5,9 @@ import {
   patchRefusal,
   whyNotBack,
   whyNotDrainable,
-} from '../../../src/engine/orders/patch-obstacles.ts';
+} from '../../../src/engine/directives/patch-obstacles.ts';
 import type {ServiceView} from '../../../src/state/view-services.ts';
-import {sceneOf, type Given} from '../orders/patch-scene.ts';
+import {sceneOf, type Given} from '../directives/patch-scene.ts';
 
 function scene(
   here: string,

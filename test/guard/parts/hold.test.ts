@@ -6,7 +6,7 @@ import {noKillTarget} from '../../../src/base/common/kill-target.ts';
 import {
   newsKinds,
   type GuardNews,
-  type GuardOrder,
+  type DeadlineMessage,
   type ServiceDeadline,
 } from '../../../src/guard/types.ts';
 import {address, program, rig, web} from '../rig.ts';
@@ -29,7 +29,7 @@ const newsOf = (kind: GuardNews['kind'], lateMs = 0, service = web) => ({
 
 function held(
   term: Partial<ServiceDeadline> = {},
-  rest: Partial<GuardOrder> = {},
+  rest: Partial<DeadlineMessage> = {},
   ...of: Parameters<typeof rig>
 ) {
   const all = rig(...of);

@@ -3,7 +3,7 @@
 import {VirtualClock} from '../../../src/base/common/virtual-clock.ts';
 import type {Timers} from '../../../src/base/common/work.ts';
 import type {GuardHost} from '../../../src/guard/host.ts';
-import type {GuardOrder, SavedDeadlines, ServiceDeadline} from '../../../src/guard/types.ts';
+import type {DeadlineMessage, SavedDeadlines, ServiceDeadline} from '../../../src/guard/types.ts';
 import {web} from '../rig.ts';
 
 export function machine() {
@@ -44,8 +44,8 @@ export function machine() {
 export function orderAt(
   atMs: number,
   term: Partial<ServiceDeadline> | null = {},
-  rest: Partial<GuardOrder> = {},
-): GuardOrder {
+  rest: Partial<DeadlineMessage> = {},
+): DeadlineMessage {
   const times = {stopMs: atMs + 4_000, endMs: atMs + 8_000};
   const whole: ServiceDeadline = {
     services: [web],

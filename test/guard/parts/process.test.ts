@@ -5,7 +5,7 @@ import type {ChildListener, FromLeaseWatcher, FromStopHelper} from '../../../src
 import {GuardProcess} from '../../../src/guard/process.ts';
 import type {ProcessPorts} from '../../../src/guard/process-ports.ts';
 import type {Connection} from '../../../src/guard/process-ports.ts';
-import type {GuardOrder, ServiceDeadline} from '../../../src/guard/types.ts';
+import type {DeadlineMessage, ServiceDeadline} from '../../../src/guard/types.ts';
 import {program, rig, web} from '../rig.ts';
 import {machine, orderAt} from './host.ts';
 
@@ -43,7 +43,7 @@ function site(shared: ProcessPorts['shared'] = null) {
   };
   const order = (
     term: Partial<ServiceDeadline> | null = {},
-    rest: Partial<GuardOrder> = {},
+    rest: Partial<DeadlineMessage> = {},
   ): void => guard.hear({order: orderAt(host.nowMs(), term, rest)});
   /** A daemon that has given a deadline, and has described the service. */
   const hold = (term: Partial<ServiceDeadline> = {}): Connection => {

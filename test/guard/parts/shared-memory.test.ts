@@ -3,7 +3,7 @@
 import {describe, expect, it} from 'vitest';
 import {serviceName} from '../../../src/base/common/ids.ts';
 import {RenewalReader, RenewalWriter, sharedSize} from '../../../src/guard/renewals.ts';
-import type {GuardOrder, ServiceDeadline} from '../../../src/guard/types.ts';
+import type {DeadlineMessage, ServiceDeadline} from '../../../src/guard/types.ts';
 import {memoryOf} from '../../../src/tools/sim/guard/guard.ts';
 import {web} from '../rig.ts';
 import {orderAt} from './host.ts';
@@ -11,7 +11,7 @@ import {orderAt} from './host.ts';
 const [term] = orderAt(0).terms;
 
 /** Each further term is due 10 ms later. `last` changes the last one. */
-function orderOf(atMs: number, last: Partial<ServiceDeadline> = {}, count = 3): GuardOrder {
+function orderOf(atMs: number, last: Partial<ServiceDeadline> = {}, count = 3): DeadlineMessage {
   const terms = Array.from({length: count}, (_, index) => {
     const times = {stopMs: atMs + 4_000 + 10 * index, endMs: atMs + 8_000 + 10 * index};
     return {...term!, ...times, ...(index === count - 1 && last)};
@@ -77,8 +77,8 @@ it.each([
   ['one with a stop', orderOf(0, {isStopping: true}), false],
   ['one with a suspension', orderOf(0, {isSuspended: true}), false],
   ['one with a takeover', orderOf(0, {isTaken: true}), false],
-])('of the orders %s gets a ticket and regular looks, or not', (_, order, isRenewable) => {
-  const {reader, ticket} = answered(order);
+])('of the orders %s gets a ticket and regular looks, or not', (_, message, isRenewable) => {
+  const {reader, ticket} = answered(message);
   expect([ticket !== undefined, reader.dueMs(0)]).toEqual([
     isRenewable,
     isRenewable ? 900 : Infinity,

@@ -5,7 +5,7 @@ import type {Hello, ToGuard} from '../../../src/guard/messages.ts';
 import type {SharedMemory} from '../../../src/guard/renewals.ts';
 import {Supervisor} from '../../../src/guard/supervisor.ts';
 import type {GuardConnection} from '../../../src/guard/supervisor-ports.ts';
-import type {GuardOrder, GuardReport, ServiceDeadline} from '../../../src/guard/types.ts';
+import type {DeadlineMessage, GuardReport, ServiceDeadline} from '../../../src/guard/types.ts';
 import {clusterConfig, node1} from '../../engine/rig.ts';
 import {program, web} from '../rig.ts';
 import {machine, orderAt} from './host.ts';
@@ -59,7 +59,7 @@ export function site() {
   const answer = (line: GuardConnection): void => supervisor.hear(line, {alive: true});
   const order = (
     term: Partial<ServiceDeadline> | null = {},
-    rest: Partial<GuardOrder> = {},
+    rest: Partial<DeadlineMessage> = {},
   ): void => supervisor.order(orderAt(host.nowMs(), term, rest));
   const begin = (pid: number, memory: SharedMemory | null = null): GuardConnection => {
     const line = {...lineOf(pid), memory};

@@ -29,7 +29,7 @@ import {inFolder, repeat, type Edge} from '../edge.ts';
 import {collect} from '../../../src/daemon/wake/lists.ts';
 import {alertEdges} from './alerts.ts';
 import {webEdges} from './web.ts';
-import {createRecord, mergeRows} from '../../../src/state/order-record.ts';
+import {createRecord, mergeRows} from '../../../src/state/directive-record.ts';
 
 const program = fileURLToPath(new URL('../../../src/cli/main.ts', import.meta.url));
 const numbers = (count: number): readonly number[] =>
@@ -115,7 +115,7 @@ export const runningEdges: Readonly<Record<keyof typeof limits.running, Edge>> =
       .map((line) => line.replace('reply', 'exit code'))
       .join('\n');
   },
-  standingOrders(count) {
+  activeDirectives(count) {
     const desk = new Desk(clusterConfig({}));
     const order = {version: 1, kind: 'freeze', service: web, node: node2, info: freeze} as const;
     const rows = numbers(count - 1).map((number) => ({
@@ -133,7 +133,7 @@ export const runningEdges: Readonly<Record<keyof typeof limits.running, Edge>> =
       .map((line) => line.replace('reply', 'exit code'))
       .join('\n');
   },
-  liftedOrders(count) {
+  liftedDirectives(count) {
     const {rows} = createRecord(numbers(count).map((version) => ({id: String(version), version})));
     return rows.size === count ? '' : `${count - rows.size} forgotten`;
   },

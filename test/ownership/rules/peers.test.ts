@@ -15,7 +15,7 @@ import {isFrozenThere} from '../../../src/ownership/directives-rule.ts';
 import {refuseAutomaticSiteStart, epochsUnheard} from '../../../src/ownership/other-site.ts';
 import {unprovenPeers} from '../../../src/ownership/peers-stopped.ts';
 import {Holders} from '../../../src/state/holders.ts';
-import {mergeRows} from '../../../src/state/order-record.ts';
+import {mergeRows} from '../../../src/state/directive-record.ts';
 import {cases, node1, node2, node3, node4, now, sceneOf, web} from './scene.ts';
 import type {Scene, Twist} from './scene.ts';
 import {ago, asked, report, confirmed, diskless, etcd, fence, fenced, freeze} from './twists.ts';

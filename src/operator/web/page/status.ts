@@ -13,11 +13,11 @@ export type Problem = Status['problems'][number];
 export type CopyStatus = Status['copies'][number];
 
 export function shownState(
-  {nodes, orders}: Status,
+  {nodes, orders: directives}: Status,
   {service, node}: {readonly service: string; readonly node: string},
   instance: InstanceStatus,
 ): string {
-  const own = orders.filter((one) => one.service === service);
+  const own = directives.filter((one) => one.service === service);
   return stateWords(instance, {node, isOff: nodes[node]?.state === 'dead', orders: own});
 }
 

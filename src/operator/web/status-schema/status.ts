@@ -7,7 +7,7 @@
 import {z} from 'zod';
 import {proofClasses} from '../../../base/common/proof.ts';
 import type {AlarmView, TakeoverView} from '../../../state/view.ts';
-import type {OrderView} from '../../../state/view-services.ts';
+import type {DirectiveView} from '../../../state/view-services.ts';
 import {levels} from '../../status/headline.ts';
 import type {StatusJson} from '../../status/json.ts';
 import {count, flag, instant, keys, ms, of, text, texts, withKeysOf} from '../schema-of.ts';
@@ -15,7 +15,7 @@ import {freeze, ordered} from './instance.ts';
 import {witness, guard, link, node, ping, watchdog} from './nodes.ts';
 import {copy, processes, service} from './service.ts';
 
-const standingOrder = of<OrderView>()(
+const directive = of<DirectiveView>()(
   keys({
     kind: [
       z.enum(['freeze', 'stop', 'drain', 'keep', 'confirm-dead']),
@@ -146,10 +146,7 @@ export const status = withKeysOf<StatusJson>()(
       freeze.nullable(),
       'Who froze the cluster, when and why. Null if the cluster is not frozen.',
     ],
-    orders: [
-      z.array(standingOrder),
-      'The active cluster-wide directives, such as freezes and drains.',
-    ],
+    orders: [z.array(directive), 'The active cluster-wide directives, such as freezes and drains.'],
     nodes: [z.record(text, node), 'The nodes, keyed by name.'],
     links: [z.array(link), 'The heartbeat links.'],
     services: [z.record(text, service), 'The services, keyed by name.'],

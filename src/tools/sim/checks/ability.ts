@@ -11,13 +11,18 @@ export function isWanted(candidate: Candidate): boolean {
   if (orchestrate !== 'ha') return false;
   // Only an operator moves a service to or from the disaster recovery site.
   if (drpnodes.some((one) => one === node || ledger.facts(one, name)?.owner === true)) return false;
-  const {frozen, clusterFrozen, drained, orders = []} = ledger.world.machine(node).storage.node;
+  const {
+    frozen,
+    clusterFrozen,
+    drained,
+    orders: directives = [],
+  } = ledger.world.machine(node).storage.node;
   if ((frozen ?? clusterFrozen ?? drained) !== null) return false;
-  const isForbidden = orders.some(
-    (order) =>
-      'kind' in order &&
-      (order.kind === 'freeze' || order.kind === 'stop') &&
-      (order.service ?? name) === name,
+  const isForbidden = directives.some(
+    (directive) =>
+      'kind' in directive &&
+      (directive.kind === 'freeze' || directive.kind === 'stop') &&
+      (directive.service ?? name) === name,
   );
   return !isForbidden && fitsOn(candidate);
 }

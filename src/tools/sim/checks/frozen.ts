@@ -14,8 +14,8 @@ import type {DaemonEvent, Observer, Turn} from '../observer.ts';
 import {noteJudged} from './coverage.ts';
 import type {Ledger} from './ledger.ts';
 import {isExcused, type Excuse, type Report} from './rule.ts';
-import {appliesToNode, isActiveDirective} from '../../../state/order-row.ts';
-import type {OrderRow} from '../../../state/saved-state.ts';
+import {appliesToNode, isActiveDirective} from '../../../state/directive-row.ts';
+import type {DirectiveRow} from '../../../state/saved-state.ts';
 
 const stopVerbs: ReadonlySet<Command['verb']> = new Set(['freeze-stop', 'stop', 'restart']);
 const takeVerbs: ReadonlySet<Command['verb'] | undefined> = new Set(['takeover', 'start']);
@@ -99,7 +99,7 @@ export class FrozenSilence implements Observer {
   /** The services that were running when their daemon last told, as `node/service`. */
   readonly #running = new Set<string>();
   /** The record of orders that each node saved last. */
-  readonly #orders = new Map<NodeName, readonly OrderRow[]>();
+  readonly #orders = new Map<NodeName, readonly DirectiveRow[]>();
   /** For `node/id` of an order: `Ledger.turn` when the node first saved it. */
   readonly #saved = new Map<string, number>();
   /**
@@ -219,7 +219,7 @@ export class FrozenSilence implements Observer {
   }
 
   /** An unfreeze counts on a node that knows of it, wherever it was typed. */
-  #noteLifts(node: NodeName, rows: readonly OrderRow[] = []): void {
+  #noteLifts(node: NodeName, rows: readonly DirectiveRow[] = []): void {
     const before = this.#orders.get(node) ?? [];
     this.#orders.set(node, rows);
     for (const {id} of rows) {

@@ -8,7 +8,7 @@ import type {ReasonCode} from '../../../base/common/reasons.ts';
 import type {ServiceConfig} from '../../../config/types.ts';
 import {sectionOf} from '../../../engine/proof/fence-test.ts';
 import {isUntilCleared} from '../../../config/service/repair-policy.ts';
-import type {InstanceView, OrderView} from '../../../state/view-services.ts';
+import type {InstanceView, DirectiveView} from '../../../state/view-services.ts';
 import type {Problem} from '../../../operator/status/problems.ts';
 import type {World} from '../world.ts';
 
@@ -21,7 +21,7 @@ export interface Lasting {
   /** What each node reports of its own instance of a service. */
   readonly own: (service: string | undefined) => readonly InstanceView[];
   /** The standing orders about them, about a node, or about the cluster. */
-  readonly orders: readonly OrderView[];
+  readonly orders: readonly DirectiveView[];
 }
 
 interface Hold {
@@ -32,7 +32,7 @@ interface Hold {
   readonly covers?: (lasting: Lasting) => boolean;
 }
 
-const isOwn = ({by}: OrderView): boolean => by === 'understudy';
+const isOwn = ({by}: DirectiveView): boolean => by === 'understudy';
 const isIn = ({services, own}: Lasting, state: InstanceView['state']): boolean =>
   services.some(({name}) => own(name).some((one) => one.state === state));
 
@@ -50,9 +50,9 @@ export const holds: readonly Hold[] = [
       'A freeze, stop or drain that was given without `--for`, including a drain that could ' +
       'not move its services',
     why: 'An operator has requested it, or `monitor_action = freezestop` has caused it.',
-    covers: ({orders, services, problem}) =>
+    covers: ({orders: directives, services, problem}) =>
       (services.length > 0 || /_(?:FROZEN|DRAINED)$/.test(problem?.code ?? '')) &&
-      orders.some((one) => !isOwn(one) && ['freeze', 'stop', 'drain'].includes(one.kind)),
+      directives.some((one) => !isOwn(one) && ['freeze', 'stop', 'drain'].includes(one.kind)),
   },
   {
     what:
@@ -62,7 +62,7 @@ export const holds: readonly Hold[] = [
     why:
       'The data may have diverged, or the daemon does not know which freezes and stops ' +
       'operators had requested.',
-    covers: ({orders}) => orders.some(isOwn),
+    covers: ({orders: directives}) => directives.some(isOwn),
   },
   {
     what: 'A replica that has diverged, or `reservation-lost` while no other node runs the service',

@@ -81,8 +81,8 @@ function lastingOf(world: World, views: readonly DaemonView[], problem: Problem 
     seen.flatMap((one) =>
       one.name === name ? one.instances.filter(({local}) => local !== null) : [],
     );
-  const orders = [...views, ...seen].flatMap((one) => one.orders ?? []);
-  return {world, problem, services, own, orders};
+  const directives = [...views, ...seen].flatMap((one) => one.orders ?? []);
+  return {world, problem, services, own, orders: directives};
 }
 
 function withRelatives(world: World, name: string | null): readonly ServiceConfig[] {

@@ -4,7 +4,11 @@ import {plansParallelMax} from '../../../base/common/limits.ts';
 import {wait} from '../../../base/common/work.ts';
 import {PlanRunner} from '../../../failover/run/runner.ts';
 import type {GuardHost} from '../../../guard/host.ts';
-import {watchLeases, type WatcherPorts, type WatchOrder} from '../../../guard/lease-watcher.ts';
+import {
+  watchLeases,
+  type WatcherPorts,
+  type WatchInstructions,
+} from '../../../guard/lease-watcher.ts';
 import type {
   FromLeaseWatcher,
   FromStopHelper,
@@ -67,7 +71,7 @@ export class SimGuard {
         return {
           tell: (order) =>
             life.later(loadMs, () =>
-              watch(order as WatchOrder | LeaseRequestInstructions, on, {life, say}),
+              watch(order as WatchInstructions | LeaseRequestInstructions, on, {life, say}),
             ),
           kill: () => {
             this.#watchers.delete(life);
@@ -161,7 +165,7 @@ function startStopHelper(
 }
 
 function watch(
-  order: WatchOrder | LeaseRequestInstructions,
+  order: WatchInstructions | LeaseRequestInstructions,
   {media: {disks, etcd}}: GuardMachine,
   {life, say}: {readonly life: SimProcess; readonly say: (message: FromLeaseWatcher) => void},
 ): void {

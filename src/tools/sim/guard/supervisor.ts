@@ -9,7 +9,7 @@ import {
   isSameHeartbeat,
   slotKey,
   watchOf,
-  type WatchOrder,
+  type WatchInstructions,
 } from '../../../guard/lease-watcher.ts';
 import {requestOf} from '../../../guard/lease-request.ts';
 import {Supervisor} from '../../../guard/supervisor.ts';
@@ -32,7 +32,7 @@ const askMs = 1;
 export class SimSupervisor extends Supervisor {
   readonly #ports: SimSupervisorPorts;
   readonly #slots = new Map<string, Uint8Array>();
-  #watch: WatchOrder | null = null;
+  #watch: WatchInstructions | null = null;
   #isOpen = false;
 
   constructor(ports: SimSupervisorPorts) {
@@ -82,14 +82,14 @@ export class SimSupervisor extends Supervisor {
     this.#slots.set(slotKey(disk, node), heartbeatIn(slot));
   }
 
-  #watchOrder(): WatchOrder {
-    const order = watchOf(this.#ports.engine(), this.#slots);
-    if (this.#watch === null || !isSame(order, this.#watch)) this.#watch = order;
+  #watchOrder(): WatchInstructions {
+    const instructions = watchOf(this.#ports.engine(), this.#slots);
+    if (this.#watch === null || !isSame(instructions, this.#watch)) this.#watch = instructions;
     return this.#watch;
   }
 }
 
-function isSame(one: WatchOrder, other: WatchOrder): boolean {
+function isSame(one: WatchInstructions, other: WatchInstructions): boolean {
   return (
     one.config === other.config &&
     String([...one.left]) === String([...other.left]) &&

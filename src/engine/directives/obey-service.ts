@@ -1,11 +1,11 @@
 /**
  * Applies the operator's freeze, stop and unfreeze commands to one service on this node. Such a
- * command is stored as an "order" in a record that is replicated to all nodes (exchange.ts), and
- * each node then obeys it by itself. For example, `ha stop web` on node1 adds a stop order, and
- * node2 freezes and stops `web` once it has received that order.
+ * command is stored as an "directive" in a record that is replicated to all nodes (exchange.ts),
+ * and each node then obeys it by itself. For example, `ha stop web` on node1 adds a stop directive,
+ * and node2 freezes and stops `web` once it has received that directive.
  *
- * An unreachable node receives no orders. The last three functions therefore update the state that
- * this node assumes for such a node, after an unfreeze or `ha clear --confirm-stopped`.
+ * An unreachable node receives no directives. The last three functions therefore update the state
+ * that this node assumes for such a node, after an unfreeze or `ha clear --confirm-stopped`.
  */
 
 import {proofNeeded, proofRank} from '../../judge/types.ts';
@@ -20,61 +20,68 @@ import {stopRefusal} from '../service/stop-conditions.ts';
 import {storePeerReport} from '../../state/reports.ts';
 import {cause, notice, persistChanged} from '../../state/emit.ts';
 import {frozenOf} from '../../state/facts.ts';
-import {longestOf, ordersAbout} from '../../state/order-record.ts';
-import {appliesToNode} from '../../state/order-row.ts';
+import {longestOf, directivesAbout} from '../../state/directive-record.ts';
+import {appliesToNode} from '../../state/directive-row.ts';
 import {isAlive} from '../../state/peer.ts';
-import type {FreezeInfo, StandingOrder} from '../../state/saved-state.ts';
+import type {FreezeInfo, Directive} from '../../state/saved-state.ts';
 import type {ServiceRuntime} from '../../state/service.ts';
 import {reportOf, type Engine} from '../../state/state.ts';
-import {peersLackingOrders} from './exchange.ts';
-import {giveOrder, markOrderCarriedOut} from './write.ts';
+import {peersLackingDirectives} from './exchange.ts';
+import {giveOrder, markDirectiveCarriedOut} from './write.ts';
 
-/** How long a requested stop waits for the other nodes to store the order, in ms. */
-export const stopOrderWaitMs = 2_000;
+/** How long a requested stop waits for the other nodes to store the directive, in ms. */
+export const stopDirectiveWaitMs = 2_000;
 
 /**
- * Freezes, unfreezes or stops the service as its orders require. Called before each decision about
- * the service, and whenever its orders have changed. `unfreezeCause` is logged for an unfreeze.
+ * Freezes, unfreezes or stops the service as its directives require. Called before each decision
+ * about the service, and whenever its directives have changed. `unfreezeCause` is logged for an
+ * unfreeze.
  */
-export function obeyOrders(engine: Engine, service: ServiceRuntime, unfreezeCause?: Cause): void {
+export function obeyDirectives(
+  engine: Engine,
+  service: ServiceRuntime,
+  unfreezeCause?: Cause,
+): void {
   const {record, applied, stopsMs} = engine.standing;
   const {name} = service.config;
-  // `applied` maps each frozen service to the id of the order that froze it.
+  // `applied` maps each frozen service to the id of the directive that froze it.
   if (service.freeze === null) applied.delete(name);
   if (service.freeze === null && !record.bySubject.has(name)) return;
-  // Of the orders that apply to this node, the one that lasts longest determines the freeze.
-  const orders = ordersAbout(record, name).filter((order) => appliesToNode(order, engine.node));
-  const order = longestOf(orders);
-  // A stop order is a freeze that also stops the service. It has `isOwed` until this node has
+  // Of the directives that apply to this node, the one that lasts longest determines the freeze.
+  const directives = directivesAbout(record, name).filter((directive) =>
+    appliesToNode(directive, engine.node),
+  );
+  const directive = longestOf(directives);
+  // A stop directive is a freeze that also stops the service. It has `isOwed` until this node has
   // carried out the stop. `stopsMs` lists the services whose stop is being delayed by `obeyStop`.
-  const pendingStops = orders.filter(({isOwed}) => isOwed);
+  const pendingStops = directives.filter(({isOwed}) => isOwed);
   const wasStopping = pendingStops.length === 0 && stopsMs.delete(name);
-  // No order applies. If an order caused the current freeze, that order has been cancelled, so
-  // unfreeze. Any other freeze, such as one that the daemon has imposed itself, still needs an
-  // order so that the other nodes learn of it.
-  if (order === null) {
+  // No directive applies. If a directive caused the current freeze, that directive has been
+  // cancelled, so unfreeze. Any other freeze, such as one that the daemon has imposed itself, still
+  // needs a directive so that the other nodes learn of it.
+  if (directive === null) {
     if (applied.has(name)) unfreezeHere(engine, service, unfreezeCause ?? unfrozenElsewhere);
-    else if (service.freeze !== null) addOrderForLocalFreeze(engine, service, service.freeze);
+    else if (service.freeze !== null) addDirectiveForLocalFreeze(engine, service, service.freeze);
     return;
   }
-  const isNew = applied.get(name) !== order.id;
+  const isNew = applied.get(name) !== directive.id;
   // After a restart of the daemon, the same freeze is already in effect from the saved state.
-  const isRestoredFreeze = !applied.has(name) && service.freeze?.since === order.info.since;
-  applied.set(name, order.id);
-  if (isNew) setFreeze(service, order.info);
-  // A stop that is still owed comes first. Otherwise freeze the service if the order is new, or if
-  // a delayed stop has been cancelled while a freeze remains.
+  const isRestoredFreeze = !applied.has(name) && service.freeze?.since === directive.info.since;
+  applied.set(name, directive.id);
+  if (isNew) setFreeze(service, directive.info);
+  // A stop that is still owed comes first. Otherwise freeze the service if the directive is new, or
+  // if a delayed stop has been cancelled while a freeze remains.
   if (pendingStops.length > 0) obeyStop(engine, service, pendingStops);
-  else if (wasStopping || (isNew && !isRestoredFreeze)) freezeHere(engine, service, order.info);
+  else if (wasStopping || (isNew && !isRestoredFreeze)) freezeHere(engine, service, directive.info);
 }
 
 const unfrozenElsewhere = cause('unfrozen', 'unfrozen on another node');
 
 /**
- * Adds an order for a freeze or stop of the service on this node to the replicated record, and
- * marks the order as already applied. It does not freeze anything: that is up to the caller.
+ * Adds a directive for a freeze or stop of the service on this node to the replicated record, and
+ * marks the directive as already applied. It does not freeze anything: that is up to the caller.
  */
-export function addOrderForLocalFreeze(
+export function addDirectiveForLocalFreeze(
   engine: Engine,
   {config: {name: service}}: ServiceRuntime,
   info: FreezeInfo,
@@ -82,7 +89,7 @@ export function addOrderForLocalFreeze(
 ): void {
   giveOrder(engine, {kind, service, node: engine.node, info});
   const {record, applied} = engine.standing;
-  applied.set(service, ordersAbout(record, service).at(-1)!.id);
+  applied.set(service, directivesAbout(record, service).at(-1)!.id);
 }
 
 /** Freezes the service on this node, and cancels any start that is pending here. */
@@ -109,14 +116,14 @@ export function stopHere(
 }
 
 /**
- * Carries out a stop order exactly once. A running service stops only after the reachable nodes
- * have stored the order, or after `stopOrderWaitMs`, so that none of them takes over even if this
- * node fails right afterwards.
+ * Carries out a stop directive exactly once. A running service stops only after the reachable nodes
+ * have stored the directive, or after `stopDirectiveWaitMs`, so that none of them takes over even
+ * if this node fails right afterwards.
  */
 function obeyStop(
   engine: Engine,
   service: ServiceRuntime,
-  pendingStops: readonly StandingOrder[],
+  pendingStops: readonly Directive[],
 ): void {
   const {stopsMs, record} = engine.standing;
   const {name} = service.config;
@@ -127,14 +134,14 @@ function obeyStop(
     return;
   }
   if (state === 'STARTED' || state === 'FROZEN_START') {
-    if (!stopsMs.has(name)) stopsMs.set(name, engine.nowMs + stopOrderWaitMs);
+    if (!stopsMs.has(name)) stopsMs.set(name, engine.nowMs + stopDirectiveWaitMs);
     // `record.mark` is the current version number of our record.
-    if (engine.nowMs < stopsMs.get(name)! && peersLackingOrders(engine, record.mark).length > 0)
+    if (engine.nowMs < stopsMs.get(name)! && peersLackingDirectives(engine, record.mark).length > 0)
       return;
   }
   stopsMs.delete(name);
-  for (const order of pendingStops) markOrderCarriedOut(engine, order);
-  const force = pendingStops.some((order) => order.force);
+  for (const directive of pendingStops) markDirectiveCarriedOut(engine, directive);
+  const force = pendingStops.some((directive) => directive.force);
   // If a condition for the stop is not met, the service keeps running, but is frozen.
   const refusal = state === 'STARTED' ? stopRefusal(service, force) : null;
   if (refusal === null) return stopHere(engine, service, {by: pendingStops.at(-1)!.info.by, force});

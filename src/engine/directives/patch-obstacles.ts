@@ -1,6 +1,6 @@
 /**
  * Answers the questions that the rolling update (`ha patch`) asks about the cluster status: in
- * which order to patch the nodes, and what currently prevents a step. One node at a time is
+ * which directive to patch the nodes, and what currently prevents a step. One node at a time is
  * drained, runs the operator's patch command, and is undrained again.
  *
  * Each `why...` function returns a reason to wait as text, or null if nothing is in the way. In the
@@ -91,8 +91,8 @@ export function isUpAndStaying({state, local, keeping, leaving}: NodeView): bool
 }
 
 /**
- * Returns true if the node is reachable, but runs a release that is too old for the cluster-wide
- * instructions of an operator (`orders`), such as a drain.
+ * Returns true if the node is reachable, but runs a release that is too old for directives, such as
+ * a drain.
  */
 export function runsTooOldRelease(node: NodeView): boolean {
   return node.takesNoOrders === true && isUpAndStaying(node);

@@ -1,6 +1,6 @@
 /** The status of a cluster, as far as `ha patch` reads it. */
 
-import type {PatchClusterStatus} from '../../../src/engine/orders/patch-obstacles.ts';
+import type {PatchClusterStatus} from '../../../src/engine/directives/patch-obstacles.ts';
 import type {InstanceView, ServiceView} from '../../../src/state/view-services.ts';
 import type {NodeView} from '../../../src/state/view-nodes.ts';
 import {nodeName, serviceName} from '../../../src/base/common/ids.ts';

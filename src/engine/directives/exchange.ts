@@ -1,17 +1,18 @@
 /**
- * Replicates the record of orders between the nodes. An *order* is an operator's directive that all
- * nodes store, such as a freeze, a stop, a drain or a confirmation that a node is dead. Each order
- * is one row of the record, and `engine.standing` holds the record and what is known about the
- * peers' records.
+ * Replicates the record of directives between the nodes. A *directive* is an operator's instruction
+ * that all nodes store, such as a freeze, a stop, a drain or a confirmation that a node is dead.
+ * Each directive is one row of the record, and `engine.standing` holds the record and what is known
+ * about the peers' records.
  *
  * Every heartbeat carries the digest of the sender's record. While a peer lacks some rows, the
  * heartbeats also carry pieces of a *parcel*, which holds the changed rows. A parcel is merged
- * atomically, so there is no gap between an order and the one that replaces it. For each peer, this
- * node tracks the progress in both directions:
+ * atomically, so there is no gap between a directive and the one that replaces it. For each peer,
+ * this node tracks the progress in both directions:
  * - `agreed` is the latest version of *our* record that the peer is known to contain. It decides
  *   which rows we send. A version consists of a change counter (`mark`) and a digest.
  * - `merged` is the latest digest of the *peer's* record whose rows we all have. While a reachable
- *   peer announces a digest that is new to us, we may lack some orders, and so start no service.
+ *   peer announces a digest that is new to us, we may lack some directives, and so start no
+ *   service.
  *
  * For example, a freeze on node1 raises the `mark` of its record from 7 to 8. node2 still reports
  * the digest of version 7, so `agreed` stays at 7, and node1 sends the new row until node2 reports
@@ -20,21 +21,21 @@
  * A node broadcasts only one parcel at a time, which it builds for one peer (`parcelDue`). The
  * other peers merge its rows too, but may need a later parcel for older rows that it omits.
  *
- * A parcel also says which `confirm-dead` orders its sender *vouches* for. Any such order allows a
- * takeover from the dead node. One that is vouched for also removes that node from the quorum, and
- * can let the receiver run services without a lease. That is safe only if the dead node's return
- * would have been noticed. A node therefore stops vouching when it reboots, because the dead node
- * may have returned while it was off.
+ * A parcel also says which `confirm-dead` directives its sender *vouches* for. Any such directive
+ * allows a takeover from the dead node. One that is vouched for also removes that node from the
+ * quorum, and can let the receiver run services without a lease. That is safe only if the dead
+ * node's return would have been noticed. A node therefore stops vouching when it reboots, because
+ * the dead node may have returned while it was off.
  */
 
-import type {Frame, OrdersPiece} from '../../heartbeat/types.ts';
+import type {Frame, DirectivesPiece} from '../../heartbeat/types.ts';
 import {hashName} from '../../base/common/hash.ts';
-import {orderParcelBytesMax} from '../../base/common/limits.ts';
-import {markOfDigest, rowsSince} from '../../state/order-record.ts';
-import {readRow, isActiveDirective} from '../../state/order-row.ts';
+import {directiveParcelBytesMax} from '../../base/common/limits.ts';
+import {markOfDigest, rowsSince} from '../../state/directive-record.ts';
+import {readRow, isActiveDirective} from '../../state/directive-row.ts';
 import {isAlive, type PeerRuntime} from '../../state/peer.ts';
-import type {OrderRow, StandingOrder} from '../../state/saved-state.ts';
-import {hasOrdersOf, type Inbox, type Parcel, type PeerRecord} from '../../state/standing.ts';
+import type {DirectiveRow, Directive} from '../../state/saved-state.ts';
+import {hasDirectivesOf, type Inbox, type Parcel, type PeerRecord} from '../../state/standing.ts';
 import {dateOf, type Engine} from '../../state/state.ts';
 import {withOwnName} from './follow-renames.ts';
 
@@ -53,14 +54,14 @@ const remainingMsMax = 2 ** 42;
  * Processes the digest and the parcel piece that a peer's heartbeat carries. `isCurrent` is true if
  * the heartbeat is known to be recent, unlike an old one that was read from a disk.
  */
-export function hearOrders(
+export function hearDirectives(
   engine: Engine,
   peer: PeerRuntime,
   {frame, isCurrent}: {readonly frame: Frame; readonly isCurrent: boolean},
 ): void {
   const {standing, nowMs} = engine;
-  if (frame.orders === undefined) return void standing.peers.delete(peer.name);
-  const {digest, piece} = frame.orders;
+  if (frame.directives === undefined) return void standing.peers.delete(peer.name);
+  const {digest, piece} = frame.directives;
   const known = peerRecordOf(engine, peer);
   // `digestMs` is when the peer's digest last changed, or was last equal to ours.
   if (digest !== known.digest || digest === standing.record.digest) known.digestMs = nowMs;
@@ -74,7 +75,7 @@ export function hearOrders(
   if (digest !== standing.record.digest && isAlive(peer)) engine.isResendRequested = true;
   // If we have all of the peer's rows, services that were waiting for them may proceed. Otherwise
   // collect the parcel, and have it merged as soon as it is complete.
-  if (hasOrdersOf(standing, peer.name)) {
+  if (hasDirectivesOf(standing, peer.name)) {
     known.inbox = null;
   } else if (piece !== undefined && addPiece(known, piece, isCurrent)) standing.dueMs = nowMs;
 }
@@ -111,9 +112,9 @@ export function updateAgreedVersion({standing}: Engine, peer: PeerRecord): void 
  * Adds a piece to the parcel that is being received from a peer. Returns true if the parcel is now
  * complete.
  */
-function addPiece(peer: PeerRecord, piece: OrdersPiece, isCurrent: boolean): boolean {
+function addPiece(peer: PeerRecord, piece: DirectivesPiece, isCurrent: boolean): boolean {
   const {id, total, from, bytes} = piece;
-  if (total > orderParcelBytesMax || from + bytes.length > total) return false;
+  if (total > directiveParcelBytesMax || from + bytes.length > total) return false;
   const {digest} = peer;
   if (peer.inbox?.id !== id || peer.inbox.bytes.length !== total || peer.inbox.digest !== digest) {
     const [whole, have] = [new Uint8Array(total), new Uint8Array(total)];
@@ -131,8 +132,8 @@ function addPiece(peer: PeerRecord, piece: OrdersPiece, isCurrent: boolean): boo
 
 /** The contents of a completely received parcel. */
 export interface Delivery {
-  readonly rows: readonly OrderRow[];
-  /** The ids of the `confirm-dead` orders that the sender vouches for (see the file header). */
+  readonly rows: readonly DirectiveRow[];
+  /** The ids of the `confirm-dead` directives that the sender vouches for (see the file header). */
   readonly vouched: readonly unknown[];
 }
 
@@ -169,16 +170,16 @@ function contentOf({bytes}: Inbox): Readonly<Record<string, unknown>> {
  * Converts a received row to its local form. On the wire, `untilMs` is the remaining time rather
  * than a point in time, so the nodes' clocks need not agree.
  */
-function rowFromWire(engine: Engine, value: unknown): OrderRow | null {
+function rowFromWire(engine: Engine, value: unknown): DirectiveRow | null {
   const row = readRow(value, (_, {untilMs}) =>
     typeof untilMs === 'number' && Math.abs(untilMs) < remainingMsMax
       ? engine.nowMs + untilMs
       : null,
   );
-  // A row that is not active is the tombstone of a cancelled order, and needs no conversion.
+  // A row that is not active is the tombstone of a cancelled directive, and needs no conversion.
   if (row === null || !isActiveDirective(row)) return row;
   const {untilMs} = row.info;
-  // `isOwed` means that this node has yet to carry the order out.
+  // `isOwed` means that this node has yet to carry the directive out.
   const isOwed = row.kind === 'stop' || row.kind === 'confirm-dead';
   return {
     ...withOwnName(engine, row),
@@ -190,7 +191,7 @@ function rowFromWire(engine: Engine, value: unknown): OrderRow | null {
 /**
  * Converts a row to the form in which it is sent, without the fields that are local to this node.
  */
-function rowToWire({nowMs}: Engine, row: OrderRow): OrderRow {
+function rowToWire({nowMs}: Engine, row: DirectiveRow): DirectiveRow {
   if (!isActiveDirective(row)) return row;
   const {isOwed: _, endsAt: __, info, ...order} = row;
   const untilMs = info.untilMs === null ? null : Math.ceil(info.untilMs - nowMs);
@@ -237,13 +238,10 @@ function buildParcel(engine: Engine, agreed: PeerRecord['agreed'], key: string):
 }
 
 /**
- * Returns true if this node can vouch for the order: it is a `confirm-dead` order that this node
- * has applied, and its confirmation of that peer's death dates from the current boot.
+ * Returns true if this node can vouch for the directive: it is a `confirm-dead` directive that this
+ * node has applied, and its confirmation of that peer's death dates from the current boot.
  */
-function isConfirmedSinceBoot(
-  {peers, bootId}: Engine,
-  {kind, node, isOwed}: StandingOrder,
-): boolean {
+function isConfirmedSinceBoot({peers, bootId}: Engine, {kind, node, isOwed}: Directive): boolean {
   if (kind !== 'confirm-dead' || node === undefined || isOwed === true) return false;
   return peers.get(node)?.confirmedDead?.bootId === bootId;
 }
@@ -252,7 +250,7 @@ function isConfirmedSinceBoot(
  * Returns the part of the parcel that has not been sent yet over `way`, which names either the
  * network links or one disk.
  */
-export function nextPiece({id, bytes, cursors}: Parcel, way: string): OrdersPiece {
+export function nextPiece({id, bytes, cursors}: Parcel, way: string): DirectivesPiece {
   const from = cursors.get(way) ?? 0;
   return {id, total: bytes.length, from, bytes: bytes.subarray(from)};
 }
@@ -271,7 +269,7 @@ export function notePieceSent({bytes, cursors}: Parcel, way: string, written: nu
  * Returns the reachable peers that are not yet known to have every row that our record had at
  * `mark`. Peers that report no record are ignored.
  */
-export function peersLackingOrders(engine: Engine, mark: number): readonly PeerRuntime[] {
+export function peersLackingDirectives(engine: Engine, mark: number): readonly PeerRuntime[] {
   return [...engine.peers.values()].filter(
     (peer) => isAlive(peer) && (engine.standing.peers.get(peer.name)?.agreed.mark ?? mark) < mark,
   );

@@ -1,12 +1,12 @@
 /** What a node decides for `ha patch`, from the record and from what it sees. */
 
 import {describe, expect, test} from 'vitest';
-import {patchOrder, patchRefusal} from '../../../src/engine/orders/patch-obstacles.ts';
+import {patchOrder, patchRefusal} from '../../../src/engine/directives/patch-obstacles.ts';
 import {
   nextPatchDecision,
   resume,
   type PatchInputs,
-} from '../../../src/engine/orders/patch-steps.ts';
+} from '../../../src/engine/directives/patch-steps.ts';
 import {nodeName} from '../../../src/base/common/ids.ts';
 import {mergePatches, type Patch} from '../../../src/base/common/patch.ts';
 import {sceneOf, type Given} from './patch-scene.ts';

@@ -1,11 +1,11 @@
 /**
  * Delays the reply to a cluster-wide command, such as `ha freeze` or `ha stop`, until every
- * reachable node has stored the resulting order (the directive that all nodes obey). The reply
- * names the nodes that will learn of the order later. The reply to a stop also waits until the
- * service has stopped on all reachable nodes.
+ * reachable node has stored the resulting directive. The reply names the nodes that will learn of
+ * the directive later. The reply to a stop also waits until the service has stopped on all
+ * reachable nodes.
  *
- * A `mark` is a version number of the local record of orders, and `peersLackingOrders` returns the
- * reachable peers that do not have that version yet.
+ * A `mark` is a version number of the local record of directives, and `peersLackingDirectives`
+ * returns the reachable peers that do not have that version yet.
  */
 
 import {exitCodes} from '../../base/common/exit-codes.ts';
@@ -14,18 +14,18 @@ import {moveBudgetMs} from '../service/commands-in-progress.ts';
 import {stopOutcome} from '../service/command-outcomes.ts';
 import {isDown} from '../../state/reports.ts';
 import {answer, reply} from '../../state/emit.ts';
-import {ordersAbout} from '../../state/order-record.ts';
+import {directivesAbout} from '../../state/directive-record.ts';
 import {isAlive, type PeerRuntime} from '../../state/peer.ts';
 import type {ServiceRuntime} from '../../state/service.ts';
 import type {Awaited} from '../../state/standing.ts';
 import {reportOf, type Engine} from '../../state/state.ts';
 import type {Answer, CommandSender} from '../../state/commands.ts';
-import {peersLackingOrders} from './exchange.ts';
-import {stopOrderWaitMs} from './obey-service.ts';
+import {peersLackingDirectives} from './exchange.ts';
+import {stopDirectiveWaitMs} from './obey-service.ts';
 
 /**
- * Registers a command whose reply `done` is sent once the reachable nodes have its order. `stops`
- * names a service that must also have stopped by then. `dead` names a node that the command
+ * Registers a command whose reply `done` is sent once the reachable nodes have its directive.
+ * `stops` names a service that must also have stopped by then. `dead` names a node that the command
  * confirms as dead, so that the reply does not mention it as unreachable.
  */
 export function awaitNodes(
@@ -49,8 +49,8 @@ export function sendAwaitedReplies(engine: Engine): void {
 }
 
 /**
- * Returns how long to wait for a peer to store an order. It is long enough for a peer that has just
- * failed to be declared unreachable.
+ * Returns how long to wait for a peer to store a directive. It is long enough for a peer that has
+ * just failed to be declared unreachable.
  */
 export function patienceMs({config}: Engine): number {
   return 2 * Math.max(config.timing.deadMs, ...config.disks.map(({deadMs}) => deadMs));
@@ -58,8 +58,8 @@ export function patienceMs({config}: Engine): number {
 
 /** Returns the reply to a waiting command, or null if it must keep waiting. */
 function replyIfDue(engine: Engine, awaited: Awaited): Answer | null {
-  // `late` lists the reachable peers that have not stored the order yet.
-  const late = peersLackingOrders(engine, awaited.mark);
+  // `late` lists the reachable peers that have not stored the directive yet.
+  const late = peersLackingDirectives(engine, awaited.mark);
   if (late.length > 0 && engine.nowMs < awaited.startedMs + patienceMs(engine)) return null;
   const service = awaited.stops === null ? undefined : engine.byName.get(awaited.stops);
 
@@ -91,14 +91,14 @@ function stopReply(
   if (ageMs >= 2 * moveBudgetMs(service)) {
     return answer(exitCodes.running, `stop ${name} is still in progress`);
   }
-  const orders = ordersAbout(engine.standing.record, name);
+  const directives = directivesAbout(engine.standing.record, name);
   // `here` is the outcome of the stop on this node, or null if there is none yet.
   const here = stopOutcome(service, {service: name, startedMs: awaited.startedMs});
-  if (here === null && orders.length === 0) {
+  if (here === null && directives.length === 0) {
     return answer(exitCodes.failed, `the command to stop ${name} was cancelled in the meantime`);
   }
   if (here !== null && here.exit !== exitCodes.done) return here;
-  // Look for a node on which the service is not down yet, among those that have the order.
+  // Look for a node on which the service is not down yet, among those that have the directive.
   const states = [...engine.peers.values()]
     .filter((peer) => isAlive(peer) && nodes.includes(peer.name) && !late.includes(peer))
     .map((peer) => ({node: peer.name, state: reportOf(service, peer)?.state}));
@@ -110,9 +110,11 @@ function stopReply(
   if (notDown === undefined)
     return service.config.flex === undefined ? here : here && awaited.answer;
   // A node that still reports FROZEN_START after this long has frozen the service but refused to
-  // stop it. Keep waiting unless that has happened, the stop has failed, or the order was lifted.
-  const isStuck = notDown.state === 'FROZEN_START' && ageMs > stopOrderWaitMs + patienceMs(engine);
-  if (notDown.state !== 'STOP_FAILED' && !isStuck && orders.length > 0) return null;
+  // stop it. Keep waiting unless that has happened, the stop has failed, or the directive was
+  // lifted.
+  const isStuck =
+    notDown.state === 'FROZEN_START' && ageMs > stopDirectiveWaitMs + patienceMs(engine);
+  if (notDown.state !== 'STOP_FAILED' && !isStuck && directives.length > 0) return null;
   const found = `${name} is ${notDown.state} on ${notDown.node}.`;
   const text = `${found} To see why, run: ha explain ${name}`;
   return answer(isStuck ? exitCodes.unsafe : exitCodes.failed, text);

@@ -1,24 +1,24 @@
 /**
- * The record of orders in the saved state. A snapshot has all rows, and a line of the change log
- * only those that have changed, because there may be thousands.
+ * The record of directives in the saved state. A snapshot has all rows, and a line of the change
+ * log only those that have changed, because there may be thousands.
  */
 
-import {readRow} from '../../state/order-row.ts';
-import type {OrderRow} from '../../state/saved-state.ts';
+import {readRow} from '../../state/directive-row.ts';
+import type {DirectiveRow} from '../../state/saved-state.ts';
 
 interface Clocks {
   readonly nowMs: number;
   readonly wallMs: number;
 }
 
-export interface OrdersChange {
-  readonly put: readonly OrderRow[];
+export interface DirectivesChange {
+  readonly put: readonly DirectiveRow[];
   /** The ids of the rows that are gone. */
   readonly drop: readonly string[];
 }
 
-/** An order ends at the later of two dates: by the clock of its author, and by ours. */
-export function readOrders(list: unknown, {nowMs, wallMs}: Clocks): readonly OrderRow[] {
+/** A directive ends at the later of two dates: by the clock of its author, and by ours. */
+export function readDirectives(list: unknown, {nowMs, wallMs}: Clocks): readonly DirectiveRow[] {
   return (Array.isArray(list) ? list : []).flatMap(
     (value) =>
       readRow(value, ({endsAt}, {until}) => {
@@ -30,10 +30,10 @@ export function readOrders(list: unknown, {nowMs, wallMs}: Clocks): readonly Ord
 }
 
 /** Null if nothing has changed. A row that changes is a new object. */
-export function changeOfOrders(
-  before: readonly OrderRow[] = [],
-  now: readonly OrderRow[] = [],
-): OrdersChange | null {
+export function changeOfDirectives(
+  before: readonly DirectiveRow[] = [],
+  now: readonly DirectiveRow[] = [],
+): DirectivesChange | null {
   if (before === now) return null;
   const left = new Map(before.map((row) => [row.id, row]));
   const put = now.filter((row) => left.get(row.id) !== row);
@@ -41,11 +41,11 @@ export function changeOfOrders(
   return put.length + left.size === 0 ? null : {put, drop: [...left.keys()]};
 }
 
-export function applyOrdersChange(
-  rows: Map<string, OrderRow>,
+export function applyDirectivesChange(
+  rows: Map<string, DirectiveRow>,
   {put, drop}: Readonly<Record<string, unknown>>,
   clocks: Clocks,
 ): void {
-  for (const row of readOrders(put, clocks)) rows.set(row.id, row);
+  for (const row of readDirectives(put, clocks)) rows.set(row.id, row);
   for (const id of Array.isArray(drop) ? drop : []) rows.delete(String(id));
 }

@@ -1,31 +1,37 @@
 /**
- * Handles one row in the replicated set of cluster-wide directives (order-record.ts). A directive,
- * called an `order` in the code, is an operator's instruction that all nodes store, such as a
- * freeze, a stop or a drain. A row is either an active directive or the tombstone of a lifted one.
- * Rows are both saved and sent as JSON, and this file parses them in either case.
+ * Handles one row in the replicated set of cluster-wide directives (directive-record.ts). A
+ * directive is an operator's instruction that all nodes store, such as a freeze, a stop or a drain.
+ * A row is either an active directive or the tombstone of a lifted one. Rows are both saved and
+ * sent as JSON, and this file parses them in either case.
  */
 
 import {hashName, mix32} from '../base/common/hash.ts';
 import {nodeName, serviceName, type NodeName} from '../base/common/ids.ts';
-import type {FreezeInfo, OrderKind, OrderRow, StandingOrder} from './saved-state.ts';
+import type {FreezeInfo, DirectiveKind, DirectiveRow, Directive} from './saved-state.ts';
 
-const orderKinds: readonly OrderKind[] = ['freeze', 'stop', 'drain', 'keep', 'confirm-dead'];
+const directiveKinds: readonly DirectiveKind[] = [
+  'freeze',
+  'stop',
+  'drain',
+  'keep',
+  'confirm-dead',
+];
 
 /** Returns true if the row is an active directive, and not a tombstone. */
-export function isActiveDirective(row: OrderRow): row is StandingOrder {
+export function isActiveDirective(row: DirectiveRow): row is Directive {
   return 'kind' in row;
 }
 
 /** Returns true if the directive applies to the given node. */
-export function appliesToNode(order: StandingOrder, node: NodeName): boolean {
-  return (order.node ?? node) === node && order.except?.includes(node) !== true;
+export function appliesToNode(directive: Directive, node: NodeName): boolean {
+  return (directive.node ?? node) === node && directive.except?.includes(node) !== true;
 }
 
 /**
  * Returns the row's contribution to the digest of the whole set. The fields that it does not cover
  * either never change or are local to a node.
  */
-export function digestOfRow(row: OrderRow): number {
+export function digestOfRow(row: DirectiveRow): number {
   const fate = isActiveDirective(row)
     ? [...(row.except ?? []), ...(row.names ?? [])].join(' ')
     : '-';
@@ -36,7 +42,7 @@ export function digestOfRow(row: OrderRow): number {
  * Merges a received version of a row (`heard`) into ours (`known`). A tombstone wins over an active
  * directive. Returns `known` itself if `heard` adds nothing.
  */
-export function mergeRow(known: OrderRow, heard: OrderRow): OrderRow {
+export function mergeRow(known: DirectiveRow, heard: DirectiveRow): DirectiveRow {
   if (!isActiveDirective(heard))
     return isActiveDirective(known) || heard.version > known.version ? heard : known;
   if (!isActiveDirective(known)) return known;
@@ -61,12 +67,12 @@ type Fields = Readonly<Record<string, unknown>>;
 export function readRow(
   value: unknown,
   untilMsOf: (row: Fields, info: Fields) => number | null,
-): OrderRow | null {
+): DirectiveRow | null {
   if (!isFields(value)) return null;
   const {id, version, info, service, names, node, except, incarnation, endsAt} = value;
   if (typeof id !== 'string' || !isCount(version)) return null;
   if (value['kind'] === undefined) return {id, version};
-  const kind = orderKinds.find((one) => one === value['kind']);
+  const kind = directiveKinds.find((one) => one === value['kind']);
   if (kind === undefined || !isFields(info)) return null;
   return {
     id,

@@ -3,9 +3,9 @@
 import {describe, expect, it} from 'vitest';
 import {view} from '../../../src/engine/index.ts';
 import type {Command} from '../../../src/engine/index.ts';
-import {createRecord, mergeRows, rowsSince} from '../../../src/state/order-record.ts';
-import {noNodeFacts, type NodeFacts, type OrderRow} from '../../../src/state/saved-state.ts';
-import {withFreezeOrders} from '../../../src/daemon/migration/freeze-orders.ts';
+import {createRecord, mergeRows, rowsSince} from '../../../src/state/directive-record.ts';
+import {noNodeFacts, type NodeFacts, type DirectiveRow} from '../../../src/state/saved-state.ts';
+import {withFreezeDirectives} from '../../../src/daemon/migration/freeze-orders.ts';
 import {serviceName} from '../../../src/base/common/ids.ts';
 import {
   clusterConfig,
@@ -23,7 +23,11 @@ import {
 /** Returns what the engine of node1 is given for freezes that were saved without an order. */
 function migrated(saved: Partial<NodeFacts>): NodeFacts {
   const author = {cluster: 'blue', node: node1, incarnation: 1};
-  return withFreezeOrders({...author, services: new Map(), nodeFacts: {...noNodeFacts, ...saved}});
+  return withFreezeDirectives({
+    ...author,
+    services: new Map(),
+    nodeFacts: {...noNodeFacts, ...saved},
+  });
 }
 
 const config = clusterConfig({serviceClass: 'data'});
@@ -50,7 +54,7 @@ function pair(): readonly [Desk, Desk] {
 }
 
 const ordersOf = (desk: Desk) =>
-  view(desk.engine, desk.nowMs).services.flatMap(({orders = []}) => orders);
+  view(desk.engine, desk.nowMs).services.flatMap(({orders: directives = []}) => directives);
 const replies = (desk: Desk) => desk.take().filter((line) => line.startsWith('reply'));
 
 function permutations<Item>(items: readonly Item[]): Item[][] {
@@ -62,7 +66,7 @@ function permutations<Item>(items: readonly Item[]): Item[][] {
 
 it('rows merge to the same record in any order, and any number of times', () => {
   const order = {version: 1, kind: 'freeze', service: web, info: freeze} as const;
-  const rows: readonly OrderRow[] = [
+  const rows: readonly DirectiveRow[] = [
     {...order, id: 'a', except: [node1]},
     {...order, id: 'a', except: [node2]},
     {...order, id: 'b'},
@@ -161,9 +165,9 @@ describe('an order', () => {
     const two = new Desk(config, {node: node2});
     run([one, two], 2_000);
     expect(ordersOf(two)).toMatchObject([{kind: 'freeze', node: node1}]);
-    const {clusterFrozen, orders} = view(two.engine, two.nowMs);
+    const {clusterFrozen, orders: directives} = view(two.engine, two.nowMs);
     expect(clusterFrozen).toEqual(freeze);
-    expect(orders).toMatchObject([
+    expect(directives).toMatchObject([
       {kind: 'drain', node: node1},
       {kind: 'freeze', node: null},
     ]);
