@@ -12,6 +12,7 @@ import type {WitnessAnswer, WitnessQuestion} from '../arbitration/witness.ts';
 import type {NodeName} from '../base/common/ids.ts';
 import {drive, type Timers, type Work} from '../base/common/work.ts';
 import type {ClusterConfig, DiskConfig} from '../config/types.ts';
+import {isMajority} from '../lease/majority.ts';
 import type {Child, ChildListener, FromLeaseWatcher, PackedInstructions} from './messages.ts';
 import type {LeaseRequestTimes, LeaseExtension} from './types.ts';
 
@@ -60,7 +61,7 @@ export function storeRequest(
   for (const disk of disks) {
     ports.writeRequest(disk, () => {
       count += 1;
-      if (2 * count > disks.length) ports.say({stored: 'disks'});
+      if (isMajority(count, disks.length)) ports.say({stored: 'disks'});
     });
   }
   if (ports.ask === null || leaseId === null) return;

@@ -19,6 +19,7 @@ import {heldMs, markEveryMs} from '../config/times/inequalities.ts';
 import type {ClusterConfig, DiskConfig} from '../config/types.ts';
 import {peekHeader} from '../heartbeat/decode-frame.ts';
 import {recordBytes} from '../heartbeat/layout.ts';
+import {reachedByMajority} from '../lease/majority.ts';
 import type {FromLeaseWatcher} from './messages.ts';
 
 /** What the daemon tells the lease watcher. A slot is one node's heartbeat area on a disk. */
@@ -123,7 +124,7 @@ function watchDisks(
         if (fault !== null || !isUnchanged) return;
         // This disk extends the lease. Report the time that a majority of the disks has reached.
         endsMs[index] = issuedMs + disk.leaseMs;
-        keep(endsMs.toSorted((one, other) => other - one)[Math.floor(disks.length / 2)]!);
+        keep(reachedByMajority(endsMs, disks.length));
       },
     });
   }

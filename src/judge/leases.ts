@@ -26,6 +26,7 @@
  */
 
 import {formatAge} from '../base/common/duration.ts';
+import {isMajority} from '../lease/majority.ts';
 import type {DiskEvidence, RuleDecision, PeerEvidence} from './types.ts';
 
 /**
@@ -75,7 +76,7 @@ export function mayFenceWithoutDelay(
       isUsable(disk) &&
       (short?.onDisks === true || seenUnchangedMs(disk) >= Math.max(leaseMs, disk.deadMs)),
   );
-  const hasLostDisks = disks.length === 0 || 2 * expired.length > disks.length;
+  const hasLostDisks = disks.length === 0 || isMajority(expired.length, disks.length);
   // `markedMs` is the age of our takeover claim, which the witness accepts only if the lease is
   // gone.
   return hasLostDisks && (witness === null || witness.markedMs !== null);

@@ -14,6 +14,7 @@
 import {hasShortLease} from '../config/times/short-lease.ts';
 import type {PeerRuntime} from '../state/peer.ts';
 import type {Engine, MediumRuntime} from '../state/state.ts';
+import {isMajority} from '../lease/majority.ts';
 import {peerWitnessLease} from './witness.ts';
 import {isExcludedAsDead} from './quorum.ts';
 import {slotDoubt} from './slot-trust.ts';
@@ -22,7 +23,8 @@ import {slotDoubt} from './slot-trust.ts';
 export function hasStore({media, config, witness}: Engine): boolean {
   const working = media.filter(({kind, fault}) => kind === 'disk' && fault === null);
   return (
-    working.length * 2 > config.disks.length || (config.witness !== null && witness.fault === null)
+    isMajority(working.length, config.disks.length) ||
+    (config.witness !== null && witness.fault === null)
   );
 }
 
@@ -50,7 +52,7 @@ function mayAppearToHaveShortLease({config, media, ownLease}: Engine): boolean {
     kind === 'disk' && writeMs === null;
   const written = config.disks.length - media.filter(isUnwritten).length;
   const mayShowOldLease =
-    hasShortLease(config) && config.disks.length > 0 && 2 * written <= config.disks.length;
+    hasShortLease(config) && config.disks.length > 0 && !isMajority(written, config.disks.length);
   return mayShowOldLease || storeMayShowShortLease({config, ownLease});
 }
 

@@ -19,6 +19,7 @@ import type {Engine} from '../state/state.ts';
 import {isAlive} from '../state/peer.ts';
 import type {NodeLease} from './node-lease.ts';
 import {guardStopMs, addressHoldMs} from '../config/times/inequalities.ts';
+import {isMajority} from '../lease/majority.ts';
 
 /**
  * Two views of this node's lease. `presumed` assumes that a new daemon obtained a lease when it
@@ -101,5 +102,5 @@ export function isReportOnDisks({config, media}: Engine, sinceMs: number): boole
     const writeMs = media.find((medium) => medium.id === id)?.writeMs ?? -Infinity;
     return writeMs >= sinceMs + renewMs / 2;
   });
-  return written.length * 2 > config.disks.length;
+  return isMajority(written.length, config.disks.length);
 }

@@ -17,6 +17,7 @@ import {isLeasedByMajority} from '../config/times/inequalities.ts';
 import {isAlive, type PeerRuntime} from '../state/peer.ts';
 import type {Doubt} from '../state/replica.ts';
 import type {MediumRuntime} from '../state/state.ts';
+import {isMajority} from '../lease/majority.ts';
 import {takeoverClaimAgainst} from './witness.ts';
 import {isUnbrokenSince, witnessVouches} from './store-trust.ts';
 import {no, type Refusal} from './refusal.ts';
@@ -95,5 +96,5 @@ function hasHeardMajority({engine: {peers}, service}: PromotionCheck, peer: Peer
       (one.state === 'dead' || one.state === 'left') && one.stateSinceMs < peer.lastSignOfLifeMs
     );
   });
-  return 2 * (knowing.length + 1) > peers.size + 1;
+  return isMajority(knowing.length + 1, peers.size + 1);
 }

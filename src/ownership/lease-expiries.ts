@@ -25,6 +25,7 @@ import {witnessLeaseEndMs} from './witness.ts';
 import {whyNoLease} from './store-trust.ts';
 import {quorumLeaseEndMs, isExcludedAsDead} from './quorum.ts';
 import type {Engine} from '../state/state.ts';
+import {reachedByMajority} from '../lease/majority.ts';
 
 /**
  * Says how to treat a daemon that has just started, and so has no lease or acknowledged heartbeat
@@ -107,8 +108,7 @@ export function diskLeaseEndMs(
   // another kind, the disks contribute nothing.
   if (disks.length === 0) return leasesOf(engine.config).length === 0 ? Infinity : -Infinity;
   // A disk in `unaware` grants nothing. `lastLease` is the extended lease that a node takes when
-  // all others have shut down. Sorted latest first, the middle entry is the time until which a
-  // majority of the leases lasts.
+  // all others have shut down.
   const ends = disks.map((disk) =>
     unaware.has(disk.id)
       ? -Infinity
@@ -117,8 +117,7 @@ export function diskLeaseEndMs(
           engine.lastLease?.disksMs.get(disk.id) ?? -Infinity,
         ),
   );
-  ends.sort((left, right) => right - left);
-  return ends[Math.floor(ends.length / 2)]!;
+  return reachedByMajority(ends);
 }
 
 /** Returns when this node's lease on one disk expires. */

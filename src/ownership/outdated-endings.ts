@@ -30,6 +30,7 @@ import {holdsWitnessLease} from './witness.ts';
 import {mayAttestP3} from './needs-lease.ts';
 import {slotDoubt} from './slot-trust.ts';
 import {byAddition} from '../base/common/proof.ts';
+import {isMajority} from '../lease/majority.ts';
 
 /**
  * Returns true if the peer's ending cannot be relied on, because a later daemon on the peer could
@@ -105,5 +106,5 @@ function seesLease(engine: Engine, peer: PeerRuntime): boolean {
     // the slot of a removed node, with the removed node's last heartbeat still in it.
     return nowMs - readMs < deadMs && (fault === null || peer.confirmedDead?.by === byAddition);
   });
-  return holdsWitnessLease(engine) || seen.length * 2 > config.disks.length;
+  return holdsWitnessLease(engine) || isMajority(seen.length, config.disks.length);
 }

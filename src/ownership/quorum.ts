@@ -19,6 +19,7 @@ import type {PeerEvidence} from '../judge/types.ts';
 import {isAlive, type PeerRuntime, type ThirdNodeReport} from '../state/peer.ts';
 import type {Engine} from '../state/state.ts';
 import type {NodeName} from '../base/common/ids.ts';
+import {majorityOf} from '../lease/majority.ts';
 
 /**
  * Returns true if the peer is excluded from the quorum and from all other counts, because an
@@ -37,8 +38,8 @@ export function nodesCounted(engine: Engine): number {
 }
 
 /** Returns how many nodes form a majority. */
-export function majorityOf(engine: Engine): number {
-  return Math.floor(nodesCounted(engine) / 2) + 1;
+export function quorumSize(engine: Engine): number {
+  return majorityOf(nodesCounted(engine));
 }
 
 /**
@@ -78,7 +79,7 @@ export function hasQuorum(engine: Engine): boolean | null {
   const {config, peers} = engine;
   if (config.quorum === null) return null;
   const answering = [...peers.values()].filter((peer) => isAnswering(peer));
-  return answering.length + 1 >= majorityOf(engine);
+  return answering.length + 1 >= quorumSize(engine);
 }
 
 /**
@@ -139,7 +140,7 @@ export function shortQuorumEndMs(engine: Engine): number {
  */
 function ofMajority(engine: Engine, ownMs: number, othersMs: readonly number[]): number {
   const latestFirst = othersMs.toSorted((left, right) => right - left);
-  return [ownMs, ...latestFirst][majorityOf(engine) - 1] ?? -Infinity;
+  return [ownMs, ...latestFirst][quorumSize(engine) - 1] ?? -Infinity;
 }
 
 /**
@@ -176,7 +177,7 @@ export function quorumEvidence(
     quietMs.push(sentMs - newsMs);
   }
   const {waitMs, leaseMs} = quorum;
-  const needed = majorityOf(engine);
+  const needed = quorumSize(engine);
   return {needed, quietMs, waitMs, stopMs: leaseMs / 2, stepMs: config.timing.beatMs};
 }
 

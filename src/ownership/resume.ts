@@ -22,6 +22,7 @@ import {reportsRunning, hasReceivedStates, isDown} from '../state/reports.ts';
 import {isAlive, isOff, type PeerRuntime} from '../state/peer.ts';
 import type {ServiceRuntime} from '../state/service.ts';
 import {reportOf, type Engine, type MediumRuntime} from '../state/state.ts';
+import {isMajority} from '../lease/majority.ts';
 import {holdsWitnessLease} from './witness.ts';
 import {findsNoClaim, hasRunSince} from './takeover-claim.ts';
 import {hasLostSavedState} from './doubts.ts';
@@ -326,5 +327,5 @@ function wasUnheardByMajority(engine: Engine, {lease}: ServiceRuntime, peer: Pee
   const confirming = others.filter(
     ({name, daemonSinceMs}) => daemonSinceMs < endMs && (peerView.echoSentMs(name) ?? 0) > endMs,
   );
-  return 2 * (confirming.length + 1) > config.nodes.length;
+  return isMajority(confirming.length + 1, config.nodes.length);
 }

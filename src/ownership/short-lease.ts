@@ -32,7 +32,7 @@ import type {PeerEvidence} from '../judge/types.ts';
 import type {PeerRuntime, ThirdNodeReport} from '../state/peer.ts';
 import type {Engine} from '../state/state.ts';
 import {endsWithCleanShutdown, lastIncarnation} from './endings.ts';
-import {isAnswering, isLaterThanOurs, majorityOf} from './quorum.ts';
+import {isAnswering, isLaterThanOurs, quorumSize} from './quorum.ts';
 import {readsSlotOf} from './slot-trust.ts';
 
 /**
@@ -125,7 +125,7 @@ function majorityGrantedNoLongLease(engine: Engine, peer: PeerRuntime, endMs: nu
   const sure = nonGrantingPeers(engine, peer).filter(
     ({other}) => other.reportedMs >= endMs && knowsAll(other),
   );
-  return isLeasedByMajority(config) && sure.length + 1 >= majorityOf(engine);
+  return isLeasedByMajority(config) && sure.length + 1 >= quorumSize(engine);
 }
 
 /**

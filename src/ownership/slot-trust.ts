@@ -18,6 +18,7 @@ import type {DiskConfig} from '../config/types.ts';
 import {type Engine, type MediumRuntime} from '../state/state.ts';
 import type {PeerRuntime, SlotTrust} from '../state/peer.ts';
 import {cause, notice, record} from '../state/emit.ts';
+import {isMajority} from '../lease/majority.ts';
 import {disqualifiedFor, distrustOf} from './store-trust.ts';
 import {remember} from './epoch.ts';
 
@@ -79,7 +80,7 @@ export function readsSlotOf(
       )
     );
   });
-  return 2 * good.length > config.disks.length;
+  return isMajority(good.length, config.disks.length);
 }
 
 /**

@@ -26,6 +26,7 @@ import {isLeasedByMajority, leavesByStore} from '../config/times/inequalities.ts
 import type {PeerRuntime} from '../state/peer.ts';
 import type {ServiceRuntime} from '../state/service.ts';
 import type {Engine} from '../state/state.ts';
+import {isMajority} from '../lease/majority.ts';
 
 /** Returns true if the service replicates synchronously, and stores its records on a store. */
 export function usesStorePromise({config}: Engine, service: ServiceRuntime): boolean {
@@ -37,7 +38,7 @@ export function usesStorePromise({config}: Engine, service: ServiceRuntime): boo
 export function canStoreRecord({config, media, witness}: Engine): boolean {
   const disks = media.filter(({kind}) => kind === 'disk');
   const working = disks.filter(({fault}) => fault === null);
-  const hasDisks = disks.length === 0 || 2 * working.length > disks.length;
+  const hasDisks = disks.length === 0 || isMajority(working.length, disks.length);
   return hasDisks && (config.witness === null || (witness.fault ?? witness.write.fault) === null);
 }
 

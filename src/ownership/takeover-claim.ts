@@ -20,19 +20,24 @@ import {isTooOld} from '../state/peer-release.ts';
 import type {PeerRuntime} from '../state/peer.ts';
 import type {ServiceRuntime} from '../state/service.ts';
 import {reportOf, type Engine} from '../state/state.ts';
+import {isMajority} from '../lease/majority.ts';
 
 import {isUnbrokenSince} from './store-trust.ts';
 import {readsSlotOf} from './slot-trust.ts';
 
+/** Returns true if this node's takeover claim, its announcement of the start, is complete. */
+export function hasClaimed(engine: Engine, {announcement}: ServiceRuntime): boolean {
+  return hasReadDisksSince(engine, announcement.sequence);
+}
+
 /**
- * Returns true if this node's takeover claim is complete: on a majority of the disks, it has
- * written the heartbeat that announces the start, and has read the disk afterwards. Always true if
- * there are no shared disks.
+ * Returns true if this node has written its heartbeat `sequence` to a majority of the disks, and
+ * has read them afterwards, so that it knows any earlier takeover claim. Always true if there are
+ * no shared disks.
  */
-export function hasClaimed({config, media}: Engine, {announcement}: ServiceRuntime): boolean {
-  const {sequence} = announcement;
+export function hasReadDisksSince({config, media}: Engine, sequence: number): boolean {
   const read = media.filter(({readSequence = 0}) => sequence > 0 && readSequence >= sequence);
-  return config.disks.length === 0 || 2 * read.length > config.disks.length;
+  return config.disks.length === 0 || isMajority(read.length, config.disks.length);
 }
 
 /**

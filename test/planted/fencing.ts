@@ -83,7 +83,7 @@ export const fencing: readonly Defect[] = [
   {
     name: 'one of three that came back alone switches the others off',
     file: 'engine/proof/missing-node.ts',
-    find: 'answering.length + 1 >= majorityOf(engine)',
+    find: 'answering.length + 1 >= quorumSize(engine)',
     replace: 'answering.length + 1 >= 0',
     by: {scenario: 'fence-missing-alone'},
   },

@@ -32,6 +32,7 @@ import {install, reload} from '../config/install-file.ts';
 import {usableConfig, type UsableConfig} from '../config/usable-config.ts';
 import {replaceManagedFile} from '../../base/host/replace-file.ts';
 import {clusterFile} from '../../config/service/service-names.ts';
+import {isMajority} from '../../lease/majority.ts';
 
 const section = 'arbitrator#1';
 const questionMs = 5_000;
@@ -194,7 +195,7 @@ export async function check(invocation: Invocation): Promise<number> {
   );
   for (const {text} of lines) world.stdout.write(`${printable(text)}\n`);
   const answering = lines.filter((line) => line.isOk).length;
-  const isEnough = answering > witness.endpoints.length / 2;
+  const isEnough = isMajority(answering, witness.endpoints.length);
   const effect = 'Services keep running, but takeovers that rely on the witness are not possible.';
   if (!isEnough) {
     world.stdout.write(`Too few etcd members accept writes to form a quorum. ${effect}\n`);

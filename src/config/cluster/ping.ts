@@ -12,6 +12,7 @@ import {readSection, type Section} from '../section/section.ts';
 import type {PingConfig, Timing} from '../types.ts';
 import {limits} from '../../base/common/limit-table.ts';
 import {pingIntervalsKept} from '../times/inequalities.ts';
+import {majorityOf} from '../../lease/majority.ts';
 
 const targetsMax = limits.cluster.pingTargets.most;
 const intervalMsMin = 50;
@@ -75,7 +76,7 @@ function readPing(
     const message = `the key "targets" lists ${found}, but the limit is ${targetsMax}`;
     report('HA_CONF_PING_TARGETS', place, message);
   }
-  const needed = values.get('needed', node) ?? Math.floor(targets.length / 2) + 1;
+  const needed = values.get('needed', node) ?? majorityOf(targets.length);
   if (needed > targets.length) {
     const message =
       `needed = ${needed} requires replies from ${needed} ping targets, ` +

@@ -15,6 +15,7 @@ import type {Place} from '../findings/place.ts';
 import type {ClusterConfig, QuorumConfig} from '../types.ts';
 import type {clusterKeys} from '../options/cluster-keys.ts';
 import type {KeyValue} from '../read/key-spec.ts';
+import {majorityOf} from '../../lease/majority.ts';
 
 /**
  * The duration of the majority lease, in dead times. A node may keep running services of class
@@ -75,7 +76,7 @@ export function quorumOf(
   const leaseMs = deadTimesPerLease * deadMs;
   return {
     policy,
-    needed: Math.floor(nodes.length / 2) + 1,
+    needed: majorityOf(nodes.length),
     leaseMs: policy === 'freeze' ? null : leaseMs,
     // How long the majority waits before it takes over from a silent node: the lease plus one dead
     // time. The extra time is needed because the nodes of the majority may have lost contact with

@@ -13,7 +13,7 @@
 
 import {isAlive, type PeerRuntime} from '../../state/peer.ts';
 import type {Engine} from '../../state/state.ts';
-import {majorityOf, nodesCounted} from '../../ownership/quorum.ts';
+import {quorumSize, nodesCounted} from '../../ownership/quorum.ts';
 
 /** Returns true if the peer is missing and startup fencing applies to it. */
 export function isMissing(engine: Engine, peer: PeerRuntime): boolean {
@@ -27,7 +27,7 @@ export function isMissing(engine: Engine, peer: PeerRuntime): boolean {
  */
 function hasMajority(engine: Engine): boolean {
   const answering = [...engine.peers.values()].filter((peer) => peer.proven && isAlive(peer));
-  return nodesCounted(engine) > 2 && answering.length + 1 >= majorityOf(engine);
+  return nodesCounted(engine) > 2 && answering.length + 1 >= quorumSize(engine);
 }
 
 /** Returns how many more ms a missing node is given to boot. */

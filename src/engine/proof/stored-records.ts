@@ -19,6 +19,7 @@ import {isLeasedByMajority} from '../../config/times/inequalities.ts';
 import {settleDoubts} from '../../ownership/doubts.ts';
 import type {ServiceRuntime} from '../../state/service.ts';
 import type {Engine} from '../../state/state.ts';
+import {isMajority} from '../../lease/majority.ts';
 
 /**
  * The size limit for all records and confirmed positions in our witness entry. A request to the
@@ -96,7 +97,7 @@ export function noteStored(engine: Engine, service: ServiceRuntime): void {
   const written = slots.filter(
     ({writeSequence = 0}) => writeSequence >= (sent.sequence || Infinity),
   );
-  const isOnDisks = disks.length === 0 || 2 * written.length > disks.length;
+  const isOnDisks = disks.length === 0 || isMajority(written.length, disks.length);
   const there = engine.witness.written?.copies?.[config.name];
   const isInWitness = entry === null || JSON.stringify(there) === JSON.stringify(entry);
   if (isOnDisks && isInWitness) sent.stored = 'yes';

@@ -37,6 +37,8 @@ import {persistChanged} from '../../state/emit.ts';
 import type {PeerRuntime} from '../../state/peer.ts';
 import type {ServiceRuntime} from '../../state/service.ts';
 import {reportOf, type Engine} from '../../state/state.ts';
+import {hasReadDisksSince} from '../../ownership/takeover-claim.ts';
+import {isMajority} from '../../lease/majority.ts';
 import {isNodeDown} from './replication-status.ts';
 
 /**
@@ -56,7 +58,7 @@ export function dropHarmlessSyncSets(engine: Engine, service: ServiceRuntime): v
   // where a peer can read it after this node has failed. If a majority of the nodes grants the
   // leases, it counts as written once a majority, including this node, announces it.
   const isWritten = isLeasedByMajority(engine.config)
-    ? 2 * (peers.filter(announcesRecord).length + 1) > peers.length + 1
+    ? isMajority(peers.filter(announcesRecord).length + 1, peers.length + 1)
     : replication.sent?.stored === 'yes' && hasReadDisksSince(engine, replication.sent.sequence);
   // It counts as stored only while this node holds its lease, because a delayed write may have
   // reached the disk or witness after a takeover.
@@ -104,13 +106,4 @@ export function dropHarmlessSyncSets(engine: Engine, service: ServiceRuntime): v
 function isTakingOver(service: ServiceRuntime, peer: PeerRuntime): boolean {
   const state = reportOf(service, peer)?.state;
   return state === 'START_READY' || state === 'STARTING';
-}
-
-/**
- * Returns true if a majority of the disks has been read after our heartbeat `sequence` was written
- * to them, so that any earlier takeover claim is known. Always true if there are no disks.
- */
-function hasReadDisksSince({config, media}: Engine, sequence: number): boolean {
-  const read = media.filter(({readSequence = 0}) => readSequence >= sequence);
-  return config.disks.length === 0 || 2 * read.length > config.disks.length;
 }

@@ -23,6 +23,7 @@ import type {NodeLease} from '../../ownership/node-lease.ts';
 import {isAlive, type PeerReport, type PeerRuntime} from '../../state/peer.ts';
 import type {ServiceRuntime} from '../../state/service.ts';
 import type {Engine} from '../../state/state.ts';
+import {isMajority} from '../../lease/majority.ts';
 
 /**
  * Sets `wasAway` if clients may have lost access to the service on this node, which forfeits this
@@ -73,7 +74,7 @@ function mayHaveLostClients(
   // A stall is a pause of this daemon. It counts if it lasted for half the heartbeat timeout.
   const wasPaused = own.stalled && (lastMs ?? 0) - sinceMs >= config.timing.deadMs / 2;
   const silent = [...peers.values()].filter(({state}) => state === 'silent');
-  const isOutnumbered = 2 * silent.length > peers.size + 1;
+  const isOutnumbered = isMajority(silent.length, peers.size + 1);
   const lacksLease = leasesOf(config).length > 0 && nowMs >= nodeLease.stopBeginsMs(service);
   const isCut = own.isolated || own.pingReachable === false || service.reach.isUnreachableNow;
   return wasPaused || isOutnumbered || lacksLease || isCut;

@@ -20,7 +20,7 @@
 import {alarmOf, alarms, type Alarm} from '../../base/common/problem-codes.ts';
 import {removalAlarms} from '../resources/removed-addresses.ts';
 import {healthAlarms, keptAlarms, roleAlarms} from './health-alarms.ts';
-import {hasQuorum, majorityOf} from '../../ownership/quorum.ts';
+import {hasQuorum, quorumSize} from '../../ownership/quorum.ts';
 import {cause, notice, record} from '../../state/emit.ts';
 import {pingText} from '../proof/ping.ts';
 import type {Cause} from '../../base/common/words.ts';
@@ -185,7 +185,7 @@ function currentAlarms(engine: Engine): ReadonlyMap<string, Alarm> {
     engine.nowMs - engine.startedMs > engine.config.timing.deadMs
   ) {
     const text =
-      `this node has no quorum, because it reaches fewer than ${majorityOf(engine)} ` +
+      `this node has no quorum, because it reaches fewer than ${quorumSize(engine)} ` +
       'nodes, counting itself';
     current.set('quorum', alarmOf('NO_QUORUM', text, ['ha hb', 'ha events']));
   }

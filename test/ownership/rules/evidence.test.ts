@@ -8,7 +8,7 @@ import {
 } from '../../../src/ownership/witness.ts';
 import {renewsLease, requestTakeoverClaim} from '../../../src/ownership/witness.ts';
 import {noteJudged, ownEvidence, peerEvidence} from '../../../src/ownership/evidence.ts';
-import {hasQuorum, hearsayOf, majorityOf, quorumLeaseEndMs} from '../../../src/ownership/quorum.ts';
+import {hasQuorum, hearsayOf, quorumSize, quorumLeaseEndMs} from '../../../src/ownership/quorum.ts';
 import {cases, having, db, node2, node3, node4, now, sceneOf, web} from './scene.ts';
 import type {Scene, Twist} from './scene.ts';
 import {ago, broken, cluster, confirmed, disk, diskless, etcd, etcdFault} from './twists.ts';
@@ -202,7 +202,7 @@ cases(
   },
 );
 
-cases('a majority is', ({engine}) => majorityOf(engine), [], {
+cases('a majority is', ({engine}) => quorumSize(engine), [], {
   'two of two': [2],
   'two of three': [2, three],
   'three of four': [3, {nodes: 4}],

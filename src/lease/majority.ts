@@ -1,0 +1,25 @@
+/**
+ * Defines the majority on which every lease rests, whether its voters are stores or nodes. Any two
+ * majorities of the same voters overlap, so a node that reads from a majority finds whatever
+ * another node has written to a majority.
+ */
+
+/** Returns how many of `total` voters form a majority. */
+export function majorityOf(total: number): number {
+  return Math.floor(total / 2) + 1;
+}
+
+/** Returns true if `count` of `total` voters are a majority. Without voters, there is none. */
+export function isMajority(count: number, total: number): boolean {
+  return count >= majorityOf(total);
+}
+
+/**
+ * Returns the latest time that a majority of `total` voters reach. For example, leases on three
+ * disks that end at 10, 20 and 30 last until 20. A voter that is not listed reaches no time, so the
+ * result is -Infinity if too few are listed.
+ */
+export function reachedByMajority(timesMs: readonly number[], total = timesMs.length): number {
+  const latestFirst = timesMs.toSorted((left, right) => right - left);
+  return latestFirst[majorityOf(total) - 1] ?? -Infinity;
+}
