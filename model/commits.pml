@@ -81,7 +81,7 @@ active proctype world() {
 #endif
       lists = 1; mayRelax = 0; version++ }
 
-  /* src/engine/service/replication-earlier-sets.ts: node1 writes its record, and then reads. */
+  /* src/engine/replication/earlier-sets.ts: node1 writes its record, and then reads. */
   :: d_step { access == IDLE -> access = ISSUED; accessVersion = version; accessLists = lists }
   :: d_step { access == ISSUED ->
       access = WRITTEN; storedVersion = accessVersion; storedLists = accessLists }

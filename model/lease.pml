@@ -89,7 +89,7 @@ active proctype world() {
   :: d_step { ackLeft > 0 && !isShort(round) && heardRound == round -> prolong(ackLeft) }
 #endif
 
-  /* src/engine/proof/own-lease.ts: the daemon asks, or goes back to the short lease. */
+  /* src/engine/lease/own-lease.ts: the daemon asks, or goes back to the short lease. */
   :: d_step { isShort(round) && round < SWITCHES -> round++ }
 #ifdef CLEARS_LATE /* planted: the lease gets short while a write that clears is under way */
   :: d_step { !isShort(round) && round < SWITCHES && holder == RUNS && ackLeft > LONG - SHORT ->

@@ -262,7 +262,7 @@ inline feed(n) {
 #endif
 }
 
-/* src/engine/proof/last-node.ts */
+/* src/engine/lease/last-node.ts */
 inline tendLong(n) {
   if
   :: EXTRA > 0 && st[n] == STARTED && silent[n] >= DEAD -> isLong[n] = 1

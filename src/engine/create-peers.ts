@@ -7,8 +7,8 @@
 import {PeerView, type PeerViewOptions} from '../heartbeat/peer-view.ts';
 import {hashName} from '../base/common/hash.ts';
 import type {NodeName} from '../base/common/ids.ts';
-import {planTests} from './proof/fence-test.ts';
-import {createFence} from './proof/fence-state.ts';
+import {planTests} from './fencing/fence-test.ts';
+import {createFence} from './fencing/fence-state.ts';
 import {keptUntilMs} from './turn/peer-memory.ts';
 import type {EngineOptions} from '../state/ports.ts';
 import type {Engine, MediumRuntime} from '../state/state.ts';

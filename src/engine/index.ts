@@ -26,7 +26,7 @@ import {activeStates} from '../base/common/words.ts';
 import type {EngineView} from '../state/view.ts';
 import {beginChange} from './change/change.ts';
 import {isTooOld} from '../state/peer-release.ts';
-import {lacksCurrentReplica} from './service/replication-status.ts';
+import {lacksCurrentReplica} from './replication/status.ts';
 
 export {admit, type Admission} from './change/admit.ts';
 export {waitText} from './status/change-view.ts';

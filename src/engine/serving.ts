@@ -12,7 +12,7 @@ import {failsHealthRoute} from '../base/common/outage.ts';
 import type {Serving} from '../base/common/serving.ts';
 import {deadlineOf, type BothLeases} from '../ownership/deadline.ts';
 import {NodeLease} from '../ownership/node-lease.ts';
-import {willSuspend} from './proof/guard-abilities.ts';
+import {willSuspend} from './guard/guard-abilities.ts';
 import {peerRunningService} from './service/whereabouts.ts';
 import {directivesAbout} from '../state/directive-record.ts';
 import type {ServiceRuntime} from '../state/service.ts';

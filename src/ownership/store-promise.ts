@@ -16,8 +16,8 @@
  *    stop announcing `reliesOnStore`, which releases node1.
  *
  * A new daemon is bound to every peer until it is released, because its predecessor may have
- * promised. engine/proof/store-promises.ts carries out these steps, and read-promise.ts has the
- * opposite promise, with which a standby undertakes to read the record.
+ * promised. engine/replication/store-promises.ts carries out these steps, and read-promise.ts has
+ * the opposite promise, with which a standby undertakes to read the record.
  */
 
 import type {ReplicationRecord} from '../base/common/replication-record.ts';

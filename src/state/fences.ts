@@ -26,7 +26,7 @@ export function fenceCooldownMs(engine: Engine, {name, fence}: PeerRuntime): num
   const {config, nowMs} = engine;
   if (fence.autoAtMs === null) return 0;
   // `action = reboot` has its own protection against such a loop: a node that keeps failing is
-  // left off (engine/proof/switch-on.ts). The cooldown is then not needed.
+  // left off (engine/fencing/switch-on.ts). The cooldown is then not needed.
   if (fencesOf(engine, name)[0]?.action === 'reboot') return 0;
   return Math.max(0, fence.autoAtMs + config.timing.dampingMs - nowMs);
 }

@@ -152,7 +152,7 @@ export interface LeasesLeft {
 }
 
 /**
- * Whether this node has the short or the long lease (engine/proof/own-lease.ts). With `lease =
+ * Whether this node has the short or the long lease (engine/lease/own-lease.ts). With `lease =
  * short`, a healthy node's lease ends within the heartbeat timeout, and a node that is in trouble
  * requests the long one. If the daemon fails to do so, the guard process requests it.
  */
@@ -189,7 +189,7 @@ export interface OwnLease {
 
 /**
  * The extended lease that a node takes when all other nodes have shut down
- * (engine/proof/last-node.ts).
+ * (engine/lease/last-node.ts).
  */
 export interface LastLease {
   /** The sequence number of our first heartbeat that announces the extended lease. */

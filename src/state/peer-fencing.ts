@@ -38,8 +38,8 @@ export interface FenceRuntime {
    */
   begunMs: number;
   /**
-   * The node that reported the peer as off (proof/reported-off.ts). Null if this node found out
-   * itself.
+   * The node that reported the peer as off (engine/fencing/reported-off.ts). Null if this node
+   * found out itself.
    */
   reportedBy: NodeName | null;
   detail: string;
@@ -70,7 +70,7 @@ export interface FenceRuntime {
   isSilentSincePowerOff: boolean;
   /**
    * Set if the peer is due to be powered on again after a fencing, until its first heartbeat. With
-   * `staysOff`, it is left off because it has failed too often (proof/switch-on.ts).
+   * `staysOff`, it is left off because it has failed too often (engine/fencing/switch-on.ts).
    */
   boot: {readonly sinceMs: number; readonly level: number; readonly staysOff: boolean} | null;
   /**
@@ -154,7 +154,7 @@ export interface PowerCheck {
   unknownCount: number;
 }
 
-/** The scheduled test of one fence device (proof/fence-test.ts). */
+/** The scheduled test of one fence device (engine/fencing/fence-test.ts). */
 export interface FenceTest {
   readonly device: FenceConfig;
   /** True if the device has reported "on" to this daemon while the node was alive. */
@@ -181,7 +181,7 @@ export interface FenceStatusCall {
 
 /**
  * The `status` calls to this node's own fence device. They measure how quickly a peer could fence
- * this node (proof/call-times.ts).
+ * this node (engine/fencing/call-times.ts).
  */
 export interface OwnDevice {
   attempt: number;

@@ -1,6 +1,6 @@
 /**
  * Holds the confirmed positions that this node knows for the databases of one service
- * (base/common/confirmed-position.ts). engine/proof/confirmed-positions.ts collects them.
+ * (base/common/confirmed-position.ts). engine/replication/confirmed-positions.ts collects them.
  */
 
 import {

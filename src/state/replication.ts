@@ -192,7 +192,7 @@ export interface ReplicationRuntime {
     mayHaveWritten: boolean;
     /**
      * Set if the first record lists the former primary (`from`) as a synchronous standby. `phase`
-     * follows the driver's request for a record without it (replication-switchover.ts).
+     * follows the driver's request for a record without it (engine/replication/switchover.ts).
      */
     readonly switchover: {
       readonly from: NodeName;

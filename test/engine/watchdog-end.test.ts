@@ -6,7 +6,7 @@ import type {ClusterConfig, ServiceClass} from '../../src/config/types.ts';
 import {watchedWaitMs} from '../../src/config/times/inequalities.ts';
 import {peerEvidence} from '../../src/ownership/evidence.ts';
 import {nextDueMs} from '../../src/engine/index.ts';
-import {announcedWatchdogMs} from '../../src/engine/proof/watchdog.ts';
+import {announcedWatchdogMs} from '../../src/engine/guard/watchdog.ts';
 import {buildView} from '../../src/engine/status/view-builder.ts';
 import {naming} from '../naming.ts';
 import {clusterConfig, Desk, disk, freeze, node1, node2, run, web} from './rig.ts';

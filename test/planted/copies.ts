@@ -8,7 +8,7 @@ const restoredTest = 'test/sim/restored-data.test.ts';
 export const copies: readonly Defect[] = [
   {
     name: 'an old primary does not learn from the witness that another node has written',
-    file: 'engine/proof/adopt-records.ts',
+    file: 'engine/replication/adopt-records.ts',
     find: 'if (record !== undefined) adoptIfNewer(engine, service, record, {});',
     replace: '',
     by: {seeds: 600, from: 5_000_000},
@@ -16,7 +16,7 @@ export const copies: readonly Defect[] = [
   },
   {
     name: 'a primary drops a fenced standby before the medium has the new record',
-    file: 'engine/service/replication-earlier-sets.ts',
+    file: 'engine/replication/earlier-sets.ts',
     find: 'peerAwaitingStore(engine, service) !== null;',
     replace: 'false;',
     by: {scenario: 'blackout-after-unstored-record'},
@@ -37,7 +37,7 @@ export const copies: readonly Defect[] = [
   },
   {
     name: 'a node releases its peer before the end of its reliance is on disk',
-    file: 'engine/proof/replica-reports.ts',
+    file: 'engine/replication/replica-reports.ts',
     find: 'service.replication.storePromise.mayBeSaved &&',
     replace: 'service.replication.storePromise.isRelied &&',
     by: {scenario: 'blackout-withdrawal-not-saved'},
@@ -51,21 +51,21 @@ export const copies: readonly Defect[] = [
   },
   {
     name: 'a new primary commits alone before the former one can know the record',
-    file: 'engine/service/replication-switchover.ts',
+    file: 'engine/replication/switchover.ts',
     find: 'if (replication.earlierSyncSets.length > 0) return;',
     replace: '',
     by: {test: 'test/sim/switchover-record.test.ts', title: 'no write is lost'},
   },
   {
     name: 'a primary that wakes up commits alone although its standby is taking over',
-    file: 'engine/service/replication-earlier-sets.ts',
+    file: 'engine/replication/earlier-sets.ts',
     find: ' && !isTakingOver(service, peer);',
     replace: ';',
     by: {scenario: 'copy-primary-wakes-in-takeover'},
   },
   {
     name: 'a primary whose clock stood still replaces the record of its successor',
-    file: 'engine/proof/adopt-records.ts',
+    file: 'engine/replication/adopt-records.ts',
     find: 'replication.isSuperseded = true;',
     replace: 'replication.isSuperseded = false;',
     by: {scenario: 'pause-with-stopped-clock-taken-over'},
@@ -115,14 +115,14 @@ export const copies: readonly Defect[] = [
   },
   {
     name: 'a restored node does not learn the confirmed position from a heartbeat',
-    file: 'engine/proof/adopt-records.ts',
+    file: 'engine/replication/adopt-records.ts',
     find: 'record !== null && reported.confirmed',
     replace: 'record === undefined && reported.confirmed',
     by: {test: restoredTest, title: 'with disk'},
   },
   {
     name: 'a restored node does not learn the confirmed position from the witness',
-    file: 'engine/proof/adopt-records.ts',
+    file: 'engine/replication/adopt-records.ts',
     find: '(rid) => positions[rid]',
     replace: '() => null',
     by: {test: restoredTest, title: 'with witness'},

@@ -47,24 +47,24 @@ export const guard: readonly Defect[] = [
   },
   {
     name: 'the guard lets go before the freeze is known',
-    file: 'engine/proof/guard-deadline.ts',
+    file: 'engine/lease/guard-deadline.ts',
     find: 'return hadDeadline && !isAnnouncementKnown(engine, service, announced);',
     replace: 'return false;',
     by: {scenario: 'guard-unheard-freeze'},
   },
   {
     name: 'the guard holds on although the freeze is known',
-    file: 'engine/proof/guard-deadline.ts',
+    file: 'engine/lease/guard-deadline.ts',
     find: 'return hadDeadline && !isAnnouncementKnown(engine, service, announced);',
     replace: 'return hadDeadline;',
     by: {scenario: 'guard-spares'},
   },
   {
     name: 'the guard lets go of a frozen node beside one that is too old',
-    file: 'engine/proof/spared.ts',
+    file: 'engine/lease/spared.ts',
     find: '![...peers.values()].some(isTooOld)',
     replace: 'true',
-    by: {test: 'test/engine/proof/guard.test.ts', title: 'too old'},
+    by: {test: 'test/engine/guard/guard.test.ts', title: 'too old'},
   },
   {
     name: 'a lease that nothing enforces passes for proof',
@@ -103,7 +103,7 @@ export const guard: readonly Defect[] = [
   },
   {
     name: 'a right that has passed makes the guard hold a stopped service again',
-    file: 'engine/proof/guard-deadline.ts',
+    file: 'engine/lease/guard-deadline.ts',
     find: '(deadline.endMs <= enforcedMs || deadline.stopMs <= nowMs)',
     replace: 'deadline.endMs <= enforcedMs',
     by: {scenario: 'guard-write-during-hang'},

@@ -31,7 +31,7 @@ export const media: readonly Defect[] = [
   },
   {
     name: 'medium: a daemon that restarts with its guard presumes a whole lease',
-    file: 'engine/proof/recovered.ts',
+    file: 'engine/guard/recovered.ts',
     find: 'if (savedMs === undefined) return Infinity;',
     replace: 'if (savedMs === undefined || nowMs >= 0) return Infinity;',
     by,

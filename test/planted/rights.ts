@@ -26,10 +26,10 @@ export const rights: readonly Defect[] = [
   },
   {
     name: 'a write that has hung gives the long lease',
-    file: 'engine/proof/last-node.ts',
+    file: 'engine/lease/last-node.ts',
     find: 'Math.max(issuedMs + leaseMs / 2,',
     replace: 'Math.max(issuedMs + leaseMs * 2,',
-    by: {test: 'test/engine/proof/long-lease.test.ts'},
+    by: {test: 'test/engine/lease/long-lease.test.ts'},
   },
   {
     name: 'a right that was lost counts again at once',
@@ -40,7 +40,7 @@ export const rights: readonly Defect[] = [
   },
   {
     name: 'a watchdog that stops with its machine counts in full',
-    file: 'engine/proof/watchdog.ts',
+    file: 'engine/guard/watchdog.ts',
     find: "return watchdog.state === 'armed' && watchdog.proof === 'P3' ?",
     replace: "return watchdog.state === 'armed' ?",
     by: {scenario: 'suspend-virtual-machine'},
@@ -54,7 +54,7 @@ export const rights: readonly Defect[] = [
   },
   {
     name: 'nobody fences itself',
-    file: 'engine/proof/feed-or-reset.ts',
+    file: 'engine/guard/feed-or-reset.ts',
     find: 'if (nowMs >= endMs && resetsIfLate) return resetForLateStop(engine, service, endMs);',
     replace:
       'if (nowMs >= endMs && endMs === null) return resetForLateStop(engine, service, endMs);',
@@ -69,7 +69,7 @@ export const rights: readonly Defect[] = [
   },
   {
     name: 'the watchdog is disarmed while a service runs',
-    file: 'engine/proof/watchdog.ts',
+    file: 'engine/guard/watchdog.ts',
     find: 'if (isWanted) watchdog.withdrawnSequence = 0;',
     replace:
       "if (isWanted && !engine.services.some(({state}) => state === 'STARTED')) " +
@@ -92,14 +92,14 @@ export const rights: readonly Defect[] = [
   },
   {
     name: 'a daemon that comes back feeds the watchdog before it has a right',
-    file: 'engine/proof/watchdog.ts',
+    file: 'engine/guard/watchdog.ts',
     find: "engine.leaving === 'no' && mayOpenDevice(engine);",
     replace: "engine.leaving === 'no';",
     by: {scenario: 'watchdog-crash-loop'},
   },
   {
     name: 'a daemon that ends arms the watchdog for what others run',
-    file: 'engine/proof/watchdog.ts',
+    file: 'engine/guard/watchdog.ts',
     find: "const mayArm = isWanted && engine.leaving === 'no' && mayOpenDevice(engine);",
     replace: "const mayArm = (isWanted || engine.leaving !== 'no') && mayOpenDevice(engine);",
     by: {scenario: 'keep-passive-node'},

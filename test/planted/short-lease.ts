@@ -33,7 +33,7 @@ export const shortLease: readonly Defect[] = [
   },
   {
     name: 'short lease: an acknowledgement from before the request gives the long one',
-    file: 'engine/proof/lease-request.ts',
+    file: 'engine/lease/lease-request.ts',
     find: '> ownLease.askedMs',
     replace: '> 0',
     by: {scenario: 'short-lease-cut-off'},

@@ -2,7 +2,7 @@
 
 import {expect, test} from 'vitest';
 import {nodeName} from '../../src/base/common/ids.ts';
-import {maintainReplicationRecord} from '../../src/engine/service/replication-record.ts';
+import {maintainReplicationRecord} from '../../src/engine/replication/record.ts';
 import type {Engine} from '../../src/state/state.ts';
 import {Stage} from './stage.ts';
 

@@ -7,7 +7,7 @@ import type {StepFunction} from '../../src/tools/sim/daemon-ports.ts';
 import {runSchedule} from '../../src/tools/sim/explore.ts';
 import type {Schedule} from '../../src/tools/sim/schedule.ts';
 import {drawSchedule} from '../../src/tools/sim/swarm.ts';
-import {sendGuardDeadlines} from '../../src/engine/proof/guard-updates.ts';
+import {sendGuardDeadlines} from '../../src/engine/lease/guard-updates.ts';
 import {TurnEvidence} from '../../src/ownership/evidence.ts';
 
 const seedCount = 4;

@@ -4,7 +4,7 @@ import {describe, expect, test} from 'vitest';
 import {nodeName} from '../../src/base/common/ids.ts';
 import {readyIntervalMs} from '../../src/config/times/ready-interval.ts';
 import type {Effect} from '../../src/engine/index.ts';
-import {storePositionEveryMs} from '../../src/engine/proof/stored-positions.ts';
+import {storePositionEveryMs} from '../../src/engine/replication/stored-positions.ts';
 import {Stage} from './stage.ts';
 
 const proofs = {fencing: 'disks=0 fence=off', disk: 'disks=1', witness: 'disks=0 etcd=yes'};

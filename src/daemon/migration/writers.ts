@@ -10,7 +10,7 @@ import {anyText, count, isObject, object, parseJson, readOrNull} from '../../bas
 import {nodeName, serviceName, type NodeName, type ServiceName} from '../../base/common/ids.ts';
 import {err, messageOf, ok, type HaError, type Result} from '../../base/common/result.ts';
 import type {ClusterConfig} from '../../config/types.ts';
-import {schemeOf} from '../../engine/create-replication.ts';
+import {schemeOf} from '../../engine/replication/create.ts';
 import {noFacts} from '../../state/facts.ts';
 import type {ServiceFacts} from '../../state/saved-state.ts';
 import {storedText} from '../files/stored-text.ts';

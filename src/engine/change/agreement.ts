@@ -23,7 +23,7 @@ import {hasStore} from '../../ownership/alone.ts';
 import {isReportOnDisks} from '../../ownership/deadline.ts';
 import {isEndingOutdated} from '../../ownership/outdated-endings.ts';
 import {hasQuorum, isAnswering, isExcludedAsDead} from '../../ownership/quorum.ts';
-import {isMemberWritten} from '../proof/witness-member.ts';
+import {isMemberWritten} from '../lease/witness-member.ts';
 import type {Proposal} from '../../state/change.ts';
 import {isDown} from '../../state/reports.ts';
 import {isAlive, isOff, type PeerRuntime} from '../../state/peer.ts';

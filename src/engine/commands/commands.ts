@@ -20,7 +20,7 @@ import {exitCodes} from '../../base/common/exit-codes.ts';
 import type {ServiceName} from '../../base/common/ids.ts';
 import {onFreezeCommand} from './command-freeze.ts';
 import {answer, cause, record, reply} from '../../state/emit.ts';
-import {onFenceCommand} from '../proof/fencing.ts';
+import {onFenceCommand} from '../fencing/fencing.ts';
 import {onShutdown, onSwitch} from './planned-moves.ts';
 import {refuseIfNeeded} from './refusals.ts';
 import {exceedsCommandLimit, tooManyCommandsAnswer} from '../service/commands-in-progress.ts';

@@ -12,11 +12,11 @@ import {isExcludedAsDead} from '../../ownership/quorum.ts';
 import {isDown} from '../../state/reports.ts';
 import {isAlive} from '../../state/peer.ts';
 import type {Engine} from '../../state/state.ts';
-import {lateMs, releaseWitnessLease} from '../proof/witness.ts';
-import {isMemberWritten} from '../proof/witness-member.ts';
-import {guardExitWaitMs} from '../proof/guard-at-exit.ts';
-import {needsNoKeepNotice, peersUnawareOfKeep} from '../proof/takeover-risk.ts';
-import {watchdogDelaysExit} from '../proof/watchdog-at-exit.ts';
+import {lateMs, releaseWitnessLease} from '../lease/witness.ts';
+import {isMemberWritten} from '../lease/witness-member.ts';
+import {guardExitWaitMs} from '../guard/guard-at-exit.ts';
+import {needsNoKeepNotice, peersUnawareOfKeep} from '../guard/takeover-risk.ts';
+import {watchdogDelaysExit} from '../guard/watchdog-at-exit.ts';
 
 export interface LeaveWait {
   /** What the daemon is waiting for, as the object of "waiting for". */

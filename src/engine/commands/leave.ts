@@ -23,10 +23,10 @@ import {abortPlan} from '../service/plans.ts';
 import {runsRoleCommand} from '../service/role-commands.ts';
 import {stopStandby} from '../resources/standby.ts';
 import {giveOrder} from '../directives/write.ts';
-import {rememberSlots} from '../proof/last-node.ts';
+import {rememberSlots} from '../lease/last-node.ts';
 import {dateOf, type Engine, type MediumRuntime} from '../../state/state.ts';
-import {guardExitWarning} from '../proof/guard-at-exit.ts';
-import {watchdogExitWarning} from '../proof/watchdog-at-exit.ts';
+import {guardExitWarning} from '../guard/guard-at-exit.ts';
+import {watchdogExitWarning} from '../guard/watchdog-at-exit.ts';
 import type {ServiceRuntime} from '../../state/service.ts';
 import type {Command, CommandSender} from '../../state/commands.ts';
 

@@ -7,7 +7,7 @@
  */
 
 import {exitCodes} from '../../base/common/exit-codes.ts';
-import {lacksCurrentReplica} from '../service/replication-status.ts';
+import {lacksCurrentReplica} from '../replication/status.ts';
 import {whyDependentBlocksStop} from '../placement/relations.ts';
 import {moveAway} from '../service/companions.ts';
 import {noteOperatorChoseThisNode, forgetFailbacks} from '../service/failback.ts';

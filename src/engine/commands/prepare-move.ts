@@ -13,7 +13,7 @@ import type {Accepting} from '../../base/common/readiness.ts';
 import type {NodeName} from '../../base/common/ids.ts';
 import {commitsNeedNode, noWritesText, strictNodesOf} from '../../config/times/strict-mode.ts';
 import {peerRunningService} from '../service/whereabouts.ts';
-import {isReachable, lacksCurrentReplica} from '../service/replication-status.ts';
+import {isReachable, lacksCurrentReplica} from '../replication/status.ts';
 import {lossOn, unreadyOn, unreadyText} from '../placement/ready-nodes.ts';
 import {companionsOf} from '../placement/relations.ts';
 import {targetsOf} from '../service/hand-over.ts';

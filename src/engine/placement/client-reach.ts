@@ -15,7 +15,7 @@ import type {TrackConfig} from '../../config/options/track.ts';
 import type {NodeName} from '../../base/common/ids.ts';
 import type {Reach} from '../../base/common/reach.ts';
 import {announceService} from '../../state/reports.ts';
-import {pingText} from '../proof/ping.ts';
+import {pingText} from './ping.ts';
 import type {PeerRuntime} from '../../state/peer.ts';
 import type {ReachRuntime} from '../../state/client-reach.ts';
 import type {ServiceRuntime} from '../../state/service.ts';

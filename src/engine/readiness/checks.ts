@@ -13,7 +13,7 @@ import type {ServiceConfig} from '../../config/types.ts';
 import {whyAffinityForbids, upNode} from '../placement/relations.ts';
 import {isDead} from '../resources/dead-resources.ts';
 import {standbyOf} from '../resources/resource-plans.ts';
-import {isOffSiteAsyncReplica} from '../service/replication-status.ts';
+import {isOffSiteAsyncReplica} from '../replication/status.ts';
 import {peerRunningService} from '../service/whereabouts.ts';
 import {changesOf, isFlapping, type Answered} from '../../state/readiness.ts';
 import type {ServiceRuntime} from '../../state/service.ts';

@@ -18,7 +18,7 @@ import {cause, notice, persistChanged} from '../../state/emit.ts';
 import {sendEvent} from '../service/machine.ts';
 import {withdrawStart} from '../service/commands-in-progress.ts';
 import {dateOf, type Engine} from '../../state/state.ts';
-import {resetThisNode} from '../proof/feed-or-reset.ts';
+import {resetThisNode} from '../guard/feed-or-reset.ts';
 import type {ServiceRuntime} from '../../state/service.ts';
 import {setFreeze} from '../../ownership/epoch.ts';
 import {failoverTargetOf, noteWaiting} from './repair-obstacles.ts';

@@ -13,7 +13,7 @@ import type {Engine} from '../../state/state.ts';
 import {isAlive, type PeerRuntime} from '../../state/peer.ts';
 import type {ServiceRuntime} from '../../state/service.ts';
 import {hasRoles} from '../../base/common/roles.ts';
-import {lacksCurrentReplica} from '../service/replication-status.ts';
+import {lacksCurrentReplica} from '../replication/status.ts';
 import {readyOn} from '../placement/ready-nodes.ts';
 
 /**

@@ -20,7 +20,7 @@ import {plural} from '../../base/common/plural.ts';
 import {nextRun} from '../../base/common/schedule/next-run.ts';
 import type {WallClock} from '../../base/common/schedule/types.ts';
 import type {Cause} from '../../base/common/words.ts';
-import {lacksCurrentReplica} from './replication-status.ts';
+import {lacksCurrentReplica} from '../replication/status.ts';
 import {handedBy} from '../../ownership/epoch.ts';
 import {preferredPeers, whyUnfit, whyUnready} from '../placement/preferred.ts';
 import {reachOn} from '../placement/client-reach.ts';

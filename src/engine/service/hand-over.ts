@@ -19,7 +19,7 @@ import {siteNodes} from '../../config/times/sites.ts';
 import type {NodeName} from '../../base/common/ids.ts';
 import {announceService} from '../../state/reports.ts';
 import {whyDataStaysBehind} from '../../state/replication.ts';
-import {schemeOf, lacksCurrentReplica} from './replication-status.ts';
+import {schemeOf, lacksCurrentReplica} from '../replication/status.ts';
 import {TurnEvidence} from '../../ownership/evidence.ts';
 import {isAble} from '../placement/candidates.ts';
 import {unprovenPeers} from '../../ownership/peers-stopped.ts';

@@ -8,7 +8,7 @@
  * one node writes.
  */
 
-import {whyStaysOff} from '../proof/switch-on.ts';
+import {whyStaysOff} from '../fencing/switch-on.ts';
 import {alarmOf, type Alarm} from '../../base/common/problem-codes.ts';
 import {healthOf, isToBlame} from './link-losses.ts';
 import {turnedAwayText} from '../../ownership/listening.ts';

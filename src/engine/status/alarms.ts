@@ -22,7 +22,7 @@ import {removalAlarms} from '../resources/removed-addresses.ts';
 import {healthAlarms, keptAlarms, roleAlarms} from './health-alarms.ts';
 import {hasQuorum, quorumSize} from '../../ownership/quorum.ts';
 import {cause, notice, record} from '../../state/emit.ts';
-import {pingText} from '../proof/ping.ts';
+import {pingText} from '../placement/ping.ts';
 import type {Cause} from '../../base/common/words.ts';
 import type {Engine} from '../../state/state.ts';
 import type {AlarmView} from '../../state/view.ts';

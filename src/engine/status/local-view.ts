@@ -9,7 +9,7 @@
 import {repairViews} from './repair-view.ts';
 import type {Cause} from '../../base/common/words.ts';
 import {cause} from '../../state/emit.ts';
-import {unkillableResources, suspendMsOf, willSuspend} from '../proof/guard-abilities.ts';
+import {unkillableResources, suspendMsOf, willSuspend} from '../guard/guard-abilities.ts';
 import {isAlive} from '../../state/peer.ts';
 import type {ServiceRuntime} from '../../state/service.ts';
 import type {Engine} from '../../state/state.ts';

@@ -5,9 +5,9 @@
  */
 
 import type {NodeName} from '../../base/common/ids.ts';
-import {fenceView} from '../proof/fence-view.ts';
-import {guardFlags} from '../proof/guard-abilities.ts';
-import {leaseFlags} from '../proof/own-lease.ts';
+import {fenceView} from '../fencing/fence-view.ts';
+import {guardFlags} from '../guard/guard-abilities.ts';
+import {leaseFlags} from '../lease/own-lease.ts';
 import {isAlive, type PeerRuntime} from '../../state/peer.ts';
 import {isTooOld} from '../../state/peer-release.ts';
 import {heardAgeMs, type Engine, type MediumRuntime} from '../../state/state.ts';

@@ -8,9 +8,9 @@
  * node, after `ha daemon stop --keep`. It is null if there is no such risk.
  */
 
-import {guardKeepRisk} from '../proof/guard-at-exit.ts';
-import {whyGuardCannotReset} from '../proof/guard-abilities.ts';
-import {watchdogKeepRisk} from '../proof/watchdog-at-exit.ts';
+import {guardKeepRisk} from '../guard/guard-at-exit.ts';
+import {whyGuardCannotReset} from '../guard/guard-abilities.ts';
+import {watchdogKeepRisk} from '../guard/watchdog-at-exit.ts';
 import type {Engine} from '../../state/state.ts';
 import type {EngineView} from '../../state/view.ts';
 import type {WatchdogView, WitnessView} from '../../state/view-protection.ts';

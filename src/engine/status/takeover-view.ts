@@ -8,7 +8,7 @@
 
 import {proofNeeded, proofRank} from '../../judge/types.ts';
 import {mainNodes} from '../../config/times/sites.ts';
-import {isOffSiteAsyncReplica, lacksCurrentReplica} from '../service/replication-status.ts';
+import {isOffSiteAsyncReplica, lacksCurrentReplica} from '../replication/status.ts';
 import {TurnEvidence} from '../../ownership/evidence.ts';
 import {unprovenPeers} from '../../ownership/peers-stopped.ts';
 import {lastOwner} from '../../ownership/epoch.ts';

@@ -7,11 +7,11 @@
  */
 
 import {alarmViews} from './alarms.ts';
-import {pingView} from '../proof/ping.ts';
+import {pingView} from '../placement/ping.ts';
 import type {ServiceName} from '../../base/common/ids.ts';
 import type {Engine} from '../../state/state.ts';
 import {forecastsOf, forecastView, takeoverView} from './takeover-view.ts';
-import {fencesFailedStops} from '../service/automatic-fencing.ts';
+import {fencesFailedStops} from '../fencing/automatic-fencing.ts';
 import {fencesOf} from '../../state/fences.ts';
 import type {EngineView} from '../../state/view.ts';
 import {pendingAlarms, proposalView} from './change-view.ts';

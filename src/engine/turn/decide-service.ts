@@ -8,7 +8,7 @@
  * An operator can freeze one service or a whole node. A *service freeze* puts the service into the
  * state FROZEN_START or FROZEN_STOP, in which it is neither started nor stopped automatically. A
  * *node freeze* covers all services of the node, and exempts those that run from the lease once the
- * peers know of it (proof/spared.ts).
+ * peers know of it (lease/spared.ts).
  *
  * A service is evaluated only if something about it has changed or one of its timers has expired.
  * Each function that an evaluation calls does nothing unless its own work is due. The *guard* is
@@ -48,7 +48,7 @@ import {adoptNewNameIfDown} from '../service/renamed.ts';
 import {tendRole} from '../service/role-commands.ts';
 import {stopIfUnfit, tendChecks, trackingDueMs} from '../service/track-checks.ts';
 import {resumeOrEndSuspended} from '../resources/suspension.ts';
-import {willSuspend} from '../proof/guard-abilities.ts';
+import {willSuspend} from '../guard/guard-abilities.ts';
 import type {NodeLease} from '../../ownership/node-lease.ts';
 import {reportOf, markDirty, type Engine} from '../../state/state.ts';
 import {startStandbyResources} from '../resources/standby.ts';
@@ -58,16 +58,16 @@ import {setFreeze} from '../../ownership/epoch.ts';
 import {proposeHere} from '../clones/instance-count.ts';
 import {advanceInstanceRemoval} from '../clones/retire.ts';
 import {obeyDirectives} from '../directives/obey-service.ts';
-import {updateLeaseExemption} from '../proof/spared.ts';
+import {updateLeaseExemption} from '../lease/spared.ts';
 import {readyDueMs} from '../readiness/rounds.ts';
 import {cancelObsoleteAddressRestore} from '../resources/removed-addresses.ts';
 import {updateOwnBid} from '../readiness/bid.ts';
 import {isBarredOn} from '../placement/ready-nodes.ts';
 import {noteWhyUnreachableStays} from '../placement/client-reach.ts';
 import {nextCheckMs} from '../service/check-times.ts';
-import {requestStoreRead} from '../proof/stored-records.ts';
-import {maintainReplicationRecord} from '../service/replication-record.ts';
-import {dropFormerPrimary} from '../service/replication-switchover.ts';
+import {requestStoreRead} from '../replication/stored-records.ts';
+import {maintainReplicationRecord} from '../replication/record.ts';
+import {dropFormerPrimary} from '../replication/switchover.ts';
 
 /**
  * Applies what operators have changed: a rename, directives such as a service freeze, and the

@@ -12,9 +12,9 @@ import {cause, notice, record} from '../../state/emit.ts';
 import type {Engine} from '../../state/state.ts';
 import type {DiskAccess} from '../../state/store-trust.ts';
 import {checkDiskAccess} from '../stores/disk-access.ts';
-import {expirePeerOnDisks} from '../proof/check-for-request.ts';
-import {settleAllDoubts} from '../proof/stored-records.ts';
-import {noteSlotWritten} from '../proof/last-node.ts';
+import {expirePeerOnDisks} from '../lease/check-for-request.ts';
+import {settleAllDoubts} from '../replication/stored-records.ts';
+import {noteSlotWritten} from '../lease/last-node.ts';
 import {refreshPeer} from './peer-state.ts';
 
 /**

@@ -33,14 +33,14 @@ import {frameBytesMax} from '../../base/common/limits.ts';
 import {ownReport, ownDigest} from '../../state/reports.ts';
 import {isInGrace} from './stall.ts';
 import type {Engine, MediumRuntime, NewsRuntime} from '../../state/state.ts';
-import {guardFlags} from '../proof/guard-abilities.ts';
-import {announcedLeaseMs} from '../proof/last-node.ts';
-import {awaitsReports} from '../proof/check-for-request.ts';
-import {leaseFlags} from '../proof/own-lease.ts';
+import {guardFlags} from '../guard/guard-abilities.ts';
+import {announcedLeaseMs} from '../lease/last-node.ts';
+import {awaitsReports} from '../lease/check-for-request.ts';
+import {leaseFlags} from '../lease/own-lease.ts';
 import {requestBlocks, requestBytes} from '../../base/common/lease-request.ts';
 import {hasShortLease} from '../../config/times/short-lease.ts';
-import {offReports} from '../proof/reported-off.ts';
-import {announcedWatchdogMs} from '../proof/watchdog.ts';
+import {offReports} from '../fencing/reported-off.ts';
+import {announcedWatchdogMs} from '../guard/watchdog.ts';
 import type {ServiceRuntime} from '../../state/service.ts';
 import {isDiskless} from '../../ownership/slot-trust.ts';
 import {proposalReport} from '../change/change.ts';
@@ -270,7 +270,7 @@ function writeSlots(engine: Engine, untilMs: number): void {
 
 /**
  * Returns the bytes to write to our slot. While the daemon hangs, the guard process may write a
- * request for a longer lease at the end of the slot (proof/own-lease.ts). Once the slot carries the
+ * request for a longer lease at the end of the slot (lease/own-lease.ts). Once the slot carries the
  * daemon's own request, the bytes are padded with zeros to erase the guard's.
  */
 function padToEraseGuardRequest(

@@ -15,7 +15,7 @@ import {isAlive, type PeerRuntime} from '../../state/peer.ts';
 import {pingReachable} from '../../state/ping.ts';
 import {hasDirectivesOf} from '../../state/standing.ts';
 import type {Engine} from '../../state/state.ts';
-import {isAnnouncementStored, knowsAnnouncement} from '../proof/spared.ts';
+import {isAnnouncementStored, knowsAnnouncement} from '../lease/spared.ts';
 
 /** Returns true if a node-wide fact differs from what it was at the previous call. */
 export function haveNodeFactsChanged(engine: Engine): boolean {

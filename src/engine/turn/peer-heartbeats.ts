@@ -28,12 +28,12 @@
 import type {Frame, Heard} from '../../heartbeat/types.ts';
 import type {DiskId, LinkId, NodeName} from '../../base/common/ids.ts';
 import {mayHoldRequest} from '../../base/common/lease-request.ts';
-import {discardTakeoverClaim} from '../proof/witness.ts';
+import {discardTakeoverClaim} from '../lease/witness.ts';
 import {forgetReports} from '../../state/reports.ts';
 import {cause, record} from '../../state/emit.ts';
-import {checkFenceAgainstHeartbeat} from '../proof/false-off.ts';
-import {forgetFence} from '../proof/fence-state.ts';
-import {hearOff} from '../proof/reported-off.ts';
+import {checkFenceAgainstHeartbeat} from '../fencing/false-off.ts';
+import {forgetFence} from '../fencing/fence-state.ts';
+import {hearOff} from '../fencing/reported-off.ts';
 import {keptUntilMs, rememberPeer} from './peer-memory.ts';
 import {forgetReach} from '../placement/client-reach.ts';
 import type {PeerRuntime} from '../../state/peer.ts';
@@ -109,7 +109,7 @@ export function onSlot(
   refreshDuplicate(engine);
   noteSlotVersion(engine, peer, {disk: slot.disk, bytes: slot.bytes, got: result});
   // If the peer's daemon hangs, its guard process writes a request for a longer lease into the slot
-  // (proof/own-lease.ts). Note whether this slot has one.
+  // (lease/own-lease.ts). Note whether this slot has one.
   if (mayHoldRequest(slot.bytes)) peer.askedOn.add(slot.disk);
   else peer.askedOn.delete(slot.disk);
   if (result.kind !== 'accepted') return;

@@ -24,7 +24,7 @@
 import type {Frame, ServiceReport} from '../../heartbeat/types.ts';
 import {activeStates} from '../../base/common/words.ts';
 import {digestPart, forgetReport, isSameReport, storePeerReport} from '../../state/reports.ts';
-import {onPeerReplicaReport} from '../proof/adopt-records.ts';
+import {onPeerReplicaReport} from '../replication/adopt-records.ts';
 import {persistChanged} from '../../state/emit.ts';
 import {hearProbeRequests} from '../service/probe-freshness.ts';
 import {keepingMsMax} from './peer-memory.ts';

@@ -22,8 +22,8 @@
 
 import type {ReasonCode} from '../../base/common/reasons.ts';
 import {cause, notice, record} from '../../state/emit.ts';
-import {rememberSlots} from '../proof/last-node.ts';
-import {forgetJudged} from '../proof/verdict-log.ts';
+import {rememberSlots} from '../lease/last-node.ts';
+import {forgetJudged} from './verdict-log.ts';
 import {isAlive, type PeerRuntime} from '../../state/peer.ts';
 import {isReportedOffAndSilent} from '../../state/fences.ts';
 import {countInstances} from '../../state/instances.ts';

@@ -17,7 +17,7 @@ import {cause, notice, persistChanged, record} from '../../state/emit.ts';
 import {endFailedStop} from '../service/failed-stop.ts';
 import {sendEvent} from '../service/machine.ts';
 import {noteStartLeftAiling} from '../service/ailing.ts';
-import {noteOwnPositions} from '../proof/confirmed-positions.ts';
+import {noteOwnPositions} from '../replication/confirmed-positions.ts';
 import {partEnded} from '../resources/parts.ts';
 import {probeDiscardingRunning} from '../service/plans.ts';
 import {onResumeResult} from '../resources/suspension.ts';
@@ -29,10 +29,7 @@ import type {ServiceRuntime} from '../../state/service.ts';
 import type {Engine} from '../../state/state.ts';
 import {noteActionResult} from '../service/failed-start.ts';
 import {notePlanEnd} from '../inventory/track-use.ts';
-import {
-  restoreRecordAfterFailedStart,
-  noteStartMayHaveWritten,
-} from '../service/replication-start.ts';
+import {restoreRecordAfterFailedStart, noteStartMayHaveWritten} from '../replication/start.ts';
 
 /** Handles the progress of one step, by recording it and showing it to the waiting clients. */
 export function onPlanProgress(engine: Engine, {seen, ...progress}: PlanProgress): void {

@@ -27,10 +27,10 @@
 
 import type {ServiceProbe} from '../../failover/types.ts';
 import type {ServiceName} from '../../base/common/ids.ts';
-import {awaitsSyncReplica} from '../service/replication-status.ts';
-import {clearReplicationInterrupted, noteReports} from '../service/replication-sync-set.ts';
-import {maintainReplicationRecord} from '../service/replication-record.ts';
-import {noteOwnPositions} from '../proof/confirmed-positions.ts';
+import {awaitsSyncReplica} from '../replication/status.ts';
+import {clearReplicationInterrupted, noteReports} from '../replication/sync-set.ts';
+import {maintainReplicationRecord} from '../replication/record.ts';
+import {noteOwnPositions} from '../replication/confirmed-positions.ts';
 import {TurnEvidence} from '../../ownership/evidence.ts';
 import {noteHealth} from '../resources/health.ts';
 import {noteReprobed} from '../service/probe-freshness.ts';

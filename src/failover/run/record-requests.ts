@@ -1,7 +1,7 @@
 /**
  * Carries a driver's request for the next replication record to the engine, and the answer back. A
  * driver makes this request during a switchover, when it has promoted its replica
- * (engine/service/replication-switchover.ts).
+ * (engine/replication/switchover.ts).
  */
 
 import type {ReplicationRecord} from '../../base/common/replication-record.ts';

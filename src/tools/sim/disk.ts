@@ -2,7 +2,7 @@
  * A simulated shared disk: a block device (block-device.ts) or a bucket (bucket.ts). Each node has
  * a separate path to it, which can be slow, hang or fail. A hanging write completes when the path
  * recovers, even if the writing process exited long ago. All nodes see the same data, unless the
- * medium has one of the faults in medium-faults.ts.
+ * medium has one of the faults in store-faults.ts.
  */
 
 import type {DiskConfig} from '../../config/types.ts';

@@ -4,7 +4,7 @@
  * - A lease lasts for at least its TTL after the last renewal, and perhaps a little longer.
  * - Without a majority of its members, etcd does not answer. A new leader renews every lease.
  * - Each node's connection can fail separately.
- * - It can have the faults of medium-faults.ts.
+ * - It can have the faults of store-faults.ts.
  */
 
 import type {WitnessAnswer, WitnessOutcome, WitnessQuestion} from '../../arbitration/witness.ts';

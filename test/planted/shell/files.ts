@@ -103,7 +103,7 @@ export const files: readonly Defect[] = [
     file: 'ownership/skew.ts',
     find: 'peer.isSkewed ||= peer.configReport === null;',
     replace: 'peer.isSkewed ||= false;',
-    by: {test: 'test/engine/proof/unheard-nodes.test.ts', title: 'never heard'},
+    by: {test: 'test/engine/fencing/unheard-nodes.test.ts', title: 'never heard'},
   },
   {
     name: 'the old lease of a node counts that has decided for a change',

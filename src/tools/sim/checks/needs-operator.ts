@@ -6,7 +6,7 @@
 import type {NodeName} from '../../../base/common/ids.ts';
 import type {ReasonCode} from '../../../base/common/reasons.ts';
 import type {ServiceConfig} from '../../../config/types.ts';
-import {sectionOf} from '../../../engine/proof/fence-test.ts';
+import {sectionOf} from '../../../engine/fencing/fence-test.ts';
 import {isUntilCleared} from '../../../config/service/repair-policy.ts';
 import type {InstanceView, DirectiveView} from '../../../state/view-services.ts';
 import type {Problem} from '../../../operator/status/problems.ts';

@@ -39,7 +39,7 @@ import type {ServiceRuntime} from '../../state/service.ts';
 import {reportOf, type Engine} from '../../state/state.ts';
 import {hasReadDisksSince} from '../../ownership/takeover-claim.ts';
 import {isMajority} from '../../lease/majority.ts';
-import {isNodeDown} from './replication-status.ts';
+import {isNodeDown} from './status.ts';
 
 /**
  * Removes from `replication.earlierSyncSets` the older records under which no node can be promoted

@@ -30,9 +30,9 @@ import {isDown} from '../../state/reports.ts';
 import type {OwnLease} from '../../state/own-leases.ts';
 import type {ServiceRuntime} from '../../state/service.ts';
 import {sendBeatAtOnce, type Engine} from '../../state/state.ts';
-import {willSuspend} from './guard-abilities.ts';
+import {willSuspend} from '../guard/guard-abilities.ts';
 import {isStoredShort, revisionOf} from './lease-request.ts';
-import {announcedWatchdogMs} from './watchdog.ts';
+import {announcedWatchdogMs} from '../guard/watchdog.ts';
 
 /** Returns the initial state, in which this node has the long lease. */
 export function createOwnLease(): OwnLease {

@@ -31,10 +31,10 @@ import {addressesEndMs, deadlineOf, type BothLeases} from '../../ownership/deadl
 import {isDown} from '../../state/reports.ts';
 import type {ServiceRuntime} from '../../state/service.ts';
 import {markDirty, type Engine} from '../../state/state.ts';
-import {recoveredEndMs} from './recovered.ts';
+import {recoveredEndMs} from '../guard/recovered.ts';
 import {allPeersRespectFreeze, isAnnouncementKnown, isAnnouncementStored} from './spared.ts';
-import {mayRunAndBeTakenOver, peersUnawareOfKeep} from './takeover-risk.ts';
-import {suspendMsOf, willSuspend, noteWhetherUnguarded} from './guard-abilities.ts';
+import {mayRunAndBeTakenOver, peersUnawareOfKeep} from '../guard/takeover-risk.ts';
+import {suspendMsOf, willSuspend, noteWhetherUnguarded} from '../guard/guard-abilities.ts';
 
 /**
  * Recomputes the service's deadline, and stores it in `guard.deadlines`. Returns the deadline to

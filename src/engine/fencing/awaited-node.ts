@@ -13,8 +13,8 @@ import {isAlive, type PeerRuntime} from '../../state/peer.ts';
 import type {ServiceRuntime} from '../../state/service.ts';
 import type {Engine} from '../../state/state.ts';
 import {isFrozenPeer} from '../../ownership/directives-rule.ts';
-import {trustedDevices} from '../proof/power-check.ts';
-import {switchOn} from '../proof/switch-on.ts';
+import {trustedDevices} from './power-check.ts';
+import {switchOn} from './switch-on.ts';
 
 /** Updates whether the peer is supposed to be running. Call this once per step. */
 export function noteExpectedPower({standing}: Engine, peer: PeerRuntime): void {

@@ -5,11 +5,11 @@
  *
  * Two nodes that have lost contact must not fence each other, so one of them may have to wait. This
  * delay is counted in *turns*, where a turn is the time that one node needs to fence the other
- * (fence-turn.ts). No delay applies to a peer that is found powered off (proof/power-check.ts).
+ * (fence-turn.ts). No delay applies to a peer that is found powered off (power-check.ts).
  *
  * A peer that has been unreachable ever since this daemon started is a special case. It is fenced
- * only by *startup fencing* (proof/missing-node.ts), which waits for the peer's boot time instead
- * of a turn.
+ * only by *startup fencing* (missing-node.ts), which waits for the peer's boot time instead of a
+ * turn.
  *
  * A service's *class* determines which level of proof its takeover needs, from P0 (the peer is
  * unreachable) to P4 (it is powered off). A peer is never fenced for a failed stop, or at startup,
@@ -28,19 +28,19 @@ import type {FenceConfig} from '../../config/types.ts';
 import type {ReasonCode} from '../../base/common/reasons.ts';
 import {cause, notice} from '../../state/emit.ts';
 import {noteJudged, type TurnEvidence} from '../../ownership/evidence.ts';
-import {beginFence, recheckPeer, cancelFencing, whyNotSilent} from '../proof/fencing.ts';
-import {rememberFences} from '../proof/fence-state.ts';
-import {testDevices} from '../proof/fence-test.ts';
-import {bootLeftMs, isMissing} from '../proof/missing-node.ts';
+import {beginFence, recheckPeer, cancelFencing, whyNotSilent} from './fencing.ts';
+import {rememberFences} from './fence-state.ts';
+import {testDevices} from './fence-test.ts';
+import {bootLeftMs, isMissing} from './missing-node.ts';
 import {betterPlaced} from '../placement/candidates.ts';
 import {reportOf, type Engine} from '../../state/state.ts';
-import {checkPower, powerDueMs} from '../proof/power-check.ts';
+import {checkPower, powerDueMs} from './power-check.ts';
 import {isAlive, type PeerRuntime} from '../../state/peer.ts';
 import type {ServiceRuntime} from '../../state/service.ts';
 import {fencesOf, isInFenceCooldown} from '../../state/fences.ts';
 import {isFrozenPeer} from '../../ownership/directives-rule.ts';
 import {requestTakeoverClaim} from '../../ownership/witness.ts';
-import {isBooting, switchOn} from '../proof/switch-on.ts';
+import {isBooting, switchOn} from './switch-on.ts';
 import {
   isStartedOrStarting,
   fencingDelayMs,

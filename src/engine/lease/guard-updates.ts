@@ -35,7 +35,7 @@ import {NodeLease} from '../../ownership/node-lease.ts';
 import {isDown} from '../../state/reports.ts';
 import type {Engine} from '../../state/state.ts';
 import {noteAnnouncedFreezeOrKeep} from './spared.ts';
-import {whyGuardCannotReset} from './guard-abilities.ts';
+import {whyGuardCannotReset} from '../guard/guard-abilities.ts';
 import {refreshDeadline} from './guard-deadline.ts';
 
 /** One entry of an update: a deadline, and the services to which it applies. */

@@ -33,8 +33,8 @@ import {NodeLease} from '../../ownership/node-lease.ts';
 import {isDown} from '../../state/reports.ts';
 import type {ServiceRuntime} from '../../state/service.ts';
 import {reportOf, type Engine} from '../../state/state.ts';
-import {otherNodes} from '../proof/replica-reports.ts';
-import {isReachable} from './replication-status.ts';
+import {otherNodes} from './replica-reports.ts';
+import {isReachable} from './status.ts';
 
 /**
  * Returns the epoch and the writer for the next record of a service that runs here. Returns null if

@@ -9,16 +9,14 @@
  * grows with each start of the service, and then by `version`.
  *
  * Each time the service is evaluated on its primary, `maintainReplicationRecord` takes these steps:
- * 1. It checks that this node may write the next record (replication-primary.ts).
- * 2. It computes the synchronous set that the drivers' reports guarantee now
- *    (replication-sync-set.ts), and leaves out the standbys that have not received the current
- *    record (replication-gaps.ts).
+ * 1. It checks that this node may write the next record (primary.ts).
+ * 2. It computes the synchronous set that the drivers' reports guarantee now (sync-set.ts), and
+ *    leaves out the standbys that have not received the current record (gaps.ts).
  * 3. If that set differs from the record, or the record is not yet that of the current start, it
  *    publishes a new record. The record is saved, and sent in the heartbeats and to the heartbeat
  *    disks and the witness. The replaced set is added to `earlierSyncSets`, because a peer that has
  *    not seen the new record could still be promoted under it.
- * 4. It drops each earlier set under which no peer can be promoted any more
- *    (replication-earlier-sets.ts).
+ * 4. It drops each earlier set under which no peer can be promoted any more (earlier-sets.ts).
  * 5. Once no earlier set is left, `recordForDriver` gives the record to the database's driver. Only
  *    then may commits stop waiting for a replica that was dropped.
  *
@@ -52,15 +50,15 @@ import type {ReplicationScheme} from '../../state/replication.ts';
 import {persistChanged} from '../../state/emit.ts';
 import type {ServiceRuntime} from '../../state/service.ts';
 import type {Engine} from '../../state/state.ts';
-import {singleNodeSyncSets} from '../proof/adopt-records.ts';
-import {noteStored, requestStoreRead} from '../proof/stored-records.ts';
-import {otherNodes, runs, updateReplicaReport} from '../proof/replica-reports.ts';
-import {schemeOf} from './replication-status.ts';
-import {quorumOfFeed, intersectSyncSets} from './replication-sync-set.ts';
-import {quorumWithoutGaps} from './replication-gaps.ts';
-import {nextEpochAndPrimary} from './replication-primary.ts';
-import {noteExcludedPeers, saveEndOfReliance} from '../proof/store-promises.ts';
-import {dropHarmlessSyncSets} from './replication-earlier-sets.ts';
+import {singleNodeSyncSets} from './adopt-records.ts';
+import {noteStored, requestStoreRead} from './stored-records.ts';
+import {otherNodes, runs, updateReplicaReport} from './replica-reports.ts';
+import {schemeOf} from './status.ts';
+import {quorumOfFeed, intersectSyncSets} from './sync-set.ts';
+import {quorumWithoutGaps} from './gaps.ts';
+import {nextEpochAndPrimary} from './primary.ts';
+import {noteExcludedPeers, saveEndOfReliance} from './store-promises.ts';
+import {dropHarmlessSyncSets} from './earlier-sets.ts';
 
 /**
  * Returns the record that tells the primary's driver which replicas its commits must wait for.

@@ -6,7 +6,7 @@ import type {NodeName} from '../../../src/base/common/ids.ts';
 import type {Effect} from '../../../src/engine/index.ts';
 import {holdsWitnessLease} from '../../../src/ownership/witness.ts';
 import {clusterConfig, Desk, node1, node2} from '../rig.ts';
-import {siteWitness} from './copy-site.ts';
+import {siteWitness} from '../replication/copy-site.ts';
 
 const witness = {...siteWitness, ttlMs: 300_000, renewMs: 100_000};
 const config = clusterConfig({serviceClass: 'exclusive', change: {witness}});

@@ -9,9 +9,9 @@ import type {WitnessConfig} from '../../config/types.ts';
 import {isDown} from '../../state/reports.ts';
 import type {Engine} from '../../state/state.ts';
 import {witnessExtraMs} from './last-node.ts';
-import {announcedWatchdogMs} from './watchdog.ts';
-import {isPositionWriteDue, storedPositions} from './stored-positions.ts';
-import {storedReplication} from './stored-records.ts';
+import {announcedWatchdogMs} from '../guard/watchdog.ts';
+import {isPositionWriteDue, storedPositions} from '../replication/stored-positions.ts';
+import {storedReplication} from '../replication/stored-records.ts';
 
 /**
  * Maximum length of the list `held` in the record. `held` names the services that would keep

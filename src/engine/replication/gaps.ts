@@ -21,7 +21,7 @@ import {
 import type {NodeName} from '../../base/common/ids.ts';
 import type {ServiceRuntime} from '../../state/service.ts';
 import type {Engine} from '../../state/state.ts';
-import {schemeOf} from './replication-status.ts';
+import {schemeOf} from './status.ts';
 
 /**
  * Returns the synchronous set for the successor of `record`, which the primary on this node has

@@ -26,8 +26,8 @@ import type {Feed} from '../../state/replication.ts';
 import {isAlive} from '../../state/peer.ts';
 import type {ServiceRuntime} from '../../state/service.ts';
 import type {Engine} from '../../state/state.ts';
-import {otherNodes} from '../proof/replica-reports.ts';
-import {schemeOf, isReachable, isNodeDown} from './replication-status.ts';
+import {otherNodes} from './replica-reports.ts';
+import {schemeOf, isReachable, isNodeDown} from './status.ts';
 
 /** The synchronous set that names no replica. */
 const emptySyncSet = allOf([]);
@@ -38,7 +38,7 @@ const emptySyncSet = allOf([]);
  */
 export function noteReports(engine: Engine, service: ServiceRuntime, probe: ServiceProbe): void {
   // A report that is made during a switchover's start may be false by its end, because the driver
-  // then stops waiting for the former primary (replication-switchover.ts).
+  // then stops waiting for the former primary (switchover.ts).
   if (service.replication.start?.switchover != null && service.plan?.repair === false) return;
   for (const {rid, kind} of schemeOf(service)?.feeds ?? []) {
     const {

@@ -1,22 +1,21 @@
 /**
  * Determines how a service replicates its data, and restores what a new daemon knows about the
- * service's replicas. A *feed* is a resource that replicates data to other nodes.
- * service/replication-record.ts describes the kinds of replication, and the record that says which
- * replicas are up to date.
+ * service's replicas. A *feed* is a resource that replicates data to other nodes. record.ts
+ * describes the kinds of replication, and the record that says which replicas are up to date.
  */
 
-import {leavesByStore} from '../config/times/inequalities.ts';
-import {copyReceivers} from '../base/common/copy-receivers.ts';
-import type {NodeName} from '../base/common/ids.ts';
-import type {ResourceConfig, ServiceConfig} from '../config/types.ts';
-import {traitsOf} from '../drivers/traits.ts';
-import {losesInCrash, type ReplicationScheme, type Feed} from '../state/replication.ts';
-import {Positions} from '../state/positions.ts';
-import {Replica} from '../state/replica.ts';
-import type {ServiceFacts} from '../state/saved-state.ts';
-import type {ServiceRuntime} from '../state/service.ts';
-import type {Engine} from '../state/state.ts';
-import {singleNodeSyncSets} from './proof/adopt-records.ts';
+import {leavesByStore} from '../../config/times/inequalities.ts';
+import {copyReceivers} from '../../base/common/copy-receivers.ts';
+import type {NodeName} from '../../base/common/ids.ts';
+import type {ResourceConfig, ServiceConfig} from '../../config/types.ts';
+import {traitsOf} from '../../drivers/traits.ts';
+import {losesInCrash, type ReplicationScheme, type Feed} from '../../state/replication.ts';
+import {Positions} from '../../state/positions.ts';
+import {Replica} from '../../state/replica.ts';
+import type {ServiceFacts} from '../../state/saved-state.ts';
+import type {ServiceRuntime} from '../../state/service.ts';
+import type {Engine} from '../../state/state.ts';
+import {singleNodeSyncSets} from './adopt-records.ts';
 
 /**
  * The kinds of replication: commits wait for a standby (`awaited`, as in PostgreSQL), writes are

@@ -16,7 +16,7 @@ import type {ReplicationScheme} from '../../state/replication.ts';
 import {isAlive} from '../../state/peer.ts';
 import type {ServiceRuntime} from '../../state/service.ts';
 import type {Engine} from '../../state/state.ts';
-import {otherNodes, runs} from '../proof/replica-reports.ts';
+import {otherNodes, runs} from './replica-reports.ts';
 
 /**
  * Returns the service's kind of replication and the resources that replicate (`feeds`), or null if

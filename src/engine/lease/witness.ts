@@ -38,7 +38,7 @@ import {holdsWitnessLease} from '../../ownership/witness.ts';
 import {cause, notice, record} from '../../state/emit.ts';
 import type {WitnessRuntime} from '../../state/own-leases.ts';
 import type {Engine} from '../../state/state.ts';
-import {mayRunAndBeTakenOver} from './takeover-risk.ts';
+import {mayRunAndBeTakenOver} from '../guard/takeover-risk.ts';
 import {noteWitnessRows} from '../../ownership/endings.ts';
 import {needsNoProof} from '../../state/instances.ts';
 import {WitnessLease} from '../../state/witness-lease.ts';
@@ -49,7 +49,7 @@ import {
   isWitnessTestUnfinished,
   refreshWitnessReceipt,
 } from '../stores/witness-access.ts';
-import {adoptWitnessRecords, doubtRecordsIfLeaseLost} from './adopt-records.ts';
+import {adoptWitnessRecords, doubtRecordsIfLeaseLost} from '../replication/adopt-records.ts';
 
 /** How many ms after its timeout a response is still accepted. */
 export const lateMs = 2_000;
@@ -125,7 +125,7 @@ export function sendDueWitnessRequest(engine: Engine, beat: boolean): void {
   // - The release of our lease.
   // - A change between the short and the long lease (own-lease.ts).
   // - The regular request. It is sent early if what we publish about this node (its `member`
-  //   record) has changed, or if a receipt test (media/receipts.ts) is unfinished.
+  //   record) has changed, or if a receipt test (stores/receipts.ts) is unfinished.
   // - A takeover claim.
   if (witness.releasing !== 'no') return sendRelease(engine, config.witness);
   const leaseLengthWrite = nowMs < engine.ownLease.nextWriteMs ? null : leaseLengthRequest(engine);

@@ -4,7 +4,7 @@ import {describe, expect, test} from 'vitest';
 import type {WatchdogReport} from '../../../src/arbitration/watchdog.ts';
 import type {WatchdogConfig} from '../../../src/config/types.ts';
 import {view} from '../../../src/engine/index.ts';
-import {announcedWatchdogMs} from '../../../src/engine/proof/watchdog.ts';
+import {announcedWatchdogMs} from '../../../src/engine/guard/watchdog.ts';
 import {fenceOff, fences} from '../fenced-pair.ts';
 import {clusterConfig, Desk, disk, node1, node2, web} from '../rig.ts';
 import {naming} from '../../naming.ts';

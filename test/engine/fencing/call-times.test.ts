@@ -1,7 +1,7 @@
 /** What a forecast takes for the time of a call of a fence device. */
 
 import {expect, test} from 'vitest';
-import {levelJustOn, typicalFenceCallTimes} from '../../../src/engine/proof/call-times.ts';
+import {levelJustOn, typicalFenceCallTimes} from '../../../src/engine/fencing/call-times.ts';
 import type {PeerRuntime} from '../../../src/state/peer.ts';
 import type {Engine} from '../../../src/state/state.ts';
 

@@ -7,7 +7,7 @@
  * primary therefore drops it from the record, without waiting for the end of the start or a probe:
  * 1. The driver promotes the replica, and then requests the next record (`onRecordRequested`).
  * 2. This node publishes a record without the former primary. The first record becomes an earlier
- *    set, as whenever a standby is dropped (replication-record.ts).
+ *    set, as whenever a standby is dropped (record.ts).
  * 3. Once no node can be promoted under the first record, the driver gets the new one, and its
  *    commits stop waiting.
  *
@@ -23,8 +23,8 @@ import type {ServiceName} from '../../base/common/ids.ts';
 import type {PlanId} from '../../failover/types.ts';
 import type {ServiceRuntime} from '../../state/service.ts';
 import type {Engine} from '../../state/state.ts';
-import {dropHarmlessSyncSets} from './replication-earlier-sets.ts';
-import {nextVersion, publish} from './replication-record.ts';
+import {dropHarmlessSyncSets} from './earlier-sets.ts';
+import {nextVersion, publish} from './record.ts';
 
 /** Notes that the driver has promoted the replica, and now waits for the next record. */
 export function onRecordRequested(

@@ -36,7 +36,7 @@ import {isAlive, type PeerRuntime} from '../../state/peer.ts';
 import type {Turns} from '../../state/peer-fencing.ts';
 import type {ServiceRuntime} from '../../state/service.ts';
 import {reportOf, type Engine} from '../../state/state.ts';
-import {longestCallsSinceHeartbeat, recoveryOf} from '../proof/call-times.ts';
+import {longestCallsSinceHeartbeat, recoveryOf} from './call-times.ts';
 
 /**
  * How much a running service counts when the nodes compare what they run. A service's class says

@@ -9,7 +9,7 @@
  *    to date (`successors`). It publishes a record that names this node as the primary, unless the
  *    replicas are only updated by scheduled transfers.
  * 2. While the start runs, `noteStartMayHaveWritten` notes when data may have been written. After
- *    the promotion, replication-switchover.ts may drop the former primary from the record.
+ *    the promotion, switchover.ts may drop the former primary from the record.
  * 3. If the start fails, is completely undone and has written nothing, then
  *    `restoreRecordAfterFailedStart` publishes the previous record again, under a higher epoch.
  *
@@ -29,9 +29,9 @@ import type {Grounds} from '../../failover/grounds.ts';
 import type {PlanOutcome, PlanProgress} from '../../failover/types.ts';
 import type {ServiceRuntime} from '../../state/service.ts';
 import type {Engine} from '../../state/state.ts';
-import {otherNodes} from '../proof/replica-reports.ts';
-import {nextVersion, publish} from './replication-record.ts';
-import {schemeOf, isReachable} from './replication-status.ts';
+import {otherNodes} from './replica-reports.ts';
+import {nextVersion, publish} from './record.ts';
+import {schemeOf, isReachable} from './status.ts';
 
 /**
  * Returns the first record of a start, for a service with synchronous replication. Returns an empty
