@@ -119,9 +119,7 @@ function emptyEngine(options: EngineOptions): Engine {
     marking: createMarking(nowMs),
     commandsInProgress: new Map(),
     moves: [],
-    drains: [],
-    preparing: [],
-    pauses: [],
+    isDryRun: false,
     facts: options.facts.node,
     storedFacts: new Map(options.facts.services),
     standing: createStanding(options.facts.node.orders),
@@ -141,6 +139,7 @@ function emptyEngine(options: EngineOptions): Engine {
     ...nothingReported,
     ...notLeaving,
     ...noTrouble,
+    ...noPlannedMoves,
   };
 }
 
@@ -205,6 +204,7 @@ const nothingReported = {
 } as const;
 
 /** Initial values for the fields that record a fault of this node or its recovery. */
+const noPlannedMoves = {drains: [], preparing: [], pauses: []} as const;
 const noTrouble = {
   selfFenceCause: null,
   storageFault: null,

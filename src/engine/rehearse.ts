@@ -81,8 +81,9 @@ const roundsMax = 3_000;
 /** Simulates a command, and returns what it would do. The real engine is not changed. */
 export function rehearse(engine: Engine, command: RehearsedCommand): Rehearsal {
   const copy = copyEngine(engine);
-  // Null keeps a switchover from waiting for the other nodes' readiness checks.
-  copy.preparing = null;
+  copy.isDryRun = true;
+  // The simulated command must not carry out the moves that the real engine is preparing.
+  copy.preparing = [];
   // `seen` holds the simulated states of each service's resources.
   const seen = new Map(copy.services.map((service) => [service.config.name, lastSeen(service)]));
   // First finish the probes that were running before the dry run. Their effects must not be

@@ -286,11 +286,10 @@ export interface Engine {
   readonly moves: GroupMove[];
   /** The `ha drain` commands whose clients are still waiting for a response. */
   drains: readonly Drain[];
-  /**
-   * The switchovers that are waiting for the other nodes to be ready. Null in a dry run, which does
-   * not wait.
-   */
-  preparing: readonly Preparation[] | null;
+  /** The planned moves and restarts that have not stopped anything yet. */
+  preparing: readonly Preparation[];
+  /** True in a copy of the engine that simulates a command, to which no other node will react. */
+  isDryRun: boolean;
   /** The services whose poolers a planned operation needs paused (commands/pause-poolers.ts). */
   pauses: readonly Pause[];
   /** The saved state of the node. Only ownership/epoch.ts changes this field. */
@@ -480,8 +479,15 @@ export interface Preparation {
     | (Command & {readonly verb: 'switch' | 'shutdown'})
     | (Command & {readonly verb: 'restart'})
     | (Accepting & {readonly verb: 'drain'});
-  /** The services whose poolers are being paused. Absent during the wait for readiness. */
-  readonly pausing?: readonly ServiceName[];
+  /**
+   * What the command is waiting for. A move passes through `readiness` and `databases`, and a
+   * restart through `witness` and `databases`. A phase with nothing to wait for is skipped.
+   * - `readiness`: the other nodes check whether they could start the services.
+   * - `witness`: the witness stores a takeover claim that the restart needs.
+   * - `databases`: the drivers of the services in `pausing` prepare them for their stop.
+   */
+  readonly phase: 'readiness' | 'witness' | 'databases';
+  readonly pausing: readonly ServiceName[];
   readonly sinceMs: number;
   /** What the preparation is waiting for. `changedMs` is when that last changed. */
   waiting: string;

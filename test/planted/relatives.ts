@@ -27,8 +27,8 @@ export const relatives: readonly Defect[] = [
   {
     name: 'a parent waits only for the children on its own node (S21)',
     file: 'engine/service/children-first.ts',
-    find: 'isDryRun = engine.preparing === null',
-    replace: 'isDryRun = engine.preparing !== null',
+    find: 'const {isDryRun} = engine',
+    replace: 'const isDryRun = !engine.isDryRun',
     by: {scenario: 'children-first'},
   },
   {

@@ -106,7 +106,7 @@ function continueMove(
   );
   // The 2 stands for the local instance and its replacement.
   const hasRoom = state !== 'STOPPED' || otherInstances.length + 2 <= service.config.flex!.max;
-  if (!isUp && hasRoom && !isDryRun(engine))
+  if (!isUp && hasRoom && !engine.isDryRun)
     return leavingCause(`it stops when ${successor} runs it`);
   const why = cause('operator-order', `the instance moves to ${successor}`);
   return stopAfterDependents(engine, service, {why, successor});
@@ -149,7 +149,7 @@ function nextDrainStep(engine: Engine, service: ServiceRuntime): 'stop' | number
   );
   // Wait for the readiness checks that this node has requested from its peers.
   if (service.ready.asks) return leavingCause('the other nodes check whether they are ready');
-  if (busy !== undefined && !isDryRun(engine)) return leavingCause(`it waits for ${busy.name}`);
+  if (busy !== undefined && !engine.isDryRun) return leavingCause(`it waits for ${busy.name}`);
   // Look for a successor only if the other instances fall short of `flex_target`. If two drained
   // nodes both need one, the node that comes first in `nodes` moves first.
   const count = stayingOthers(engine, service).length;
@@ -216,7 +216,7 @@ function stopAfterDependents(
     if (to !== undefined) moveAway(engine, one, {to, why, order: null});
   }
   const first = dependents.find((one) => one.state === 'STOPPING' || isMoving(engine, one));
-  if (first !== undefined && !isDryRun(engine))
+  if (first !== undefined && !engine.isDryRun)
     return leavingCause(`${first.config.name} stops first`);
   sendEvent(engine, service, {type: 'stop', failed: false, cause: why});
   return null;
@@ -225,14 +225,6 @@ function stopAfterDependents(
 /** Returns true if the service is part of a switchover that is in progress. */
 function isMoving({moves}: Engine, {config: {name}}: ServiceRuntime): boolean {
   return moves.some(({first, along}) => first === name || along.includes(name));
-}
-
-/**
- * Returns true if the engine is a copy that simulates a command, in which case no other node will
- * react.
- */
-export function isDryRun({preparing}: Engine): boolean {
-  return preparing === null;
 }
 
 function leavingCause(what: string): Cause {

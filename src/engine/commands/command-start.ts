@@ -152,11 +152,11 @@ function restartRefusal(engine: Engine, service: ServiceRuntime): Answer | null 
   const obstacle = whyConstraintsBlockStart(engine, service);
   // Waiting for a probe result blocks a start only briefly. The result will have arrived by the
   // time the restart has stopped the service, so this is no reason to refuse the restart.
-  // A dry run (`preparing` is null) cannot wait for the witness, as the real command does.
+  // A dry run cannot wait for the witness, as the real command does.
   const passes =
     passed.ok ||
     passed.cause.reason === 'waiting-for-probe' ||
-    (engine.preparing === null && awaitsWitness(engine, service));
+    (engine.isDryRun && awaitsWitness(engine, service));
   if (passes && obstacle === null) return null;
   const {cause: why, exit} = passed.ok ? {cause: obstacle!, exit: exitCodes.unsafe} : passed;
   return answer(

@@ -23,7 +23,7 @@ import {isUpState, stateOn} from '../placement/relations.ts';
 import type {ServiceRuntime} from '../../state/service.ts';
 import type {Engine, Drain} from '../../state/state.ts';
 import {lossesOf, lossRefusal, beginMovePreparation} from './prepare-move.ts';
-import {isDryRun, whyInstanceStays} from '../clones/retire.ts';
+import {whyInstanceStays} from '../clones/retire.ts';
 import {countInstances} from '../../state/instances.ts';
 import {isDown} from '../../state/reports.ts';
 
@@ -35,7 +35,7 @@ const arrivalDeadTimes = 2;
 
 /** Returns a refusal if too many drain commands are already in progress, otherwise null. */
 export function drainRefusal(engine: Engine): Answer | null {
-  return engine.drains.length + (engine.preparing?.length ?? 0) < ordersMax
+  return engine.drains.length + engine.preparing.length < ordersMax
     ? null
     : tooManyCommandsAnswer();
 }
@@ -83,7 +83,7 @@ export function drainServices(engine: Engine, asked: DrainRequest, {acceptsLoss}
     if (config.flex !== undefined) {
       // A clone's instance leaves a drained node by itself (clones/retire.ts), so it counts as
       // moving. Only a dry run, in which no other node reacts, must predict whether it would stay.
-      const reasonToStay = isDryRun(engine) ? whyInstanceStays(engine, service) : null;
+      const reasonToStay = engine.isDryRun ? whyInstanceStays(engine, service) : null;
       if (reasonToStay === null) moving.push(service);
       else staying.push(`${config.name} stays: ${reasonToStay}`);
       continue;

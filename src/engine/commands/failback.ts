@@ -34,7 +34,7 @@ function dueTarget({nowMs}: Engine, {state, failback: {status}}: ServiceRuntime)
  */
 export function beginFailbacks(engine: Engine): void {
   for (const service of engine.services) {
-    if ((engine.preparing?.length ?? Infinity) >= waitingMax) return;
+    if (engine.isDryRun || engine.preparing.length >= waitingMax) return;
     if (dueTarget(engine, service) === null || service.ready.asks) continue;
     decideFailback(engine, service);
     const to = dueTarget(engine, service);

@@ -19,11 +19,10 @@ import {lossOn} from '../placement/ready-nodes.ts';
 import {companionsOf} from '../placement/relations.ts';
 import {chooseTarget} from '../service/hand-over.ts';
 import {stopRefusal} from '../service/stop-conditions.ts';
+import {beginPhase, type Move} from './preparations.ts';
 
 /** The time for the driver's trial, checkpoint and logins, besides `pooler_timeout`. */
 const marginMs = 15_000;
-
-type Move = Pick<Preparation, 'id' | 'actor' | 'command'>;
 
 /** Returns how long the pause of each database of the service may take. */
 function pausesMsOf({config}: ServiceRuntime): readonly number[] {
@@ -38,18 +37,16 @@ const hasDatabase = (service: ServiceRuntime): boolean => pausesMsOf(service).le
  * command waits in `engine.preparing`.
  */
 export function beginPause(engine: Engine, move: Move): boolean {
-  const {nowMs, preparing} = engine;
-  if (preparing === null || engine.leaving !== 'no') return false;
+  if (engine.isDryRun || engine.leaving !== 'no') return false;
   if (!engine.services.some(hasDatabase)) return false;
   const services = servicesToStop(engine, move).filter(hasDatabase);
   if (services.length === 0) return false;
   const pausing = [...new Set(services.map(({config}) => config.name))];
-  const wait = {sinceMs: nowMs, changedMs: nowMs, waiting: '', shown: ''};
-  engine.preparing = [...preparing, {...move, ...wait, pausing}];
+  beginPhase(engine, move, 'databases', pausing);
   for (const service of services) {
     const {name} = service.config;
     if (engine.pauses.some((one) => one.service === name)) continue;
-    const untilMs = nowMs + Math.max(...pausesMsOf(service)) + marginMs;
+    const untilMs = engine.nowMs + Math.max(...pausesMsOf(service)) + marginMs;
     engine.pauses = [...engine.pauses, {service: name, untilMs, result: null}];
     engine.out.push({type: 'pause-poolers', service: name, untilMs});
   }
@@ -92,15 +89,15 @@ export function onPoolersPaused(
     unstartable === undefined
       ? []
       : [`${name} will have no standby on ${engine.node}: ${unstartable}`];
-  for (const {id, pausing, command} of engine.preparing ?? []) {
-    if (id === null || pausing?.includes(name) !== true) continue;
+  for (const {id, pausing, command} of engine.preparing) {
+    if (id === null || !pausing.includes(name)) continue;
     for (const text of command.verb === 'restart' ? warnings : [...warnings, ...ofMove])
       engine.out.push({type: 'progress', id, text});
   }
 }
 
 /** Returns true while the command has to wait for the result of a pause. */
-export function isPausing({pauses, byName, nowMs}: Engine, {pausing = []}: Preparation): boolean {
+export function isPausing({pauses, byName, nowMs}: Engine, {pausing}: Preparation): boolean {
   return pauses.some(
     ({service, result, untilMs}) =>
       pausing.includes(service) &&
@@ -128,10 +125,10 @@ export function restartObstacles(engine: Engine, service: ServiceRuntime): reado
 
 /** Withdraws each pause for which no command is waiting any more. Called once per turn. */
 export function releasePauses(engine: Engine): void {
-  if (engine.preparing === null) return;
+  if (engine.isDryRun) return;
   for (const pause of engine.pauses) {
     const {service} = pause;
-    const isAwaited = engine.preparing.some(({pausing}) => pausing?.includes(service));
+    const isAwaited = engine.preparing.some(({pausing}) => pausing.includes(service));
     // In a group move, a service keeps running until those that depend on it have stopped.
     const isQueued =
       engine.byName.get(service)?.state === 'STARTED' &&

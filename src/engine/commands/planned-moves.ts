@@ -80,12 +80,12 @@ function isWorthWaiting(engine: Engine, service: ServiceRuntime, {to}: Switch): 
  * command wins. An operator can thus call off a move by switching to the current node.
  */
 function withdrawSwitches(engine: Engine, {service}: Switch): void {
-  const replaced = engine.preparing?.find(
+  const replaced = engine.preparing.find(
     ({command}) =>
       command.verb === 'shutdown' || (command.verb === 'switch' && command.service === service),
   );
   if (replaced === undefined) return;
-  engine.preparing = engine.preparing!.filter((one) => one !== replaced);
+  engine.preparing = engine.preparing.filter((one) => one !== replaced);
   const text = `a later switchover of ${service} has replaced this command`;
   if (replaced.id !== null) reply(engine, replaced.id, answer(exitCodes.busy, text));
   updateReadinessRequests(engine);
@@ -161,17 +161,16 @@ function shutDownNow(engine: Engine, command: Shutdown, asked: CommandSender): v
 
 /** Carries out the planned moves whose wait is over. Called once per turn. */
 export function tendPlannedMoves(engine: Engine): void {
-  if (engine.preparing === null || engine.preparing.length === 0) return;
-  for (const {id, actor, command, pausing} of endedPreparations(engine)) {
+  if (engine.preparing.length === 0) return;
+  for (const {id, actor, command, phase} of endedPreparations(engine)) {
     // A restart pauses the poolers itself, once it is certain that it will not be refused.
-    const mayPause = pausing === undefined && command.verb !== 'restart';
-    if (mayPause && beginPause(engine, {id, actor, command})) continue;
+    if (phase === 'readiness' && beginPause(engine, {id, actor, command})) continue;
     const before = engine.out.length;
     if (command.verb === 'drain') drainServices(engine, {id, actor}, command);
     else if (command.verb === 'shutdown') shutDownNow(engine, command, {id: id!, actor});
     // A switchover without a request id is an automatic failback.
     else if (id === null && command.verb === 'switch') failBack(engine, command);
-    else resumeCommand(engine, command, {id: id!, actor}, pausing !== undefined);
+    else resumeCommand(engine, command, {id: id!, actor}, phase === 'databases');
     logRefusal(engine, before);
   }
   updateReadinessRequests(engine);

@@ -3,9 +3,9 @@
  * asks the others for a fresh readiness check, and waits for their results and for any replica that
  * is catching up. The command is then carried out, or refused if no node is ready.
  *
- * The request is the flag `asks` in our heartbeats. Each peer's heartbeats answer with a `report`,
+ * The request is the flag `asks` in our heartbeats. Each peer's heartbeats answer with a report,
  * whose `word` is the result, such as `ready` or `behind`. Its flag `isFresh` shows that the check
- * began after our request. The waiting moves are in `engine.preparing`, which is null in a dry run.
+ * began after our request. The waiting moves are in `engine.preparing`.
  */
 
 import {exitCodes} from '../../base/common/exit-codes.ts';
@@ -26,6 +26,7 @@ import type {Input} from '../../state/inputs.ts';
 import {stayingOthers} from '../clones/instance-count.ts';
 import {isDataCopy} from '../../drivers/traits.ts';
 import {isPausing, pauseObstacles} from './pause-poolers.ts';
+import {beginPhase, type Move} from './preparations.ts';
 import {keepsWaitingForWitness} from './witness-wait.ts';
 
 /** The wait ends after this long without progress, and after `waitMsMax` in any case. */
@@ -37,23 +38,17 @@ const waitMsMax = 1_800_000;
  */
 const reasonMsMax = 1_500;
 
-type Move = Pick<Preparation, 'id' | 'actor' | 'command'>;
-
 /**
  * Starts the wait for a move. Returns false if there is nothing to wait for. Otherwise
  * `endedPreparations` returns the move once the wait is over.
  */
 export function beginMovePreparation(engine: Engine, move: Move): boolean {
-  const {nowMs, preparing} = engine;
-  if (preparing === null) return false;
+  if (engine.isDryRun) return false;
   // Waiting is useful only if some candidate reports its readiness at all.
   const hasCheckingCandidate = (service: ServiceRuntime): boolean =>
     candidates(engine, service, move).some(({name}) => service.ready.heard.has(name));
   if (!servicesToMove(engine, move).some(hasCheckingCandidate)) return false;
-  engine.preparing = [
-    ...preparing,
-    {...move, sinceMs: nowMs, changedMs: nowMs, waiting: '', shown: ''},
-  ];
+  beginPhase(engine, move, 'readiness');
   updateReadinessRequests(engine);
   for (const service of servicesToMove(engine, move)) testTransfers(engine, service, move);
   return true;
@@ -88,7 +83,7 @@ export function onTransfers(engine: Engine, news: Input & {readonly type: 'trans
  * `updateReadinessRequests`.
  */
 export function endedPreparations(engine: Engine): readonly Preparation[] {
-  const all = engine.preparing ?? [];
+  const all = engine.preparing;
   const ended = all.filter((one) => !keepsWaiting(engine, one));
   if (ended.length > 0) engine.preparing = all.filter((one) => !ended.includes(one));
   return ended;
@@ -99,7 +94,7 @@ export function endedPreparations(engine: Engine): readonly Preparation[] {
  * to be moved.
  */
 export function updateReadinessRequests(engine: Engine): void {
-  const asked = new Set((engine.preparing ?? []).flatMap((one) => servicesToMove(engine, one)));
+  const asked = new Set(engine.preparing.flatMap((one) => servicesToMove(engine, one)));
   for (const service of engine.services) {
     if (service.ready.asks === asked.has(service)) continue;
     service.ready.asks = asked.has(service);
@@ -154,8 +149,8 @@ export function isReconnecting({nowMs, viewSinceMs, config}: Engine, peer: PeerR
 
 /** Returns true while the move should keep waiting, and reports its progress to the operator. */
 function keepsWaiting(engine: Engine, move: Preparation): boolean {
-  if (move.pausing !== undefined) return isPausing(engine, move);
-  if (move.command.verb === 'restart') return keepsWaitingForWitness(engine, move);
+  if (move.phase === 'databases') return isPausing(engine, move);
+  if (move.phase === 'witness') return keepsWaitingForWitness(engine, move);
   const {nowMs} = engine;
   let found: Wait | null = null;
   for (const service of servicesToMove(engine, move))

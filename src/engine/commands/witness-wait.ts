@@ -9,6 +9,7 @@ import {checkPeersAllowStart} from '../../ownership/instance.ts';
 import {isAlive} from '../../state/peer.ts';
 import type {ServiceRuntime} from '../../state/service.ts';
 import type {Engine, Preparation} from '../../state/state.ts';
+import {beginPhase, type Move} from './preparations.ts';
 
 /** If the witness has not accepted the claim after this many ms, the restart is refused. */
 const waitMsMax = 5_000;
@@ -28,12 +29,10 @@ export function awaitsWitness(engine: Engine, service: ServiceRuntime): boolean 
 export function beginWaitForWitness(
   engine: Engine,
   service: ServiceRuntime,
-  restart: Pick<Preparation, 'id' | 'actor' | 'command'>,
+  restart: Move,
 ): boolean {
-  const {nowMs, preparing} = engine;
-  if (preparing === null || !awaitsWitness(engine, service)) return false;
-  const wait = {sinceMs: nowMs, changedMs: nowMs, waiting: '', shown: ''};
-  engine.preparing = [...preparing, {...restart, ...wait}];
+  if (engine.isDryRun || !awaitsWitness(engine, service)) return false;
+  beginPhase(engine, restart, 'witness');
   return true;
 }
 

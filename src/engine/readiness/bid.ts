@@ -183,7 +183,7 @@ function computeOwnBid(
     (barring && `${barring.about}: ${barring.detail}`) ??
     null;
   // A dry run performs no checks, and uses the last answers instead.
-  const isDryRun = engine.preparing === null;
+  const {isDryRun} = engine;
   // The last check counts if it ran under the current roles, and no action has begun since.
   const isCheckCurrent =
     isDryRun || (measured?.roles === roles && measured.planCount === planCount);

@@ -181,7 +181,7 @@ function awaitedChildren(
   reading: TurnEvidence,
 ): readonly Child[] {
   // A dry run simulates only this node, so it must not wait for children on other nodes.
-  const isDryRun = engine.preparing === null;
+  const {isDryRun} = engine;
   return tiesToChildren(engine.config.services, config.name).flatMap((tie) => {
     const {name, nodes} = tie.child;
     // Skip a child that needs the parent on one particular other node (`parents = db@node2`). A tie

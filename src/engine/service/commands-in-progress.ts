@@ -67,7 +67,7 @@ export function exceedsCommandLimit(
   // Besides the commands that this file tracks, count those that wait to exchange freezes and other
   // directives with the peers (`standing`), and the switchovers that wait for a readiness check
   // (`preparing`).
-  const others = standing.awaited.length + standing.early.length + (preparing?.length ?? 0);
+  const others = standing.awaited.length + standing.early.length + preparing.length;
   return waits && commandsInProgress.size + others >= ordersMax;
 }
 

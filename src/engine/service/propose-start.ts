@@ -268,10 +268,10 @@ function scoreTimeoutMs(engine: Engine, service: ServiceRuntime, node: NodeName)
 
 /**
  * Delays a start for a limited time if a service in its `soft_parents` is about to start too. A dry
- * run (`preparing === null`) does not wait.
+ * run does not wait.
  */
 function awaitSoftParents(engine: Engine, service: ServiceRuntime): Refusal | null {
-  if (engine.preparing === null) return null;
+  if (engine.isDryRun) return null;
   const {nowMs, config} = engine;
   for (const {kind, parent} of tiesToParents(config.services, service.config.name)) {
     if (kind !== 'soft' || upNode(engine, parent.name) !== null) continue;

@@ -104,7 +104,7 @@ function knownWait(engine: Engine, {waiting, config}: ServiceRuntime): Cause | n
 function pendingSwitchover({preparing}: Engine, {ready}: ServiceRuntime): Cause | null {
   // `asks` is true while a switchover of this service waits for fresh readiness checks. `shown` is
   // the last progress message that the operator was sent.
-  const move = ready.asks ? preparing?.find(({shown}) => shown !== '') : undefined;
+  const move = ready.asks ? preparing.find(({shown}) => shown !== '') : undefined;
   if (move === undefined) return null;
   return cause('move-waits', `${move.command.verb} by ${move.actor} is pending: ${move.shown}`);
 }

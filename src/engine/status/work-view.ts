@@ -22,7 +22,7 @@ export function workOf(engine: Engine): readonly Work[] {
     }),
   );
   // Leave out a move for which no client waits here (`id` is null), and one of the whole node.
-  const waiting = (preparing ?? []).flatMap(({id, command, actor, sinceMs}) =>
+  const waiting = preparing.flatMap(({id, command, actor, sinceMs}) =>
     id !== null && 'service' in command
       ? {service: command.service, verb: command.verb, by: actor, node, ageMs: nowMs - sinceMs}
       : [],
