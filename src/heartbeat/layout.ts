@@ -120,7 +120,7 @@ export const heldReportsMax = 12;
  */
 export const extensionCopies = 0x800d;
 export const replicaReportBytes = 16;
-export const copyBit = {
+export const replicaBit = {
   record: 1,
   unsure: 2,
   follows: 4,
@@ -218,7 +218,7 @@ export const flagBit = {
   diskless: 0x0040,
   guard: 0x0080,
   unguarded: 0x0100,
-  orders: 0x0200,
+  directives: 0x0200,
   checks: 0x0400,
   claims: 0x0800,
   offersShort: 0x1000,
@@ -246,7 +246,7 @@ export const headerFields: readonly FieldDoc[] = [
     bytes: 2,
     meaning:
       'sum of: leaving=1, keeping=2, frozen=4, drained=8, wantAll=16, unfit=32, ' +
-      'diskless=64, guard=128, unguarded=256, orders=512, checks=1024, claims=2048, ' +
+      'diskless=64, guard=128, unguarded=256, directives=512, checks=1024, claims=2048, ' +
       'offersShort=4096, short=8192, receipts=16384',
   },
   {name: 'sender', bytes: 4, meaning: 'FNV-1a hash of the node name'},

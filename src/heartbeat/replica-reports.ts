@@ -1,6 +1,6 @@
 /** Writes and reads the extension `copies`. */
 
-import {copyBit, replicaReportBytes, extensionCopies, extensionHeadBytes} from './layout.ts';
+import {replicaBit, replicaReportBytes, extensionCopies, extensionHeadBytes} from './layout.ts';
 import type {ServiceReport} from './types.ts';
 
 export function bytesOfReplicaReports(reports: readonly ServiceReport[]): number {
@@ -26,14 +26,14 @@ export function writeReplicaReports(
     if (replica === undefined) continue;
     const {epoch, version, writer, copies, acks} = replica.record ?? noRecord;
     const bits =
-      (replica.record === null ? 0 : copyBit.record) |
-      (replica.record?.isBlank === true ? copyBit.blank : 0) |
-      (replica.isUnsure ? copyBit.unsure : 0) |
-      (replica.isReloaded === true ? copyBit.reloaded : 0) |
-      (replica.readsStore === true ? copyBit.reads : 0) |
-      (replica.storesFirst === true ? copyBit.stores : 0) |
-      (replica.reliesOnStore === true ? copyBit.relies : 0) |
-      (replica.follows ? copyBit.follows : 0);
+      (replica.record === null ? 0 : replicaBit.record) |
+      (replica.record?.isBlank === true ? replicaBit.blank : 0) |
+      (replica.isUnsure ? replicaBit.unsure : 0) |
+      (replica.isReloaded === true ? replicaBit.reloaded : 0) |
+      (replica.readsStore === true ? replicaBit.reads : 0) |
+      (replica.storesFirst === true ? replicaBit.stores : 0) |
+      (replica.reliesOnStore === true ? replicaBit.relies : 0) |
+      (replica.follows ? replicaBit.follows : 0);
     for (const byte of [index, bits, acks, copies.length]) view.setUint8(position++, byte);
     for (const number of [epoch, version, writer, ...copies]) {
       view.setUint32(position, number);
@@ -65,17 +65,17 @@ export function readReplicaReports(
         view.getUint32(at + replicaReportBytes + 4 * place),
       ),
       acks: view.getUint8(at + 2),
-      ...((bits & copyBit.blank) !== 0 && {isBlank: true as const}),
+      ...((bits & replicaBit.blank) !== 0 && {isBlank: true as const}),
     };
-    const copy = {
-      record: (bits & copyBit.record) === 0 ? null : record,
-      isUnsure: (bits & copyBit.unsure) !== 0,
-      follows: (bits & copyBit.follows) !== 0,
-      ...((bits & copyBit.reloaded) !== 0 && {isReloaded: true as const}),
-      ...((bits & copyBit.reads) !== 0 && {readsStore: true as const}),
-      ...((bits & copyBit.stores) !== 0 && {storesFirst: true as const}),
-      ...((bits & copyBit.relies) !== 0 && {reliesOnStore: true as const}),
+    const replica = {
+      record: (bits & replicaBit.record) === 0 ? null : record,
+      isUnsure: (bits & replicaBit.unsure) !== 0,
+      follows: (bits & replicaBit.follows) !== 0,
+      ...((bits & replicaBit.reloaded) !== 0 && {isReloaded: true as const}),
+      ...((bits & replicaBit.reads) !== 0 && {readsStore: true as const}),
+      ...((bits & replicaBit.stores) !== 0 && {storesFirst: true as const}),
+      ...((bits & replicaBit.relies) !== 0 && {reliesOnStore: true as const}),
     };
-    reports[index] = {...reports[index]!, replica: copy};
+    reports[index] = {...reports[index]!, replica};
   }
 }

@@ -59,7 +59,7 @@ function encodeRecords(frame: Frame, options: SlotOptions): EncodedSlot {
     if (isFree && piece === undefined) break;
     const page = index === 0 ? frame : {...frame, heard: []};
     const record =
-      piece && frame.directives ? {...page, orders: {...frame.directives, piece}} : page;
+      piece && frame.directives ? {...page, directives: {...frame.directives, piece}} : page;
     const budget = {budgetBytes: recordBytes, auth, reportsFrom: slot.reportsWritten};
     const written = encodeFrameInto(bytes, index * recordBytes, record, budget);
     slot.reportsWritten += written.reportsWritten;

@@ -39,7 +39,6 @@ describe("OpenHA's own files", () => {
     expect(render(findings)).toBe('');
     expect(config).toMatchInlineSnapshot(`
       {
-        "arbiter": null,
         "arrays": [],
         "digest": "369df2bbcde919ee",
         "disks": [
@@ -209,6 +208,7 @@ describe("OpenHA's own files", () => {
           "startupFencingMs": 900000,
         },
         "watchdogs": Map {},
+        "witness": null,
       }
     `);
   });

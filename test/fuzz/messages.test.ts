@@ -39,13 +39,13 @@ function damaged(whole: Uint8Array): fc.Arbitrary<Uint8Array> {
 
 describe('a heartbeat', () => {
   it('that is damaged is never taken for a whole one', () => {
-    const whole = frames.bytesOf({reports: frames.claimsOf(9), load: {steps: 1, score: 2}}, auth);
+    const whole = frames.bytesOf({reports: frames.reportsOf(9), load: {steps: 1, score: 2}}, auth);
     expect(decodeFrame(whole, auth).ok).toBe(true);
     play(damaged(whole), (bytes) => expect(decodeFrame(bytes, auth).ok).toBe(false));
   });
 
   it('on a disk that is damaged says of no service what it did not say', () => {
-    const frame = frames.frameOf({medium: hashName(frames.disk), reports: frames.claimsOf(60)});
+    const frame = frames.frameOf({medium: hashName(frames.disk), reports: frames.reportsOf(60)});
     const whole = encodeSlot(frame, {slotBlocks: 3, auth}).bytes;
     const told = new Set(frame.reports.map((report) => JSON.stringify(report)));
     const where = {disk: frames.disk, node: frames.node2};

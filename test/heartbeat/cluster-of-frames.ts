@@ -62,7 +62,7 @@ export function frameOf(changes: Partial<Frame> = {}): Frame {
   };
 }
 
-export function claimsOf(count: number): ServiceReport[] {
+export function reportsOf(count: number): ServiceReport[] {
   return Array.from({length: count}, (_, index) => ({
     service: hashName(`service${index}`),
     state: index % 2 === 0 ? 'STARTED' : 'STOPPED',
@@ -118,7 +118,7 @@ export function resign(bytes: Uint8Array, edit: (content: Uint8Array) => Uint8Ar
 
 /** An extension behind the claims. */
 export function withExtension(type: number, value: readonly number[]): Uint8Array {
-  return resign(bytesOf({reports: claimsOf(2)}), (content) => {
+  return resign(bytesOf({reports: reportsOf(2)}), (content) => {
     const extension = [type >> 8, type & 0xff, value.length >> 8, value.length & 0xff, ...value];
     return Uint8Array.from([...content, ...extension]);
   });
@@ -127,13 +127,13 @@ export function withExtension(type: number, value: readonly number[]): Uint8Arra
 export const smallest = frameBytesMin;
 
 /** Claims of replicated services, each with the positions of so many `databases`. */
-export function replicatedClaimsOf(count: number, databases: number): ServiceReport[] {
-  const copy = {record: null, isUnsure: false, follows: false};
-  return claimsOf(count).map((report, epoch) => {
+export function replicatedReportsOf(count: number, databases: number): ServiceReport[] {
+  const replica = {record: null, isUnsure: false, follows: false};
+  return reportsOf(count).map((report, epoch) => {
     const confirmed = Array.from({length: databases}, (_, instance) => ({
       instance,
       position: {epoch, database: 0xffff_fffe, era: 3, offset: Number.MAX_SAFE_INTEGER - instance},
     }));
-    return {...report, copy, ...(databases > 0 && {confirmed})};
+    return {...report, replica, ...(databases > 0 && {confirmed})};
   });
 }

@@ -38,7 +38,7 @@ describe('a frame is dropped and counted by its reason', () => {
   });
 
   test('any single flipped bit', () => {
-    const bytes = given.bytesOf({reports: given.claimsOf(2)});
+    const bytes = given.bytesOf({reports: given.reportsOf(2)});
     const view = given.viewOf();
     for (let bit = 0; bit < bytes.length * 8; bit += 1) {
       const flipped = bytes.slice();

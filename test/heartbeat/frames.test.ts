@@ -94,7 +94,7 @@ describe('a frame', () => {
       heard: given.echo(0x0102_0304_0506),
       reports: [
         {
-          ...given.claimsOf(1)[0]!,
+          ...given.reportsOf(1)[0]!,
           service: 0xa1a2a3a4,
           state: 'STARTED',
           epoch: 5,
@@ -122,8 +122,8 @@ describe('a frame', () => {
   });
 
   test('says in an extension which services its sender could not start', () => {
-    const reports = given.claimsOf(9).map((report, index) => ({...report, unable: index === 8}));
-    const plain = given.bytesOf({reports: given.claimsOf(9)});
+    const reports = given.reportsOf(9).map((report, index) => ({...report, unable: index === 8}));
+    const plain = given.bytesOf({reports: given.reportsOf(9)});
     const bytes = given.bytesOf({reports});
     expect((decoded(bytes) as Frame).reports).toEqual(reports);
     const extension = bytes.slice(plain.length - 16, -16);
@@ -131,12 +131,12 @@ describe('a frame', () => {
   });
 
   test('carries the confirmed positions of each service in an extension', () => {
-    const reports = given.replicatedClaimsOf(3, 2);
+    const reports = given.replicatedReportsOf(3, 2);
     expect((decoded(given.bytesOf({reports})) as Frame).reports).toEqual(reports);
   });
 
   test('says in an extension which children release 0.3 has never had', () => {
-    const plain = given.claimsOf(9);
+    const plain = given.reportsOf(9);
     const reports = plain.with(8, {...plain[8]!, keeps: true});
     const bytes = given.bytesOf({reports});
     expect((decoded(bytes) as Frame).reports).toEqual(reports);
@@ -146,9 +146,9 @@ describe('a frame', () => {
 
   test('says in an extension on which services clients reach its sender', () => {
     const reports = given
-      .claimsOf(5)
+      .reportsOf(5)
       .map((report, index) => ({...report, reach: reachWords[(index + 1) % reachWords.length]!}));
-    const plain = given.bytesOf({reports: given.claimsOf(5)});
+    const plain = given.bytesOf({reports: given.reportsOf(5)});
     const bytes = given.bytesOf({reports});
     expect((decoded(bytes) as Frame).reports).toEqual(reports);
     const extension = bytes.slice(plain.length - 16, -16);
@@ -159,8 +159,8 @@ describe('a frame', () => {
     const own = {node: 0x0a0b_0c0d, number: 0x0101};
     const other = {node: 0x0102_0304, number: 2};
     const looks = [[], [own, other], [other]];
-    const reports = given.claimsOf(3).map((report, index) => ({...report, looks: looks[index]!}));
-    const plain = given.bytesOf({reports: given.claimsOf(3)});
+    const reports = given.reportsOf(3).map((report, index) => ({...report, looks: looks[index]!}));
+    const plain = given.bytesOf({reports: given.reportsOf(3)});
     const bytes = given.bytesOf({reports});
     expect((decoded(bytes) as Frame).reports).toEqual(reports);
     const extension = bytes.slice(plain.length - 16, -16);
@@ -171,7 +171,7 @@ describe('a frame', () => {
 
   test('has room for what is asked and answered of every service in it', () => {
     const looks = [1, 2].map((node) => ({node, number: 0xffff}));
-    const reports = given.claimsOf(300).map((report) => ({...report, looks}));
+    const reports = given.reportsOf(300).map((report) => ({...report, looks}));
     const frame = given.frameOf({heard: heardOf(1, 3), reports, reportsTotal: 300});
     const {bytes, reportsWritten} = encodeFrame(frame, wire);
     expect(bytes.length).toBeLessThanOrEqual(frameBytesMax);
@@ -180,8 +180,8 @@ describe('a frame', () => {
   });
 
   test('says in an extension how busy its sender is, where it does', () => {
-    const plain = given.bytesOf({reports: given.claimsOf(2)});
-    const bytes = given.bytesOf({reports: given.claimsOf(2), load: {steps: 259, score: 87}});
+    const plain = given.bytesOf({reports: given.reportsOf(2)});
+    const bytes = given.bytesOf({reports: given.reportsOf(2), load: {steps: 259, score: 87}});
     expect((decoded(bytes) as Frame).load).toEqual({steps: 259, score: 87});
     const extension = bytes.slice(plain.length - 16, -16);
     expect(Buffer.from(extension).toString('hex')).toBe('80020003010357');
@@ -210,13 +210,13 @@ describe('a frame', () => {
 
   test('carries 100 claims in one datagram between two nodes on three media', () => {
     const sizes = [1, 20, 100].map(
-      (count) => given.bytesOf({heard: heardOf(1, 3), reports: given.claimsOf(count)}).length,
+      (count) => given.bytesOf({heard: heardOf(1, 3), reports: given.reportsOf(count)}).length,
     );
     expect(sizes).toEqual([141, 331, 1_131]);
   });
 
   test('takes as many claims as fit and says how many, so that the caller rotates', () => {
-    const reports = given.claimsOf(300);
+    const reports = given.reportsOf(300);
     const frame = given.frameOf({heard: heardOf(1, 3), reports, reportsTotal: 300});
     let from = 0;
     const services: number[] = [];
@@ -232,7 +232,7 @@ describe('a frame', () => {
 
   test('holds the whole heard list of the largest cluster on the wire, and claims besides', () => {
     const heard = heardOf(nodesMax - 1, mediaMax);
-    const encoded = encodeFrame(given.frameOf({heard, reports: given.claimsOf(100)}), wire);
+    const encoded = encodeFrame(given.frameOf({heard, reports: given.reportsOf(100)}), wire);
     expect((decoded(encoded.bytes) as Frame).heard).toEqual(heard);
     expect(encoded.reportsWritten).toBe(47);
   });
@@ -241,7 +241,7 @@ describe('a frame', () => {
     const heard = heardOf(nodesMax - 1, mediaMax);
     const seen = new Set<number>();
     for (let sequence = 1; sequence <= 60; sequence += 1) {
-      const frame = given.frameOf({sequence, heard, reports: given.claimsOf(1)});
+      const frame = given.frameOf({sequence, heard, reports: given.reportsOf(1)});
       const {bytes, reportsWritten} = encodeFrame(frame, {...wire, budgetBytes: recordBytes});
       expect(bytes.length).toBeLessThanOrEqual(recordBytes);
       expect(reportsWritten).toBe(1);
@@ -258,7 +258,7 @@ describe('a frame', () => {
     ['an incarnation of 0', {incarnation: 0}],
     ['a sequence of 2^48', {sequence: 2 ** 48}],
     ['a fraction as sequence', {sequence: 1.5}],
-    ['an epoch beyond 32 bits', {reports: [{...given.claimsOf(1)[0]!, epoch: 2 ** 32}]}],
+    ['an epoch beyond 32 bits', {reports: [{...given.reportsOf(1)[0]!, epoch: 2 ** 32}]}],
     ['more services than the limit', {reportsTotal: 1_025}],
   ])('is never made with %s', (_, changes: Partial<Frame>) => {
     expect(() => given.bytesOf(changes)).toThrow();
@@ -266,7 +266,7 @@ describe('a frame', () => {
 });
 
 describe('bytes that are no frame', () => {
-  const good = given.bytesOf({heard: heardOf(1, 3), reports: given.claimsOf(3)});
+  const good = given.bytesOf({heard: heardOf(1, 3), reports: given.reportsOf(3)});
 
   test('at every length short of the whole', () => {
     for (let length = 0; length < good.length; length += 1) {
@@ -330,7 +330,7 @@ describe('bytes that are no frame', () => {
 });
 
 describe('a signed frame that is wrong all the same', () => {
-  const two = given.bytesOf({heard: heardOf(1, 2), reports: given.claimsOf(2)});
+  const two = given.bytesOf({heard: heardOf(1, 2), reports: given.reportsOf(2)});
   const set16 = (offset: number, value: number) => (content: Uint8Array) => {
     new DataView(content.buffer).setUint16(offset, value);
     return content;

@@ -22,7 +22,7 @@ function dropCount(view: PeerView): number {
 
 /** The peer still gets through, and no list has grown. */
 function expectUnharmed(view: PeerView): void {
-  const bytes = given.bytesOf({incarnation: 2 ** 47, reports: given.claimsOf(3)});
+  const bytes = given.bytesOf({incarnation: 2 ** 47, reports: given.reportsOf(3)});
   expect(view.receive(given.net1, bytes, 1_000, given.now)).toMatchObject({kind: 'accepted'});
   expect(view.heardList(0)).toHaveLength(given.media.length);
 }
@@ -96,7 +96,7 @@ describe('hostile input', () => {
     }));
     const corpus = [0, 3, 40].flatMap((reports) =>
       [0, 1, heard.length].map((length) =>
-        given.bytesOf({heard: heard.slice(0, length), reports: given.claimsOf(reports)}),
+        given.bytesOf({heard: heard.slice(0, length), reports: given.reportsOf(reports)}),
       ),
     );
     const view = given.viewOf();
@@ -118,7 +118,7 @@ describe('hostile input', () => {
     const chance = new Chance(seed);
     const view = given.viewOf();
     const slots = [1, 2, 3].map((sequence) => {
-      const reports = given.claimsOf(60);
+      const reports = given.reportsOf(60);
       const frame = given.frameOf({medium: hashName(given.disk), sequence, reports});
       return encodeSlot(frame, {slotBlocks: 3, auth: given.auth}).bytes;
     });

@@ -320,7 +320,7 @@ describe('when we stood still', () => {
 
   test('what queued up meanwhile is read, but makes nobody younger', () => {
     const {view} = stalled();
-    const bytes = given.bytesOf({sequence: 900, reports: given.claimsOf(1)});
+    const bytes = given.bytesOf({sequence: 900, reports: given.reportsOf(1)});
     const outcome = view.receive(given.net1, bytes, 26_000, given.queued);
     expect(outcome).toMatchObject({kind: 'accepted', fresh: false, frame: {sequence: 900}});
     expect(view.health(given.node2, given.net1, 26_000)).toMatchObject({

@@ -41,7 +41,7 @@ describe('a slot', () => {
     const frame = given.frameOf({
       medium: hashName(given.disk),
       heard: given.echo(1),
-      reports: given.claimsOf(60),
+      reports: given.reportsOf(60),
     });
     const {bytes, reportsWritten} = encodeSlot(frame, {slotBlocks: 4, auth: given.auth});
     expect({length: bytes.length, reportsWritten}).toEqual({length: 2_048, reportsWritten: 60});
@@ -54,13 +54,13 @@ describe('a slot', () => {
 
   test('gives the confirmed positions only the room that the claims leave', () => {
     const slot = (count: number, databases: number) =>
-      slotOf({reports: given.replicatedClaimsOf(count, databases)});
+      slotOf({reports: given.replicatedReportsOf(count, databases)});
     expect(slot(10, 1)).not.toEqual(slot(10, 0));
     expect(slot(30, 1)).toEqual(slot(30, 0));
   });
 
   test('says how many claims found room, so that the caller rotates', () => {
-    const frame = given.frameOf({reports: given.claimsOf(300)});
+    const frame = given.frameOf({reports: given.reportsOf(300)});
     const options = {slotBlocks: 2, auth: given.auth};
     expect(encodeSlot(frame, options).reportsWritten).toBe(84);
   });
@@ -73,7 +73,7 @@ describe('a slot', () => {
         return Reflect.get(...access);
       };
       const reports = given
-        .claimsOf(count)
+        .reportsOf(count)
         .map((report) => new Proxy<typeof report>(report, {get}));
       const slot = encodeSlot(given.frameOf({reports}), {slotBlocks: 32, auth: given.auth});
       expect(slot.reportsWritten).toBe(count);
@@ -84,7 +84,7 @@ describe('a slot', () => {
 
   test('gives back its liveness record first, then the pages of the same write', () => {
     const view = given.viewOf();
-    const outcome = read(view, slotOf({reports: given.claimsOf(60)}), 1_000);
+    const outcome = read(view, slotOf({reports: given.reportsOf(60)}), 1_000);
     const frames = outcome.kind === 'accepted' ? outcome.frames : [];
     expect(frames.map((frame) => frame.reports.length)).toEqual([42, 18]);
   });
@@ -269,7 +269,7 @@ describe('a slot that must not be believed is down, with the reason, and never a
   });
 
   test('any single flipped bit of the record', () => {
-    const good = slotOf({sequence: 3, reports: given.claimsOf(2)}, {slotBlocks: 1});
+    const good = slotOf({sequence: 3, reports: given.reportsOf(2)}, {slotBlocks: 1});
     const view = watching();
     for (let bit = 0; bit < good.length * 8; bit += 1) {
       const flipped = good.slice();
@@ -281,8 +281,8 @@ describe('a slot that must not be believed is down, with the reason, and never a
 
   test('any mixture of the sectors of two writes: the pages of the other are left out', () => {
     const view = watching();
-    const before = slotOf({sequence: 2, reports: given.claimsOf(60)});
-    const after = slotOf({sequence: 3, reports: given.claimsOf(60)});
+    const before = slotOf({sequence: 2, reports: given.reportsOf(60)});
+    const after = slotOf({sequence: 3, reports: given.reportsOf(60)});
     const mixed = after.slice();
     mixed.set(before.subarray(recordBytes), recordBytes);
     const outcome = read(view, mixed, 3_000);

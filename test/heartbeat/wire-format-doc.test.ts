@@ -23,7 +23,8 @@ describe('docs/internals/wire-format.md', () => {
 
   test('gives the sizes that frames have', () => {
     const heard = [1, 2, 3].map((medium) => ({peer: 1, medium, incarnation: 1, sequence: 1}));
-    const sizeOf = (count: number) => given.bytesOf({heard, reports: given.claimsOf(count)}).length;
+    const sizeOf = (count: number) =>
+      given.bytesOf({heard, reports: given.reportsOf(count)}).length;
     expect(document).toContain(
       `${sizeOf(1)} bytes with one service, ${sizeOf(20)} with 20 and 1,131 with 100`,
     );

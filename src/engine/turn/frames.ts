@@ -254,8 +254,8 @@ function writeSlots(engine: Engine, untilMs: number): void {
     const reports = services.map((service) => ownReport(engine, service));
     const frame = nextFrame(engine, medium, reports);
     const due = parcelDue(engine);
-    const orders = due && {piece: nextPiece(due.parcel, medium.id), isUrgent: due.isUrgent};
-    const slot = encodeSlot(frame, {slotBlocks, auth: engine.auth, ...orders});
+    const parcel = due && {piece: nextPiece(due.parcel, medium.id), isUrgent: due.isUrgent};
+    const slot = encodeSlot(frame, {slotBlocks, auth: engine.auth, ...parcel});
     if (due !== null) notePieceSent(due.parcel, medium.id, slot.pieceWritten);
     // `reportsAtOnce` states fit into the slot's first record, and `reportsWritten` into the slot.
     const {reportsWritten, reportsAtOnce} = slot;

@@ -63,7 +63,7 @@ function dropPromise(standby: Machine): void {
     if (!frame.ok) throw new Error(frame.error);
     const reports = frame.value.reports.map(({replica, ...report}) => ({
       ...report,
-      copy: {record: replica!.record, isUnsure: false, follows: false},
+      replica: {record: replica!.record, isUnsure: false, follows: false},
     }));
     return encodeFrame({...frame.value, reports}, {auth, budgetBytes: 1_200}).bytes;
   };

@@ -201,7 +201,7 @@ describe.each(fenced)('with fencing as the proof, and the record on the %s', (_,
       if (!frame.ok) throw new Error(frame.error);
       const reports = frame.value.reports.map(({replica, ...report}) => ({
         ...report,
-        copy: {record: replica!.record, isUnsure: false, follows: false},
+        replica: {record: replica!.record, isUnsure: false, follows: false},
       }));
       return encodeFrame({...frame.value, reports}, {auth, budgetBytes: 1_200}).bytes;
     };

@@ -4,7 +4,7 @@ import {nodeName, serviceName, type ServiceName} from '../../../src/base/common/
 import type {ServiceState} from '../../../src/base/common/words.ts';
 import {TakeoverLookout, type LookoutInstructions} from '../../../src/guard/takeover-lookout.ts';
 import {encodeSlot} from '../../../src/heartbeat/slot.ts';
-import {auth, claimsOf, disk, frameOf, node1, node2} from '../../heartbeat/cluster-of-frames.ts';
+import {auth, reportsOf, disk, frameOf, node1, node2} from '../../heartbeat/cluster-of-frames.ts';
 import {web} from '../rig.ts';
 
 const [db, clone, node3] = [serviceName('db'), serviceName('clone'), nodeName('node3')];
@@ -23,7 +23,7 @@ const only = (name: ServiceName, state: ServiceState) => (one: ServiceName) =>
 
 /** node2's slot, in which `web` runs. Its state is on a later page. */
 function slot(sequence: number): Uint8Array {
-  const reports = claimsOf(60);
+  const reports = reportsOf(60);
   reports[59] = {...reports[59]!, service: hashName(web), state: 'STARTED'};
   const frame = frameOf({medium: hashName(disk), sequence, reports});
   return encodeSlot(frame, {slotBlocks: 4, auth}).bytes;

@@ -20,7 +20,7 @@ function outcome(bytes: Uint8Array, reader = auth): string {
 
 describe('the tag of a frame', () => {
   test('is HMAC-SHA256 under the expanded key, cut to 16 bytes, as the document says', () => {
-    const frame = given.frameOf({incarnation: 0x0102_0304_0506, reports: given.claimsOf(2)});
+    const frame = given.frameOf({incarnation: 0x0102_0304_0506, reports: given.reportsOf(2)});
     const bytes = given.bytesOf(frame, auth);
     const scope = Buffer.alloc(22);
     clusterId('blue').forEach((half, index) => scope.writeUInt32BE(half, 4 * index));
@@ -35,7 +35,7 @@ describe('the tag of a frame', () => {
   });
 
   test('fails with any single bit flipped', () => {
-    const bytes = given.bytesOf({reports: given.claimsOf(1)}, auth);
+    const bytes = given.bytesOf({reports: given.reportsOf(1)}, auth);
     for (let bit = 0; bit < bytes.length * 8; bit += 1) {
       const flipped = bytes.slice();
       flipped[bit >> 3]! ^= 1 << (bit & 7);
