@@ -84,6 +84,23 @@ function leaves(value: unknown, path: string): readonly (readonly [string, strin
   return [[path, JSON.stringify(value)]];
 }
 
+/** The fields of a decoded frame whose names in the code differ from those in the recordings. */
+const frameFields: Readonly<Record<string, string>> = {
+  claims: 'reports',
+  claimsDigest: 'reportsDigest',
+  claimsTotal: 'reportsTotal',
+  copy: 'replica',
+  orders: 'directives',
+};
+
+/** Returns the path under which the code now yields a recorded value. */
+function presentPath(recorded: string): string {
+  const pathInFrame = /(?<=\/(?:frames|slots|frame)\/).*/;
+  return recorded.replace(pathInFrame, (path) =>
+    path.replaceAll(/\w+/g, (field) => frameFields[field] ?? field),
+  );
+}
+
 /** Promises every value that `open` reads from the files that a release has stored. */
 export function keepStored(name: string, open: (release: string) => Promise<unknown>): void {
   const releases =
@@ -94,7 +111,7 @@ export function keepStored(name: string, open: (release: string) => Promise<unkn
     let opened: Promise<ReadonlyMap<string, string>> | null = null;
     const values = () => (opened ??= open(release).then((all) => new Map(leaves(all, release))));
     const questions = async () => [...(await values()).keys()];
-    const ask = async (path: string) => (await values()).get(path) ?? null;
+    const ask = async (path: string) => (await values()).get(presentPath(path)) ?? null;
     keepPromises({name, to: 'nodes that are upgraded', questions, ask}, release);
   }
 }
