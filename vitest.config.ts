@@ -60,7 +60,6 @@ export default defineConfig({
       project('root', {sequence: {groupOrder: 2}}),
       // A run in which the machine stood still is repeated, twice at most.
       project('cluster', {
-        maxWorkers: 5,
         testTimeout: 900_000,
         hookTimeout: 600_000,
         sequence: {groupOrder: 3},
