@@ -249,7 +249,7 @@ describe('a daemon at whose ports everything throws', {timeout: 240_000}, () => 
 
   test('names the parts that did not follow a reload, and they follow the next one', async () => {
     const reload = {op: 'reload', node: null, actor: 'test'} as const;
-    const only = ['Media.apply', 'Arbiter.apply', 'Peers.apply', 'Copies.apply'];
+    const only = ['Media.apply', 'Witness.apply', 'Peers.apply', 'Copies.apply'];
     await order({plant: 'daemon/', only});
     site.writeCluster(surroundings().replace('[ping]', 'priority = 7\n[ping]'));
     const partial = await node1.ask(reload);
