@@ -15,7 +15,7 @@ export const bootMs = 20_000;
 /** The same on a timed site, where no figure includes the boot. */
 const quickBootMs = 5_000;
 /** The stations that store leases: our witness, and the members of Patroni's etcd. */
-const witnesss = ['witness', 'etcd1', 'etcd2', 'etcd3'];
+const witnessNodes = ['witness', 'etcd1', 'etcd2', 'etcd3'];
 
 export interface Entrant {
   readonly product: Product;
@@ -132,7 +132,7 @@ export class Site {
 
   /** Separates the node from its peer and the arbiters. Clients and fencing still reach it. */
   async partition(node: ClusterNode): Promise<void> {
-    const others = [this.otherThan(node).name, ...witnesss];
+    const others = [this.otherThan(node).name, ...witnessNodes];
     const both = (other: string) => [
       {from: node.name, to: other},
       {from: other, to: node.name},
