@@ -165,8 +165,10 @@ export class World {
 
   async #killDaemon(name: DemoNodeName): Promise<void> {
     const node = this.#nodes[name];
+    // A guard that outlived its daemon for a moment would start a helper, which nobody would end.
+    const others = await outsideGroup(node);
     node.kill();
-    for (const pid of await outsideGroup(node)) kill(pid);
+    for (const pid of others) kill(pid);
   }
 
   async #ask(name: DemoNodeName): Promise<(table: readonly ProcessLine[]) => NodeSight> {
