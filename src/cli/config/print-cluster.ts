@@ -30,9 +30,15 @@ export async function printCluster(invocation: Invocation): Promise<number> {
   if (typeof loaded === 'number') return loaded;
   const services = withoutKnown(loaded.config.services, unnamedSecrets(loaded));
   const shown = withoutSecrets({...loaded.config, services});
-  if (flags['json'] === true) printJson(world, plainOf(shown));
+  if (flags['json'] === true) printJson(world, plainOf(withPrintedNames(shown)));
   else world.stdout.write(configText(shown));
   return exitCodes.done;
+}
+
+/** The witness is printed as `arbiter`, which is also its name in the status. */
+function withPrintedNames(cluster: object): object {
+  const fields = Object.entries(cluster);
+  return Object.fromEntries(fields.map(([key, one]) => [key === 'witness' ? 'arbiter' : key, one]));
 }
 
 /** Hides secrets, because people paste this output into mails. */
@@ -83,8 +89,9 @@ function plainOf(value: unknown): unknown {
 function configText(config: ClusterConfig): string {
   const {links, disks, services, fences, arrays, alerts = [], neverReset, ...cluster} = config;
   const resets = neverReset && {guardReset: new Map(neverReset.map((node) => [node, 'no']))};
+  const quorum = quorumWords(cluster.quorum);
   return [
-    sectionText('cluster', {...cluster, quorum: quorumWords(cluster.quorum), ...resets}),
+    sectionText('cluster', withPrintedNames({...cluster, quorum, ...resets})),
     ...links.map((link) => sectionText(link.id, link)),
     ...disks.map(diskText),
     ...fences.map(fenceText),
