@@ -345,7 +345,7 @@ export class Daemon {
       options: this.#setup.options,
       keys: () => this.#keys,
       proposed: () => this.#files.proposed?.config ?? null,
-      tree: () => this.#files.watch.tree,
+      files: () => this.#applier,
       registry: this.#services.registry,
       give: (input) => this.#loop.give(input),
       news: this.#services.news.copies,

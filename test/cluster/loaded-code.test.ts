@@ -26,7 +26,7 @@ const notLoaded = [
   /^daemon\/(?:patch\/patch|beside\/)/,
   /^(?:engine\/rehearse|daemon\/requests\/(?:plan-answer|follow-events)|arbitration\/io\/pinger)$/,
   /^(?:base\/common\/xml|drivers\/ip\/inside)$/,
-  /^daemon\/sync\/(?:receive-files|replicas|copy-fence)$/,
+  /^daemon\/sync\/(?:postsync|replicas|copy-fence)$/,
   /^daemon\/tasks\/tasks$/,
   /^(?:drivers\/ip\/address\/routes\/|base\/os\/linux\/route-events$)/,
   /^drivers\/(?:array|copy|share|fence)\//,

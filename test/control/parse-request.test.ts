@@ -46,19 +46,7 @@ describe('a request', () => {
       'sync',
       {...base, op: 'sync', service: 'web', verb: 'nodes', rid: null, force: true, dryRun: false},
     ],
-    [
-      'sync-offer',
-      {
-        ...base,
-        op: 'sync-offer',
-        service: 'web',
-        sum: 'ab',
-        changedMs: 5,
-        base: null,
-        force: false,
-        dryRun: true,
-      },
-    ],
+    ['postsync', {...base, op: 'postsync', service: 'web'}],
     ['copy-ready', {...base, op: 'copy-ready', service: 'web', rid: 'sync#1'}],
     ['copy-done', {...base, op: 'copy-done', service: 'web', rid: 'sync#1', ageMs: 60_000}],
     ['copy-lags', {...base, op: 'copy-lags', service: null}],
@@ -76,7 +64,6 @@ describe('a request', () => {
     ['view with checks', {...base, op: 'view', about: 'web', withChecks: true}],
     ['log-part', {...base, op: 'log-part', service: 'web', after: null, waitMs: 1_000}],
     ['config-sums', {...base, op: 'config-sums', seen: 'ab'}],
-    ['config-files', {...base, op: 'config-files', service: 'web'}],
     ['config-entries', {...base, op: 'config-entries', service: 'web'}],
     ['config-entries of the cluster', {...base, op: 'config-entries', service: null}],
     ['events', {...base, op: 'events', service: 'web', sinceSeq: 4, limit: 10, follow: true}],
@@ -137,8 +124,8 @@ describe('a request', () => {
       'an unknown operation',
       {...base, op: 'reboot'},
       'request: op: expected one of view, plan, command, events, run-task, task-ran, ' +
-        'sync, trial, sync-offer, copy-ready, copy-folder, copy-done, copy-lags, node-news, ' +
-        'config-sums, config-files, config-entries, log-part, ready-checks, ssh-keys, ' +
+        'sync, trial, postsync, copy-ready, copy-folder, copy-done, copy-lags, node-news, ' +
+        'config-sums, config-entries, log-part, ready-checks, ssh-keys, ' +
         'fence-copy, outdate-copy, hint, drill, drill-notice, ' +
         'alert-notes, revoked-tokens, apply, apply-edits, config-history, config-diff, ' +
         'files-state, ' +

@@ -111,21 +111,16 @@ describe('the files of a service', {timeout: 120_000}, () => {
     }, waitMs);
     const dry = await sync(node1, {dryRun: true, wait: false});
     expect(dry).toMatchObject({exit: 0});
-    expect(dry.text).toContain('node2: would be updated:');
+    expect(dry.text).toContain('node2: would be updated (2 changed)');
     expect(there('app.conf')).toBe(app());
 
     const sent = await sync(node1);
-    expect(sent).toEqual({
-      exit: 0,
-      text:
-        'node2: updated (2 changed)\n' +
-        '  app.conf [DEFAULT] timeout: "17s" only on node1\n' +
-        '  app.d: only on node1',
-      data: null,
-    });
+    expect(sent).toMatchObject({exit: 0, data: null});
+    expect(sent.text).toMatchSnapshot();
+    const {data: history} = await node2.ask({op: 'config-history', node: null, actor: 'test'});
+    expect((history as unknown[]).at(-1)).toMatchObject({what: 'synced the files of app'});
     expect(there('app.conf')).toBe(app('timeout = 17s\n'));
     expect(there('app.d/S10web')).toBe('#!/bin/sh\nexit 0\n');
-    expect(existsSync(join(conf2, '.sync-app'))).toBe(false);
     await eventually(async () => {
       expect(await row(node1)).toEqual({state: 'up', logs: []});
       expect(await row(node2)).toEqual({state: 'up', logs: []});
@@ -143,7 +138,6 @@ describe('the files of a service', {timeout: 120_000}, () => {
   });
 
   test('that were changed on the other node stay, unless forced', async () => {
-    expect((await sync(node1)).exit).toBe(0);
     put(conf2, 'app.conf', app('timeout = 5s\n'), 100);
     put(site.conf, 'app.conf', app('timeout = 7s\n'), 10);
     const refused = await sync(node1);
@@ -154,16 +148,39 @@ describe('the files of a service', {timeout: 120_000}, () => {
     expect(there('app.conf')).toBe(app('timeout = 7s\n'));
   });
 
-  test('that the other node would refuse leave nothing behind there', async () => {
-    put(site.conf, 'app.conf', app('timeout = 5s\n'), 10);
-    // With this one beside it that node would not take any configuration over.
-    put(conf2, 'old.conf', app().replace('/bin/true', 'bin/nowhere'), 100);
+  test('that a node would refuse are installed nowhere', async () => {
+    put(site.conf, 'app.conf', app().replace('/bin/true', 'bin/nowhere'), 10);
     const refused = await sync(node1);
     expect(refused.exit).toBe(78);
-    expect(refused.text).toEqual(naming('node2: refused', 'errors'));
-    expect(refused.text).toEqual(naming('old.conf:7: error: "start"'));
+    expect(refused.text).toEqual(naming('node2: refused', 'app.conf:7: error: "start"'));
     expect(there('app.conf')).toBe(app());
-    expect((await node2.view()).services.map(({name}) => name)).toContain('app');
+  });
+
+  test.each(['node1', 'node2'])('take no other edit on %s along or away', async (node) => {
+    const directory = node === 'node1' ? site.conf : conf2;
+    put(directory, 'other.conf', app());
+    expect(await sync(node1)).toMatchObject({exit: 0, text: 'node2: already has the same files'});
+    put(site.conf, 'app.conf', app('timeout = 5s\n'), 10);
+    const refused = await sync(node1, {force: true});
+    expect(refused).toMatchObject({exit: 107, text: naming('other.conf', 'ha apply')});
+    expect(there('app.conf')).toBe(app());
+    const has = [site.conf, conf2].filter((one) => existsSync(join(one, 'other.conf')));
+    expect(has).toEqual([directory]);
+  });
+
+  test('are followed by postsync on the receiving node, whose failure is reported', async () => {
+    const diary = join(site.path, 'diary');
+    const script = join(site.path, 'note');
+    writeFileSync(script, `#!/bin/sh\necho "$HA_NODE $HA_ACTION" >>${diary}\nexit $1\n`);
+    chmodSync(script, 0o755);
+    const exitWith = (code: number) => `${app()}[sync#i0]\npostsync = ${script} ${code}\n`;
+    put(site.conf, 'app.conf', exitWith(0));
+    expect((await sync(node1, {dryRun: true, wait: false})).exit).toBe(0);
+    expect([(await sync(node1)).exit, (await sync(node1)).exit]).toEqual([0, 0]);
+    expect(readFileSync(diary, 'utf8')).toBe('node2 postsync\n');
+    put(site.conf, 'app.conf', exitWith(3));
+    expect(await sync(node1)).toMatchObject({exit: 1, text: naming('postsync', 'code 3')});
+    expect(there('app.conf')).toBe(exitWith(3));
   });
 
   test('are sent between the commands that are written for it', async () => {
@@ -188,9 +205,9 @@ describe('the files of a service', {timeout: 120_000}, () => {
     expect(failed.text).toContain('blocking_post_sync_nodes failed: ');
   });
 
-  test('are not given to whoever asks at the socket, and know no other verb', async () => {
+  test('start no postsync for whoever asks at the socket, and know no other verb', async () => {
     const asked = await node1.ask({
-      op: 'config-files',
+      op: 'postsync',
       node: nodeName('node2'),
       actor: 'test',
       service: serviceName('app'),

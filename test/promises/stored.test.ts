@@ -18,7 +18,6 @@ import {migrateState} from '../../src/daemon/migration/migrate.ts';
 import {nodeName} from '../../src/base/common/ids.ts';
 import {FolderRecords} from '../../src/drivers/copy/daemon/folders/records.ts';
 import {lagHistory} from '../../src/drivers/copy/daemon/replica-status.ts';
-import {syncedSums} from '../../src/daemon/sync/synced-files.ts';
 import {ActionRecords} from '../../src/base/host/action-records.ts';
 import {BootFolder} from '../../src/base/host/boot-folder.ts';
 import {LeaderRecords} from '../../src/base/host/leader-records.ts';
@@ -90,13 +89,12 @@ async function notesOf(state: string): Promise<unknown> {
     await history.load();
     return jobs.map((job) => history.lastOf(job)).find((run) => run !== null) ?? null;
   };
-  const [sums, lags] = [syncedSums(state), lagHistory(state)];
-  await Promise.all([sums.load(), lags.load()]);
+  const lags = lagHistory(state);
+  await lags.load();
   return {
     task: await runs('schedule.json', 'job/task#1'),
     scheduledCopy: await runs('copies.json', 'files/sync#1'),
     copied: await runs('copied.json', 'files/sync#1@node2', 'files/sync#1'),
-    sum: sums.get('files') ?? null,
     lags: lags.get('files/sync#1') ?? [],
     alerts: await readBook(state),
     folders: await new FolderRecords(state).of('files/sync#1'),

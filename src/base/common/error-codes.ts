@@ -123,10 +123,6 @@ export const requestErrors = {
       '75).',
     remedy: 'Follow its progress with `ha status SVC`.',
   },
-  HA_SYNC_MALFORMED: {
-    meaning: 'The service files that were received from another node are invalid.',
-    remedy: 'Run the same release on all nodes.',
-  },
   HA_SYNC_UNREADABLE: {
     meaning: 'The service files cannot be read, or they exceed a limit.',
     remedy: 'Make the files readable, and keep them within the [limits](limits.md).',

@@ -84,17 +84,17 @@ const files = table({
   copiedBytes: {
     most: mib,
     unit: 'bytes',
-    of: "total size of a service's files that `[sync#i0]` copies",
+    of: "total size of a service's files that `ha import opensvc` copies",
     beyond: 'HA_SYNC_UNREADABLE',
   },
   copiedFiles: {
     most: 256,
-    of: 'files and directories that `[sync#i0]` copies',
+    of: 'files and directories that `ha import opensvc` copies',
     beyond: 'HA_SYNC_UNREADABLE',
   },
   copiedDepth: {
     most: 4,
-    of: 'depth of the directories that `[sync#i0]` copies',
+    of: 'depth of the directories that `ha import opensvc` copies',
     beyond: 'HA_SYNC_UNREADABLE',
   },
   appliedBytes: {

@@ -209,10 +209,7 @@ export const commands: readonly CommandSpec[] = [
       ['ha sync nodes web', 'copy the configuration files and data of web to its other nodes'],
       ['ha sync all web', 'also copy the files and data to the disaster recovery site'],
       ['ha sync nodes web --dry-run', 'show what would change'],
-      [
-        'ha sync nodes web --force',
-        'also overwrite files that are newer or were edited on the other nodes',
-      ],
+      ['ha sync nodes web --force', 'also overwrite files that were edited on the other nodes'],
     ],
     load: async () => (await import('../verbs/sync.ts')).sync,
   },

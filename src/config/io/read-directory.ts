@@ -2,12 +2,9 @@
 
 import {readdir} from 'node:fs/promises';
 import {hostname} from 'node:os';
-import {resolve} from 'node:path';
-import {checkProgram, headFault} from '../../base/host/check-program.ts';
+import {checkProgram} from '../../base/host/check-program.ts';
 import {holdObstacle} from '../../base/host/packet-filter.ts';
 import {isMeantAsLauncher} from '../../base/common/launcher-name.ts';
-import {openToAll, type ForeignWriter} from '../../base/common/foreign-writer.ts';
-import {rootNames, type Bundle} from '../edit/bundle.ts';
 import type {ConfigFiles} from '../config-files.ts';
 import type {Report} from '../findings/findings.ts';
 import type {HostFacts, AgentFact, DeviceFact} from '../host-facts.ts';
@@ -148,66 +145,6 @@ export async function reparse(
   const early = {texts, directory, facts: earlyFacts(nodeName)};
   const facts = await readFacts(early, [], {deadlineMs: deadlineMsDefault, asksAgents: false});
   return parseConfig({texts, directory, facts});
-}
-
-/**
- * Checks the configuration as it would be after installing the service files that another node
- * sent.
- */
-export async function reparseBundle(
-  {texts: old, directory, facts: {nodeName}}: ConfigFiles,
-  {service, entries}: Bundle,
-): Promise<ConfigOutcome> {
-  const own = rootNames(service);
-  const kept = [...old].filter(([name]) => !own.includes(name.split('/')[0]!));
-  const texts = new Map(kept);
-  const lost: string[] = [];
-  const folder = `${service}.d`;
-  const scripts = new Map<string, string>();
-  const writers = new Map<string, ForeignWriter>();
-  for (const {path, kind, mode, content} of entries) {
-    if (kind === 'folder') texts.set(`${path}/`, '');
-    else if (path === folder) {
-      const names = await listNames(resolve(directory, content), deadlineMsDefault);
-      texts.set(`${folder}/`, '');
-      const launchers = typeof names === 'string' ? [] : launchersOf(names);
-      for (const name of launchers) texts.set(`${folder}/${name}`, '');
-      if (typeof names === 'string') lost.push(`${directory}/${folder}`);
-    } else if (!path.includes('/')) {
-      texts.set(path, decodeText(Buffer.from(content, 'base64')));
-    } else if (isLauncherPath(path)) texts.set(path, '');
-    // Scripts are normally checked on disk, but the received files are not installed yet. So check
-    // the mode and content in the bundle instead.
-    const target = `${directory}/${path}`;
-    if (kind === 'file') scripts.set(target, await comingFault(target, {mode, content}));
-    if (kind === 'folder') scripts.set(target, '');
-    if (kind === 'file' && (mode & 0o002) !== 0) writers.set(target, openToAll(target));
-  }
-  const early = {texts, directory, facts: earlyFacts(nodeName)};
-  const facts = await readFacts(early, lost, {deadlineMs: deadlineMsDefault, asksAgents: false});
-  const judged = [...facts.scripts].map(
-    ([path, fault]) => [path, scripts.get(path) ?? fault] as const,
-  );
-  const stay = [...(facts.writers ?? [])].filter(([, {at}]) => !scripts.has(at));
-  const now = {scripts: new Map(judged), writers: new Map([...stay, ...writers])};
-  return parseConfig({texts, directory, facts: {...facts, ...now}});
-}
-
-function isLauncherPath(path: string): boolean {
-  const [, name = '', more] = path.split('/');
-  return more === undefined && isMeantAsLauncher(name);
-}
-
-/**
- * Checks a script that another node sent. Like `scriptFact`, returns what is wrong with it, such as
- * `not executable`, or '' if nothing is wrong.
- */
-async function comingFault(
-  path: string,
-  {mode, content}: {readonly mode: number; readonly content: string},
-): Promise<string> {
-  if ((mode & 0o111) === 0) return 'not executable';
-  return (await headFault(path, Buffer.from(content, 'base64').toString('latin1'))) ?? '';
 }
 
 interface Reader {

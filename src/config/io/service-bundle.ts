@@ -1,6 +1,5 @@
 /** Reads the configuration files of a service, within limits. Links are copied as links. */
 
-import {createHash} from 'node:crypto';
 import {lstat, readdir, readlink} from 'node:fs/promises';
 import {
   bundleBytesMax,
@@ -28,18 +27,6 @@ export async function readBundle(
 ): Promise<Result<Bundle | null>> {
   const read = await Deadline.in(readMs).race(readAll(directory, service));
   return read ?? err(tooMuch(`reading the files of ${service} timed out after ${readMs} ms`));
-}
-
-/**
- * A checksum to compare the files of a service on different nodes. It covers the names, modes and
- * contents, but not the modification times.
- */
-export function sumOf({entries}: Bundle): string {
-  const hash = createHash('sha256');
-  for (const {path, kind, mode, content} of entries) {
-    hash.update(JSON.stringify([path, kind, kind === 'link' ? 0 : mode, content]));
-  }
-  return hash.digest('hex').slice(0, 32);
 }
 
 interface Reader {

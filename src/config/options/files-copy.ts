@@ -26,7 +26,7 @@ export const filesCopyKeys = {
     scoped: true,
   }),
   postsync: key.command(
-    'A command that runs on a receiving node after it has accepted files. It may run for at ' +
+    'A command that runs on each node whose files `ha sync` has changed. It may run for at ' +
       'most a minute.',
     {scoped: true},
   ),

@@ -1,7 +1,7 @@
 /** The door to `ha apply` and the generations for the rest of the daemon. */
 
 import {messageOf} from '../../base/common/result.ts';
-import type {ApplyRequest, Edits} from '../../operator/control/apply-types.ts';
+import type {ApplyReport, ApplyRequest, Edits} from '../../operator/control/apply-types.ts';
 import {apart, settled} from '../../base/host/faults.ts';
 import type {EngineView} from '../../state/view.ts';
 import {unreachable} from '../../base/common/assert.ts';
@@ -9,11 +9,12 @@ import {exitCodes} from '../../base/common/exit-codes.ts';
 import type {NodeName} from '../../base/common/ids.ts';
 import {lazy} from '../../base/common/lazy.ts';
 import {limits} from '../../base/common/limit-table.ts';
-import type {End} from '../sync/ports.ts';
+import type {End, OwnApply} from '../sync/ports.ts';
 import {catchUp, type Parts} from './catch-up.ts';
-import {lastApplied, newId, viewOf} from '../files/history.ts';
+import {filesOf, lastApplied, newId, viewOf} from '../files/history.ts';
 import type {Order} from './lead.ts';
 import {Member} from './member.ts';
+import {differencesBetween, type Difference, type FilesComparison} from '../files/differences.ts';
 import {OwnFiles} from '../files/own-files.ts';
 import {type ApplyPorts} from '../files/ports.ts';
 import {answerContents, answerOffer, type Offer} from './source.ts';
@@ -133,6 +134,32 @@ export class Applier {
       default:
         return unreachable(request);
     }
+  }
+
+  differencesFrom(node: NodeName): readonly Difference[] | null {
+    return this.#survey.differencesFrom(node);
+  }
+
+  /** Reads the files of all nodes again. Rejects if those of this node cannot be read. */
+  async compare(): Promise<FilesComparison> {
+    const {files} = this.#parts;
+    await this.#opened;
+    const disk = await files.read();
+    const nodes = [...(await this.#survey.askAll(true)).keys()];
+    const {generations} = files.history;
+    const applied = generations.length > 0 ? filesOf(generations) : files.first?.files.marks;
+    return {
+      byNode: new Map(nodes.map((node) => [node, this.differencesFrom(node)])),
+      unapplied: differencesBetween(applied ?? new Map(), disk.marks),
+      isLoaded: files.loaded?.files.digest === disk.digest,
+    };
+  }
+
+  /** Applies this node's files for `ha sync`, which cannot ask its operator for a confirmation. */
+  async applyOwn(wish: OwnApply, actor: string): Promise<End & {report: ApplyReport | null}> {
+    const request = {op: 'apply', change: newId(), pieces: 0, back: null, agreed: null} as const;
+    const {exit, text, data} = await this.answer({...request, ...wish}, {peer: null, actor});
+    return {exit, text, report: data as ApplyReport | null};
   }
 
   close(): void {

@@ -7,7 +7,7 @@ import {link, readdir, readlink, symlink} from 'node:fs/promises';
 import {isLeftOut, modeMax, rootNames, type Bundle} from '../../config/edit/bundle.ts';
 import {isMissing} from '../../base/host/bounded.ts';
 import {isFolder, markOf, noSum, partsOf, type Change, type Marks} from './marks.ts';
-import {idsOfEntries, type Ids} from './owners.ts';
+import type {Ids} from './owners.ts';
 import {
   beginStage,
   completeStage,
@@ -94,13 +94,10 @@ export async function installBundle(
   const stage = {conf, folder: `${conf}/${stagePrefix}${service}`};
   // An interrupted installation may hold the only copy of the old files.
   await finishStage(stage);
-  const ids = await idsOfEntries(conf, entries);
-  if (!ids.ok) throw new Error(ids.error);
   const coming = new Map(
     entries.map(({path, content, kind, mode, changedMs}) => {
       const bytes = Buffer.from(content, kind === 'link' ? 'utf8' : 'base64');
-      const owner = ids.value.get(path);
-      return [path, {kind, mode, changedMs, bytes, ...(owner && {owner})}];
+      return [path, {kind, mode, changedMs, bytes}];
     }),
   );
   const held = new Map<string, string>();

@@ -120,19 +120,7 @@ interface Entry {
   readonly owner?: string;
 }
 
-/** Adds its owner to each entry of a list of files in `conf`. */
-export async function withOwners<One extends Entry>(
-  conf: string,
-  entries: readonly One[],
-): Promise<readonly One[]> {
-  const paths = entries.map(({path}) => path);
-  const owners = await ownersOf(paths, (path) => `${conf}/${path}`);
-  return entries.map((one) =>
-    owners.has(one.path) ? {...one, owner: owners.get(one.path)!} : one,
-  );
-}
-
-/** `idsOf` for such a list. */
+/** `idsOf` for a list of files. */
 export function idsOfEntries(
   conf: string,
   entries: readonly (Entry & {readonly kind: Kind; readonly mode: number})[],

@@ -4,16 +4,9 @@ import {posix} from 'node:path';
 import {nodeName} from '../../base/common/ids.ts';
 import {decidingFiles} from '../../config/check/deciding-files.ts';
 import type {ConfigFiles} from '../../config/config-files.ts';
-import type {Bundle} from '../../config/edit/bundle.ts';
 import type {Finding} from '../../config/findings/place.ts';
 import {judgeAccepted, type TextsToJudge} from '../../config/io/judge-accepted.ts';
-import {
-  loadConfig,
-  readConfigDirectory,
-  reparseBundle,
-  type Coming,
-  type LoadedConfig,
-} from '../../config/io/read-directory.ts';
+import {loadConfig, type Coming, type LoadedConfig} from '../../config/io/read-directory.ts';
 import {namedPaths} from '../../config/parse.ts';
 import type {ClusterConfig} from '../../config/types.ts';
 import {foldersAbove, isFolder, type Change} from './marks.ts';
@@ -29,8 +22,6 @@ export interface Source {
   readonly given?: Pick<TextsToJudge, 'texts' | 'lost'>;
   /** A change that is not installed yet. */
   readonly staged?: Staged;
-  /** The files of one service that another node has sent. */
-  readonly bundle?: Bundle;
 }
 
 /** Paths are relative to the configuration directory. */
@@ -69,13 +60,11 @@ export async function readSource(source: Source): Promise<Reading> {
   return {...read, paths, scripts};
 }
 
-async function load({given, staged, bundle, ...place}: Source): Promise<LoadedConfig> {
+async function load({given, staged, ...place}: Source): Promise<LoadedConfig> {
   if (given !== undefined) return judgeAccepted({...place, ...given});
   if (staged !== undefined)
     return loadConfig({...place, coming: comingOf(place.directory, staged)});
-  if (bundle === undefined) return loadConfig(place);
-  const {files} = await readConfigDirectory(place);
-  return {...(await reparseBundle(files, bundle)), files};
+  return loadConfig(place);
 }
 
 function comingOf(directory: string, {root, changes, links, moves}: Staged): Coming {

@@ -8,6 +8,7 @@ import {settled} from '../../base/host/faults.ts';
 import type {AlarmView} from '../../state/view.ts';
 import {exitCodes} from '../../base/common/exit-codes.ts';
 import type {NodeName} from '../../base/common/ids.ts';
+import {differencesBetween, type Difference} from './differences.ts';
 import {isChange} from './marks.ts';
 import {answerState, findingsOf, ownState, printOf} from './node-state.ts';
 import type {Finding, Heard, NodeFiles, StateAnswer} from './node-state.ts';
@@ -96,6 +97,13 @@ export class Survey {
       remedies,
       ageMs: performance.now() - sinceMs,
     }));
+  }
+
+  /** Compares this node's files with a node's last answer. Null if either is not known. */
+  differencesFrom(node: NodeName): readonly Difference[] | null {
+    const [heard, {disk}] = [this.#heard.get(node), this.#parts.files];
+    if (typeof heard !== 'object' || heard.disk === null || disk === null) return null;
+    return heard.disk === disk.digest ? [] : differencesBetween(heard.marks, disk.marks);
   }
 
   /** Asks all nodes that are not off. */

@@ -35,13 +35,12 @@ import {tooOldText} from '../../base/common/too-old.ts';
 /** Requests that only daemons send to each other. Clients have no reason to use them. */
 const peerOnly: readonly Request['op'][] = [
   'task-ran',
-  'sync-offer',
+  'postsync',
   'copy-ready',
   'copy-folder',
   'copy-done',
   'node-news',
   'config-sums',
-  'config-files',
   'config-entries',
   'log-part',
   'ready-checks',
@@ -64,7 +63,6 @@ const slowReads: readonly Request['op'][] = [
   'processes',
   'copy-lags',
   'config-sums',
-  'config-files',
   'config-entries',
 ];
 
@@ -220,14 +218,13 @@ export class Requests {
       case 'trial':
         leaveSoon(exchange, request, `the test of ${request.service}`);
         return this.#ports.copies.serve(request, exchange, origin);
-      case 'sync-offer':
+      case 'postsync':
       case 'copy-ready':
       case 'copy-folder':
       case 'copy-done':
       case 'copy-lags':
       case 'node-news':
       case 'config-sums':
-      case 'config-files':
       case 'config-entries':
         return this.#ports.copies.serve(request, exchange, origin);
       case 'log-part':

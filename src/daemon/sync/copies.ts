@@ -4,6 +4,7 @@
  * Configuration files and storage arrays are synced one at a time.
  */
 
+import {rootOf} from '../../config/edit/bundle.ts';
 import {dayMs} from '../../config/read/spans.ts';
 import type {ClusterConfig, ResourceConfig, ServiceConfig} from '../../config/types.ts';
 import type {Exchange} from '../../operator/control/io/session.ts';
@@ -22,7 +23,7 @@ import {resourceId, type NodeName, type ServiceName} from '../../base/common/ids
 import type {Progress} from '../../base/common/progress.ts';
 import {filesRid, type SyncVerb} from '../../base/common/sync-verbs.ts';
 import type {NewNames} from '../../base/common/new-names.ts';
-import {closeInTurn, inTurn} from '../process/in-turn.ts';
+import {closeInTurn} from '../process/in-turn.ts';
 import type {ArrayOrder, ArrayPorts, DataCopies, DataPorts, Replicas} from './replicas.ts';
 import {PeerNews, type NewsPorts, type Reported} from '../peers/news.ts';
 import {Compare, type ComparePorts} from './compare.ts';
@@ -31,19 +32,20 @@ import {CopyTurns} from './copy-turns.ts';
 import {orderBetween} from './copy-work.ts';
 import {filesView} from './files-view.ts';
 import {hasReplicas, replicasCode, filesCode} from './lazy.ts';
-import type {End} from './ports.ts';
+import type {End, FilesPorts} from './ports.ts';
 import type {FilesOrder} from './send-files.ts';
-import {filesTargets, syncedSums} from './synced-files.ts';
+import {filesTargets} from './files-targets.ts';
 import type {TimedCopy} from './timed-copies.ts';
 import {isDataCopy} from '../../drivers/traits.ts';
 import {loadForCommand} from '../process/optional-code.ts';
 import type {Effect} from '../../state/effects.ts';
 import type {Copied} from '../../base/common/replication-record.ts';
 
-type CopyOp = 'sync' | 'sync-offer' | 'trial' | `copy-${string}` | 'node-news';
-export type CopyRequest = Extract<Request, {op: CopyOp | `config-${'sums' | 'files' | 'entries'}`}>;
+type CopyOp = 'sync' | 'postsync' | 'trial' | `copy-${string}` | 'node-news';
+export type CopyRequest = Extract<Request, {op: CopyOp | `config-${'sums' | 'entries'}`}>;
 
 export type CopiesPorts = ComparePorts &
+  FilesPorts &
   Pick<NewsPorts, 'alarms' | 'work' | 'readClocks' | 'noteClock' | 'journalSeq'> &
   DataPorts & {
     /** The configuration that this daemon has loaded, if that is not in force yet. */
@@ -90,18 +92,10 @@ const orderMsMax = dayMs;
 
 export class Copies {
   readonly #ports: CopiesPorts;
-  readonly #records: ReturnType<typeof syncedSums>;
   readonly #compare: Compare;
   readonly #news: PeerNews;
   #made: Replicas | undefined;
-  /** For each service, the checksum of the configuration files that the daemon has loaded. */
-  readonly #loaded = new Map<string, string>();
   readonly #turns = new CopyTurns();
-  /**
-   * A separate queue for incoming files. If they shared the queue for outgoing files, two nodes
-   * that send to each other at the same time would deadlock.
-   */
-  readonly #offers = new CopyTurns();
 
   readonly #arrays: ArrayPorts;
   readonly #closing = new AbortController();
@@ -109,7 +103,6 @@ export class Copies {
   constructor(ports: CopiesPorts, arrays: ArrayPorts) {
     this.#ports = ports;
     this.#arrays = arrays;
-    this.#records = syncedSums(ports.state);
     // The files on disk are those of a proposal, if there is one.
     const config = (): ClusterConfig => ports.proposed?.() ?? ports.config();
     this.#news = new PeerNews({...ports, config});
@@ -127,15 +120,9 @@ export class Copies {
     return this.#replicas!;
   }
 
-  async #readReplicas(): Promise<void> {
-    if (this.#ports.config().services.some(hasReplicas)) await (await this.#needed()).read;
-  }
-
+  /** Reads the history of the transfers, if the configuration has any. */
   async load(): Promise<void> {
-    await inTurn({
-      'reading the checksums of the copied files': () => this.#records.load(),
-      'reading the history of transfers': () => this.#readReplicas(),
-    });
+    if (this.#ports.config().services.some(hasReplicas)) await (await this.#needed()).read;
   }
 
   rename(names: NewNames): void {
@@ -146,20 +133,16 @@ export class Copies {
   /** Call this after the daemon has loaded a new configuration. */
   async apply(): Promise<void> {
     await this.noteLoaded();
-    await this.#readReplicas();
+    await this.load();
     this.#replicas?.timetable.changed();
     await this.#replicas?.data.noteUse();
   }
 
   /** Call this when the daemon has accepted the files, also if they are only proposed. */
   async noteLoaded(): Promise<void> {
-    // Computing the checksums of the new files takes a moment. Drop the old checksums first, so
-    // that they are not taken for those of the new configuration meanwhile.
-    this.#loaded.clear();
     this.#compare.look();
     this.#news.poll();
-    const [{files}] = await Promise.all([this.#compare.own(), this.#news.own()]);
-    for (const [service, {sum}] of Object.entries(files)) this.#loaded.set(service, sum);
+    await this.#news.own();
   }
 
   /** Call this after a change that the engine reports. */
@@ -192,16 +175,17 @@ export class Copies {
 
   #views(about: ServiceName | undefined): readonly CopyView[] {
     const {node} = this.#ports;
-    const known = {
-      own: this.#compare.ownSums,
-      of: (name: NodeName) => this.#compare.sumsOf(name),
-    };
+    const differing = new Map<NodeName, ReadonlySet<string>>();
+    for (const name of this.#ports.config().nodes) {
+      const paths = this.#ports.files().differencesFrom(name);
+      if (paths !== null) differing.set(name, new Set(paths.map(({path}) => rootOf(path))));
+    }
     const {services} = this.#ports.config();
     const asked = about === undefined ? services : services.filter(({name}) => name === about);
     const files = asked.flatMap((service) => {
       const isUp = this.#ports.isUp(service.name);
       const findOwner = (): NodeName | null => this.#ports.ownerOf(service.name);
-      return filesView({service, node, isUp, findOwner, ...known});
+      return filesView({service, node, isUp, findOwner, differing});
     });
     return [...files, ...(this.#replicas?.data.views() ?? [])];
   }
@@ -271,8 +255,9 @@ export class Copies {
         return {...(await this.#run(request, about)), data: null};
       case 'trial':
         return {...(await this.#tryOut(request)), data: null};
-      case 'sync-offer':
-        return {...(await this.#offers.run(() => this.#take(peer, request))), data: null};
+      case 'postsync':
+        await filesCode.load();
+        return {...(await filesCode.get().runPostsync(this.#ports, request.service)), data: null};
       case 'copy-ready':
       case 'copy-folder':
       case 'copy-done':
@@ -282,12 +267,9 @@ export class Copies {
       case 'node-news':
         return done(await this.#news.answer(peer, request.seen));
       case 'config-sums':
-        return done(await this.#compare.answer(peer, request.seen));
+        return done(this.#compare.answer(peer, request.seen));
       case 'config-entries':
         return done(await this.#compare.entries(request.service));
-      case 'config-files':
-        await filesCode.load();
-        return filesCode.get().answerFiles(this.#ports, request.service);
       default:
         return unreachable(request);
     }
@@ -300,19 +282,6 @@ export class Copies {
       return runTrial(service, request, {data, ports: this.#ports});
     }
     return {exit: exitCodes.noSuch, text: `no service is called ${request.service}`};
-  }
-
-  async #take(
-    peer: NodeName,
-    offer: Extract<CopyRequest, {readonly op: 'sync-offer'}>,
-  ): Promise<End> {
-    const {hide} = this.#ports;
-    const context = {ports: this.#ports, records: this.#records, hide};
-    const unloaded = await loadForCommand(filesCode);
-    if (unloaded !== null) return {exit: exitCodes.failed, text: unloaded};
-    const end = await filesCode.get().receiveFiles(peer, offer, context);
-    this.#compare.look();
-    return end;
   }
 
   async #run(
@@ -400,8 +369,7 @@ export class Copies {
         hasFiles &&
         isSelected(namedFiles, rid) &&
         filesTargets(loaded, verb, this.#ports.node) !== null,
-      run: () =>
-        this.#turns.run(() => this.#send({...order, service: loaded, scheduled}, progress)),
+      run: () => this.#turns.run(() => this.#send({...order, service: loaded, scheduled})),
     };
     if (this.#replicas === undefined) return [files];
     const {data, groupsFor} = this.#replicas;
@@ -435,26 +403,16 @@ export class Copies {
     return this.#replicas!.runGroups(order, this.#arrays, {progress, signal: this.#closing.signal});
   }
 
-  async #send(order: FilesOrder, progress: (text: string) => void): Promise<End> {
+  async #send(order: FilesOrder): Promise<End> {
     const unloaded = await loadForCommand(filesCode);
     if (unloaded !== null) return {exit: exitCodes.failed, text: unloaded};
     const {service, verb, dryRun} = order;
-    const work = (): Promise<End> =>
-      filesCode.get().sendFiles(order, {
-        ports: this.#ports,
-        records: this.#records,
-        loadedSum: (name) => this.#loaded.get(name) ?? null,
-        progress,
-      });
+    const work = (): Promise<End> => filesCode.get().sendFiles(order, this.#ports);
     const triggers = service.filesCopy?.triggers ?? [];
     const whose = {rid: resourceId(filesRid), triggers};
     const context = this.#contextOf(service);
-    const end =
-      dryRun || triggers.length === 0
-        ? await work()
-        : await orderBetween({verb, context, whose}, this.#ports, work);
-    this.#compare.look();
-    return end;
+    if (dryRun || triggers.length === 0) return work();
+    return orderBetween({verb, context, whose}, this.#ports, work);
   }
 
   #timedIn(services: readonly ServiceConfig[]): readonly TimedCopy[] {
@@ -480,7 +438,7 @@ export class Copies {
       if (filesCopy === null || filesCopy.disabled) return [];
       const scheduled = {verb: 'all', force: false, dryRun: false, scheduled: true} as const;
       const order = {...scheduled, service, actor: 'schedule'};
-      const run = (): Promise<End> => this.#turns.run(() => this.#send(order, () => undefined));
+      const run = (): Promise<End> => this.#turns.run(() => this.#send(order));
       return [{service, rid: filesRid, schedule: filesCopy.schedule, run}];
     });
   }

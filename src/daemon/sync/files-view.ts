@@ -3,11 +3,12 @@
  * configuration files. It shows whether the other nodes have the same files, in OpenSVC's wording.
  */
 
+import {rootNames} from '../../config/edit/bundle.ts';
 import type {ServiceConfig} from '../../config/types.ts';
 import type {CopyView} from '../../base/common/copy-view.ts';
 import type {NodeName} from '../../base/common/ids.ts';
 import {filesRid} from '../../base/common/sync-verbs.ts';
-import {othersOf, type NodeSums} from './compare.ts';
+import {membersOf} from './ports.ts';
 
 export interface FilesQuestion {
   readonly service: ServiceConfig;
@@ -16,9 +17,11 @@ export interface FilesQuestion {
   readonly isUp: boolean;
   /** Returns the peer that runs the service, or null if no peer runs it. */
   readonly findOwner: () => NodeName | null;
-  /** The checksums of the files on this node. Null if the files were not read yet. */
-  readonly own: NodeSums | null;
-  readonly of: (node: NodeName) => {readonly sums: NodeSums | null; readonly fault: string};
+  /**
+   * The names in the configuration directory under which each node has other files than this one.
+   * A node whose files are not known has no entry.
+   */
+  readonly differing: ReadonlyMap<NodeName, ReadonlySet<string>>;
 }
 
 const label = 'rsync svc config to drpnodes, nodes';
@@ -30,7 +33,7 @@ const label = 'rsync svc config to drpnodes, nodes';
 export function filesView(question: FilesQuestion): readonly CopyView[] {
   const {service, node} = question;
   const {filesCopy} = service;
-  const others = othersOf(service, node);
+  const others = membersOf(service).filter((name) => name !== node);
   if (filesCopy === null || others.length === 0) return [];
   const {disabled, optional} = filesCopy;
   const row = {service: service.name, rid: filesRid, label, disabled, optional};
@@ -38,27 +41,26 @@ export function filesView(question: FilesQuestion): readonly CopyView[] {
 }
 
 /**
- * Determines the state of `sync#i0` by comparing checksums. The active node compares its files with
- * those of all other nodes. A passive node compares its files with those of the active node, or
- * with those of all other nodes if the service runs nowhere.
+ * Determines the state of `sync#i0`. The active node compares its files with those of all other
+ * nodes. A passive node compares its files with those of the active node, or with those of all
+ * other nodes if the service runs nowhere.
  */
 function judged(
-  {service, isUp, findOwner, own, of}: FilesQuestion,
+  {service, isUp, findOwner, differing}: FilesQuestion,
   others: readonly NodeName[],
 ): Pick<CopyView, 'state' | 'logs'> {
-  const mine = own?.files[service.name]?.sum;
-  if (mine === undefined)
-    return {state: 'n/a', logs: ["the service's configuration files have not been read yet"]};
   // This code runs for every service, so look up the active node only if it makes a difference.
   const owner = isUp || others.length === 1 ? null : findOwner();
   const isPassive = owner !== null && others.includes(owner);
-  const known = (isPassive ? [owner] : others).map((name) => ({name, ...of(name)}));
-  const behind = known.filter(({sums}) => sums !== null && sums.files[service.name]?.sum !== mine);
+  const compared = isPassive ? [owner] : others;
+  const differs = (name: NodeName): boolean =>
+    rootNames(service.name).some((root) => differing.get(name)?.has(root));
+  const behind = compared.filter(differs);
   if (behind.length > 0) {
     if (!isUp) return {state: 'warn', logs: ['passive node needs update']};
-    return {state: 'down', logs: [`${behind.map(({name}) => name).join(', ')} need update`]};
+    return {state: 'down', logs: [`${behind.join(', ')} need update`]};
   }
-  const unknown = known.filter(({sums}) => sums === null);
+  const unknown = compared.filter((name) => !differing.has(name));
   if (unknown.length === 0) return {state: 'up', logs: []};
-  return {state: 'n/a', logs: unknown.map(({name, fault}) => `${name}: ${fault}`)};
+  return {state: 'n/a', logs: unknown.map((name) => `${name}: its files are not known`)};
 }

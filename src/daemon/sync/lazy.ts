@@ -9,7 +9,7 @@ export const copyFenceCode = lazy('the code for DRBD', () => import('./copy-fenc
 export const replicasCode = lazy('the code for copies', () => import('./replicas.ts'));
 /** Loaded when the files of a service are sent or received, or have a schedule. */
 export const filesCode = lazy('the code for ha sync', async () => ({
-  ...(await import('./receive-files.ts')),
+  ...(await import('./postsync.ts')),
   ...(await import('./send-files.ts')),
 }));
 

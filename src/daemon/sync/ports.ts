@@ -3,6 +3,8 @@
 import type {ClusterConfig, ServiceConfig} from '../../config/types.ts';
 import type {PeerClient} from '../../operator/control/io/peer-client.ts';
 import type {NodeName, ServiceName} from '../../base/common/ids.ts';
+import type {ApplyReport} from '../../operator/control/apply-types.ts';
+import type {Difference, FilesComparison} from '../files/differences.ts';
 
 export interface SyncPorts {
   readonly node: NodeName;
@@ -22,8 +24,26 @@ export interface SyncPorts {
   readonly ownerOf: (service: ServiceName) => NodeName | null;
   /** The client for another node. Null if there is no connection to it. */
   readonly peer: (node: NodeName) => PeerClient | null;
-  readonly reload: (actor: string) => Promise<End>;
   readonly log: (service: ServiceName, rid: string, text: string) => void;
+}
+
+/** What `ha sync` needs for a service's configuration files. */
+export interface FilesPorts extends SyncPorts {
+  readonly files: () => {
+    /** Compares this node's files with those of the other nodes now. */
+    compare(): Promise<FilesComparison>;
+    /** Returns the result of the last regular comparison with a node, or null if there is none. */
+    differencesFrom(node: NodeName): readonly Difference[] | null;
+    /** Does what `ha apply` does. Without a report, `text` says why nothing was tried. */
+    applyOwn(wish: OwnApply, actor: string): Promise<End & {readonly report: ApplyReport | null}>;
+  };
+}
+
+export interface OwnApply {
+  /** What the change does, for the history. */
+  readonly what: string;
+  readonly force: boolean;
+  readonly dryRun: boolean;
 }
 
 export interface End {

@@ -127,21 +127,8 @@ export const operations = {
     dryRun: flag,
     wait,
   },
-  /** Offers a service's configuration files to this node. Only between daemons. */
-  'sync-offer': {
-    service,
-    /** The checksum of the files, including their names, modes and contents. */
-    sum,
-    /** When the files were last changed, in ms since 1970 on the sender's clock. */
-    changedMs: count(),
-    /**
-     * Their checksum when they were last synchronized, or null if unknown. If the receiver's files
-     * still have it, nobody has edited them there, so they are safe to overwrite.
-     */
-    base: orNull(sum),
-    force: flag,
-    dryRun: flag,
-  },
+  /** Runs the `postsync` command after `ha sync` has changed the files. Only between daemons. */
+  'postsync': {service},
   /** Asks whether this node can receive a transfer now. Only between daemons. */
   'copy-ready': {service, rid},
   /** A step of a copy with rsync. Only between daemons. */
@@ -156,12 +143,10 @@ export const operations = {
   /** Returns a node's alarms, host id and last writers (`peers/news.ts`). Only between daemons. */
   'node-news': {seen: sum},
   /**
-   * Returns a checksum of each service's files. `seen` is a digest of the asker's own checksums. If
-   * it is new, the other node schedules a new comparison.
+   * Returns the checksums of the configuration. `seen` is the asker's own checksum. If it is new,
+   * the other node schedules a new comparison.
    */
   'config-sums': {seen: sum},
-  /** Returns the files of one service. Only between daemons. */
-  'config-files': {service},
   /**
    * Returns the keys and values in the files of a service, or with null of the cluster. Secrets are
    * masked in a way that still allows comparing them.

@@ -17,7 +17,7 @@ import {afterEach, beforeEach, describe, expect, test} from 'vitest';
 import type {Bundle} from '../../../src/config/edit/bundle.ts';
 import {finishInstalls, installBundle} from '../../../src/daemon/files/install.ts';
 import {migrateConf} from '../../../src/daemon/migration/migrate.ts';
-import {readBundle, sumOf} from '../../../src/config/io/service-bundle.ts';
+import {readBundle} from '../../../src/config/io/service-bundle.ts';
 import {canMount, smallDisk} from '../small-disk.ts';
 import {naming} from '../../naming.ts';
 
@@ -96,7 +96,8 @@ describe('files of a service', () => {
     await installed.keep();
     expect(tree(conf)).toEqual({...other, ...after});
     const read = await readBundle(conf, 'web');
-    expect(read.ok && read.value !== null && sumOf(read.value)).toBe(sumOf(bundle));
+    const withoutTimes = ({entries}: Bundle) => entries.map((one) => ({...one, changedMs: 0}));
+    expect(read.ok && withoutTimes(read.value!)).toEqual(withoutTimes(bundle));
   });
 
   test.each(cases)('%s: taken back as it was', async (_name, before, after) => {

@@ -1,7 +1,6 @@
 /** Whose files count for the row about the files of a service. */
 
 import {expect, test} from 'vitest';
-import type {NodeSums} from '../../../src/daemon/sync/compare.ts';
 import {filesView} from '../../../src/daemon/sync/files-view.ts';
 import {nodeName, type NodeName} from '../../../src/base/common/ids.ts';
 import {serviceConfig} from '../../engine/rig.ts';
@@ -13,22 +12,21 @@ const [node1, node2, node3] = ['node1', 'node2', 'node3'].map(nodeName) as [
 ];
 const filesCopy = {disabled: false, optional: false} as never;
 const service = serviceConfig({nodes: [node1, node2, node3], filesCopy});
-const sums = (sum: string): NodeSums => ({
-  digest: '',
-  parts: {},
-  files: {web: {sum, changedMs: 0}},
-});
 
 /** node3 has older files than the other two. */
 const seenBy = (node: NodeName, owner: NodeName | null) => {
-  const of = (name: NodeName) => ({sums: sums(name === node3 ? 'old' : 'new'), fault: ''});
+  const differing = new Map(
+    [node1, node2, node3].map((name) => {
+      const differs = (name === node3) !== (node === node3);
+      return [name, new Set(differs ? ['web.d'] : ['db.conf'])];
+    }),
+  );
   const [row] = filesView({
     service,
     node,
     findOwner: () => owner,
     isUp: node === owner,
-    own: of(node).sums,
-    of,
+    differing,
   });
   return [row?.state, row?.logs];
 };

@@ -217,7 +217,6 @@ export class FolderRig {
       heardNodes: () => names.filter((one) => !this.off.includes(one)).map((one) => nodeName(one)),
       startedEpoch: () => (this.#owner === null ? 0 : this.#epoch),
       peer: (other) => (this.off.includes(other) ? null : this.#client(name, other)),
-      reload: async () => ({exit: 0, text: ''}),
       log: () => undefined,
       news: {take: () => undefined},
       look: async () => ({state: 'up', partial: false, verifiable: true, resources: []}),

@@ -1,14 +1,15 @@
 /** What an order says if it copies the files of a service to no node. */
 
 import {expect, test} from 'vitest';
-import {sendFiles, type SendContext} from '../../../src/daemon/sync/send-files.ts';
+import type {FilesPorts} from '../../../src/daemon/sync/ports.ts';
+import {sendFiles} from '../../../src/daemon/sync/send-files.ts';
 import {nodeName} from '../../../src/base/common/ids.ts';
 import {accept, twoLinks} from '../../config/support.ts';
 
 const app = '[app#1]\nstart = /bin/true\nstop = /bin/true\ncheck = /bin/true\n';
 
 /** No node gets anything, so nothing else of the daemon is needed. */
-const context = {ports: {node: nodeName('node1'), ownerOf: () => null}} as unknown as SendContext;
+const ports = {node: nodeName('node1'), ownerOf: () => null} as unknown as FilesPorts;
 
 test.each([
   [
@@ -26,6 +27,6 @@ test.each([
   const files = {'cluster.conf': twoLinks, 'web.conf': `[DEFAULT]\n${nodes}\n${app}`};
   const order = {verb, force: false, dryRun: false, scheduled: false, actor: 'test'};
   const service = accept(files).services[0]!;
-  const end = await sendFiles({...order, service}, context);
+  const end = await sendFiles({...order, service}, ports);
   expect(end).toEqual({exit: 0, text: expect.stringContaining(text)});
 });

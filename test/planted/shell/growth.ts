@@ -18,13 +18,6 @@ export const growth: readonly Defect[] = [
     by: {test: 'test/config/relations.test.ts'},
   },
   {
-    name: 'all files are read again for each piece of news',
-    file: 'daemon/sync/compare.ts',
-    find: 'if (isSame && performance.now() < known.untilMs) return known.files;',
-    replace: '',
-    by: {test: 'test/daemon/compare.test.ts', title: 'files are not read again'},
-  },
-  {
     name: 'a reload makes the daemon measure every service anew',
     file: 'daemon/files/reader.ts',
     find: 'isDeepStrictEqual(old, piece.service) ?',

@@ -29,7 +29,6 @@ const looks: ReadonlySet<Request['op']> = new Set<Request['op']>([
   'copy-lags',
   'node-news',
   'config-sums',
-  'config-files',
   'config-entries',
   'config-history',
   'config-diff',

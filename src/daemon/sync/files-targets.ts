@@ -1,22 +1,9 @@
-/** Where the files of a service are sent, and what was sent last. */
+/** Where the files of a service are sent. */
 
-import {join} from 'node:path';
 import type {NodeName} from '../../base/common/ids.ts';
-import {servicesMax} from '../../base/common/limits.ts';
 import type {SyncVerb} from '../../base/common/sync-verbs.ts';
-import {SavedMap} from '../../base/host/saved-map.ts';
 import {mainNodes} from '../../config/times/sites.ts';
 import type {ServiceConfig} from '../../config/types.ts';
-
-/**
- * The checksum of each service's files from when they were last sent or received. A different one
- * later means that somebody has edited them on this node. If it is lost, the newer files win.
- */
-export const syncedSums = (state: string): SavedMap<string> =>
-  new SavedMap(join(state, 'sync.json'), {
-    most: servicesMax,
-    read: (sum) => (typeof sum === 'string' ? sum : null),
-  });
 
 /**
  * Returns the nodes to which `ha sync VERB` copies the service's configuration files. Null if the
