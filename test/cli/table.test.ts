@@ -179,7 +179,8 @@ describe('the table', () => {
     }
   });
 
-  test('loads a command for every name', async () => {
+  // This compiles almost all sources, which takes a busy machine more than a minute.
+  test('loads a command for every name', {timeout: 300_000}, async () => {
     for (const command of commands) {
       if (command.name === 'demo') continue;
       expect(
