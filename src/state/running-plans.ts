@@ -35,7 +35,7 @@ export interface SidePlan extends RunningPlan {
    * - `standby`: to start or stop standby resources.
    * - `part`: to start or stop selected resources, usually on an operator's command.
    * - `rest`: to put local replicas into their passive role by running their stop action.
-   * - `report`: to give a CARP address the priority of an active node, after the address has become
+   * - `claim`: to give a CARP address the priority of an active node, after the address has become
    *   master here by itself.
    * - `resume`: to add the IP addresses again when a suspended service continues.
    * - `address`: to restore an IP address that another program has removed.

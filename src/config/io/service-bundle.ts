@@ -17,7 +17,7 @@ import {err, ok, type HaError, type Result} from '../../base/common/result.ts';
 import {isMissing, readBounded, reasonOf} from '../../base/host/bounded.ts';
 import {Deadline} from '../../base/os/deadline.ts';
 
-/** The read timeout in ms, so that a hung file system does not block a transfer. */
+/** The read timeout in ms, so that a hung file system does not block the command or the daemon. */
 const readMs = 10_000;
 
 /** Returns the files of a service. Null if the service has neither `NAME.conf` nor `NAME.env`. */

@@ -7,7 +7,7 @@ import {isDataCopy} from '../../drivers/traits.ts';
 
 export const copyFenceCode = lazy('the code for DRBD', () => import('./copy-fence.ts'));
 export const replicasCode = lazy('the code for copies', () => import('./replicas.ts'));
-/** Loaded when the files of a service are sent or received, or have a schedule. */
+/** This code is loaded for `ha sync`, for `postsync`, or if a service's files have a schedule. */
 export const filesCode = lazy('the code for ha sync', async () => ({
   ...(await import('./postsync.ts')),
   ...(await import('./send-files.ts')),

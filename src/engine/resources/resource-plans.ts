@@ -32,7 +32,7 @@ import {withoutSharedStops} from '../inventory/shared.ts';
  * - `part`: an operator's command, or a stop that frees a resource for another service.
  * - `standby`: starting or stopping standby resources.
  * - `rest`: preparing a replica on a passive node.
- * - `report`: adopting a CARP address.
+ * - `claim`: adopting a CARP address.
  * - `resume`: adding the addresses again after the service was paused for lack of a lease.
  * - `address`: restoring addresses that another program has removed.
  */
