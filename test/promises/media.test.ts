@@ -21,7 +21,7 @@ import {Store} from '../../src/heartbeat/io/bucket/store.ts';
 import {HmacAuthenticator} from '../../src/heartbeat/io/hmac-auth.ts';
 import {parseKeyFile} from '../../src/base/host/key-file.ts';
 import {recordBytes} from '../../src/heartbeat/layout.ts';
-import {BucketSlots} from '../../src/heartbeat/store/bucket-slots.ts';
+import {ObjectSlots} from '../../src/heartbeat/store/object-slots.ts';
 import {account, createFront, inMemory} from '../emulators/bucket/front.ts';
 import {keepStored} from './promised.ts';
 
@@ -53,7 +53,7 @@ async function slotsIn(objects: object): Promise<readonly Uint8Array[]> {
     writeFileSync(credentialsFile, login, {mode: 0o600});
     const access = {region: 'us-east-1', credentialsFile, credentialsCommand: null, caFile: null};
     const seat = {node: 'node3', slotBytes, ioMs: 5_000};
-    const slots = new BucketSlots(portOf(new Store(url, access)), seat);
+    const slots = new ObjectSlots(portOf(new Store(url, access)), seat);
     return await promised(
       hostRuntime,
       all(

@@ -6,7 +6,7 @@ import type {Timers} from '../../base/common/work.ts';
 import {hostRuntime} from '../../base/host/runtime.ts';
 import type {BucketAccess} from '../../config/types.ts';
 import {recordBytes} from '../layout.ts';
-import type {Seat} from '../store/bucket-slots.ts';
+import type {Seat} from '../store/object-slots.ts';
 import type {RoundRequest, RoundReport} from '../store/round.ts';
 
 /** The part of the device that belongs to one node. */

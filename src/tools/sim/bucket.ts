@@ -9,9 +9,9 @@ import type {VirtualClock} from '../../base/common/virtual-clock.ts';
 import {wait, type Work} from '../../base/common/work.ts';
 import type {DiskConfig} from '../../config/types.ts';
 import {recordBytes} from '../../heartbeat/layout.ts';
-import {BucketFault, BusyFault} from '../../heartbeat/store/bucket-port.ts';
-import type {BucketPort, Stored, Writing, Written} from '../../heartbeat/store/bucket-port.ts';
-import {BucketSlots} from '../../heartbeat/store/bucket-slots.ts';
+import {StoreFault, BusyFault} from '../../heartbeat/store/object-port.ts';
+import type {ObjectPort, Stored, Writing, Written} from '../../heartbeat/store/object-port.ts';
+import {ObjectSlots} from '../../heartbeat/store/object-slots.ts';
 import {SharedDisk, type DiskUser, type OpenDisk} from './disk.ts';
 
 /** Whether the store obeys the preconditions of a write, or ignores them. */
@@ -32,7 +32,7 @@ export class SimBucket extends SharedDisk<Stored> {
   open(user: DiskUser): OpenDisk {
     const {node, process, role} = user;
     const writtenMs = new Map<string, number | null>();
-    const port: BucketPort = {
+    const port: ObjectPort = {
       timers: process,
       get: (name, withinMs) =>
         this.#request(user, withinMs, (answer) => {
@@ -46,13 +46,13 @@ export class SimBucket extends SharedDisk<Stored> {
     };
     const {ioMs, renewMs, slotBlocks} = this.config;
     const seat = {node, slotBytes: slotBlocks * recordBytes, ioMs, renewMs};
-    const medium = new BucketSlots(port, {...seat, isWatcher: role === 'watcher'});
+    const medium = new ObjectSlots(port, {...seat, isWatcher: role === 'watcher'});
     function* prepare(): Work<void> {
       try {
         yield* medium.prepare();
       } catch (error) {
         // As in the real process, the first write reports a trial that has failed.
-        if (!(error instanceof BucketFault)) throw error;
+        if (!(error instanceof StoreFault)) throw error;
       }
     }
     return {medium, writtenMs, ...(role !== 'request' && {prepare})};
@@ -99,20 +99,20 @@ export class SimBucket extends SharedDisk<Stored> {
   *#request<Answer>(
     {node, process}: DiskUser,
     withinMs: number,
-    serve: (answer: (value: Answer | BucketFault) => void) => void,
+    serve: (answer: (value: Answer | StoreFault) => void) => void,
   ): Work<Answer> {
     let cancel: (() => void) | undefined;
-    const result = yield* wait<Answer | BucketFault>((answer) => {
+    const result = yield* wait<Answer | StoreFault>((answer) => {
       cancel = process.later(withinMs, () =>
-        answer(new BucketFault('the store does not answer in time', true)),
+        answer(new StoreFault('the store does not answer in time', true)),
       );
       this.access(node, (hasFailed) => {
-        if (hasFailed) answer(new BucketFault('the store is not reached (ECONNREFUSED)'));
+        if (hasFailed) answer(new StoreFault('the store is not reached (ECONNREFUSED)'));
         else if (process.isPowered) serve(answer);
       });
     });
     cancel?.();
-    if (result instanceof BucketFault) throw result;
+    if (result instanceof StoreFault) throw result;
     return result;
   }
 }

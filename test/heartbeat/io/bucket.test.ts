@@ -18,7 +18,7 @@ import {hostRuntime} from '../../../src/base/host/runtime.ts';
 import type {BucketAccess} from '../../../src/config/types.ts';
 import {portOf} from '../../../src/heartbeat/io/bucket/port.ts';
 import {Store} from '../../../src/heartbeat/io/bucket/store.ts';
-import {BucketSlots} from '../../../src/heartbeat/store/bucket-slots.ts';
+import {ObjectSlots} from '../../../src/heartbeat/store/object-slots.ts';
 import {tryStore} from '../../../src/heartbeat/store/bucket-trial.ts';
 import {Rounds, staleText, type RoundReport} from '../../../src/heartbeat/store/round.ts';
 import {account, createFront, inMemory, type Fault} from '../../emulators/bucket/front.ts';
@@ -40,7 +40,7 @@ function accessBy(text: string, mode = 0o600): BucketAccess & {credentialsFile: 
 const tried = (store: Store) => promised(hostRuntime, tryStore(portOf(store), 'a', 5_000));
 
 /** Runs whole rounds, and throws the fault of the action in question. */
-function slotsOf(slots: BucketSlots) {
+function slotsOf(slots: ObjectSlots) {
   const rounds = new Rounds(slots);
   const run = async (write: Uint8Array | null, untilMs: number, peers: readonly string[]) => {
     const reports: RoundReport[] = [];
@@ -83,7 +83,7 @@ async function served(matching?: Parameters<typeof inMemory>[0]) {
   const url = `http://127.0.0.1:${(front.address() as AddressInfo).port}/leases/blue`;
   const access = accessBy(`aws_access_key_id=${id}\nsecret_key=${secret}\ntoken=secret-token`);
   const slots = (node: string, ioMs = 5_000) =>
-    slotsOf(new BucketSlots(portOf(new Store(url, access)), {node, slotBytes, ioMs}));
+    slotsOf(new ObjectSlots(portOf(new Store(url, access)), {node, slotBytes, ioMs}));
   return {state, url, access, slots};
 }
 

@@ -2,7 +2,7 @@
 
 import {describe, expect, test} from 'vitest';
 import {drive, sleep} from '../../../src/base/common/work.ts';
-import {BusyFault, type Stored} from '../../../src/heartbeat/store/bucket-port.ts';
+import {BusyFault, type Stored} from '../../../src/heartbeat/store/object-port.ts';
 import {tryStore} from '../../../src/heartbeat/store/bucket-trial.ts';
 import {
   behindText,

@@ -7,14 +7,14 @@ import {
 } from '../../../src/base/common/lease-request.ts';
 import {VirtualClock} from '../../../src/base/common/virtual-clock.ts';
 import {drive, sleep, type Timers, type Work} from '../../../src/base/common/work.ts';
-import {BusyFault} from '../../../src/heartbeat/store/bucket-port.ts';
+import {BusyFault} from '../../../src/heartbeat/store/object-port.ts';
 import type {
-  BucketPort,
+  ObjectPort,
   Stored,
   Writing,
   Written,
-} from '../../../src/heartbeat/store/bucket-port.ts';
-import {BucketSlots} from '../../../src/heartbeat/store/bucket-slots.ts';
+} from '../../../src/heartbeat/store/object-port.ts';
+import {ObjectSlots} from '../../../src/heartbeat/store/object-slots.ts';
 import {RoundQueue, type AccessResult} from '../../../src/heartbeat/store/round-queue.ts';
 import {Rounds} from '../../../src/heartbeat/store/round.ts';
 
@@ -44,7 +44,7 @@ export class MemoryStore {
   readonly #writtenMs = new Map<string, number>();
   #count = 0;
 
-  readonly port: BucketPort = {
+  readonly port: ObjectPort = {
     timers: this.timers,
     get: (name) => this.#get(name),
     put: (name, text, how) => this.#put(name, text, how),
@@ -99,7 +99,7 @@ export class Client {
 
   constructor(store: MemoryStore, node: 'a' | 'b', {isWatcher = false, renewMs = 1e9} = {}) {
     const {timers, port} = store;
-    const rounds = new Rounds(new BucketSlots(port, {node, slotBytes, ioMs, renewMs, isWatcher}));
+    const rounds = new Rounds(new ObjectSlots(port, {node, slotBytes, ioMs, renewMs, isWatcher}));
     const peers = [node === 'a' ? 'b' : 'a'];
     this.#store = store;
     this.queue = new RoundQueue({

@@ -3,7 +3,7 @@
 import {run} from '../../../base/host/run.ts';
 import {readPrivateKey} from '../../../base/host/secret-file.ts';
 import type {BucketAccess} from '../../../config/types.ts';
-import {BucketFault} from '../../store/bucket-port.ts';
+import {StoreFault} from '../../store/object-port.ts';
 import {readCredentials, type Credentials} from './credential-formats.ts';
 
 const commandMs = 20_000;
@@ -54,7 +54,7 @@ export class CredentialSource {
       const found = readCredentials(await this.#text());
       if (!found.ok) {
         const source = this.#access.credentialsFile ?? 'the output of credentials_command';
-        throw new BucketFault(`${source} cannot be used: ${found.error}`);
+        throw new StoreFault(`${source} cannot be used: ${found.error}`);
       }
       const {expiresMs, ...credentials} = found.value;
       const leftMs = expiresMs - Date.now();
@@ -73,11 +73,11 @@ export class CredentialSource {
       if (secret.ok) return secret.text;
       const isMissing = secret.code === 'ENOENT';
       const missing = `${credentialsFile} is missing: write the credentials into it, mode 0600`;
-      throw new BucketFault(isMissing ? missing : secret.fault);
+      throw new StoreFault(isMissing ? missing : secret.fault);
     }
     const end = await run({argv: credentialsCommand!, deadlineMs: commandMs});
     if (end.kind === 'exited' && end.code === 0) return end.stdout;
     const how = end.fault || (end.kind === 'exited' ? `exit code ${end.code}` : end.kind);
-    throw new BucketFault(`credentials_command has failed (${how}): run it by hand to see why`);
+    throw new StoreFault(`credentials_command has failed (${how}): run it by hand to see why`);
   }
 }

@@ -3,7 +3,7 @@
 import {createHash, createHmac} from 'node:crypto';
 import type {OutgoingHttpHeaders} from 'node:http';
 import aws4 from 'aws4';
-import type {Precondition} from '../../store/bucket-port.ts';
+import type {Precondition} from '../../store/object-port.ts';
 import type {Credentials} from './credential-formats.ts';
 
 export interface Unsigned {

@@ -7,7 +7,7 @@ import {createInterface} from 'node:readline';
 import {promised} from '../../../base/common/work.ts';
 import {collectGarbage} from '../../../base/host/collect-garbage.ts';
 import {saveAddressesIn} from '../../../base/host/remote-host.ts';
-import {BucketSlots} from '../../store/bucket-slots.ts';
+import {ObjectSlots} from '../../store/object-slots.ts';
 import {Rounds} from '../../store/round.ts';
 import type {DiskCommand, DiskReport, DiskTask} from '../disk-messages.ts';
 import {orderOf, reportOf} from '../disk-messages.ts';
@@ -21,7 +21,7 @@ const seat = {...bucket!, node: own.node, slotBytes: own.lengthBytes};
 saveAddressesIn(process.env['HA_STATE']);
 const store = new Store(device, bucket!);
 const port = portOf(store);
-const slots = new BucketSlots(port, seat);
+const slots = new ObjectSlots(port, seat);
 const rounds = new Rounds(slots);
 
 // A signal at shutdown must not end it before it has written the daemon's last slot.

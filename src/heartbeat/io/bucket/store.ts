@@ -7,8 +7,8 @@ import {messageOf} from '../../../base/common/result.ts';
 import {authorities} from '../../../base/host/authorities.ts';
 import {RemoteHost} from '../../../base/host/remote-host.ts';
 import type {BucketAccess} from '../../../config/types.ts';
-import {BucketFault, BusyFault} from '../../store/bucket-port.ts';
-import type {Stored, Writing, Written} from '../../store/bucket-port.ts';
+import {StoreFault, BusyFault} from '../../store/object-port.ts';
+import type {Stored, Writing, Written} from '../../store/object-port.ts';
 import {CredentialSource} from './credentials.ts';
 import {headersOf, isUnknown, signedHeaders} from './dialects.ts';
 
@@ -121,17 +121,17 @@ export class Store {
       if (request.reusedSocket && code === 'ECONNRESET' && mayRepeat)
         return this.#ask(question, true);
       const {lookupFault} = this.#host;
-      if (lookupFault !== null) throw new BucketFault(lookupFault);
+      if (lookupFault !== null) throw new StoreFault(lookupFault);
       const isSent = !/^(?:ECONNREFUSED|ENOTFOUND)$/.test(code);
       if (signal.aborted)
-        throw new BucketFault('the store does not answer in time: check it, or raise "io"', isSent);
+        throw new StoreFault('the store does not answer in time: check it, or raise "io"', isSent);
       if (/CERT|SELF_SIGNED|UNABLE_TO_VERIFY/.test(code)) {
         this.#distrustedMs ??= performance.now();
-        throw new BucketFault(`its certificate is refused (${code}): check the URL and ca_file`);
+        throw new StoreFault(`its certificate is refused (${code}): check the URL and ca_file`);
       }
-      if (code === 'EPROTO') throw new BucketFault('it speaks no TLS there: check the URL');
+      if (code === 'EPROTO') throw new StoreFault('it speaks no TLS there: check the URL');
       const why = code || messageOf(error);
-      throw new BucketFault(`the store is not reached (${why}): check the URL and the way`, isSent);
+      throw new StoreFault(`the store is not reached (${why}): check the URL and the way`, isSent);
     }
   }
 
@@ -143,7 +143,7 @@ export class Store {
     }
     return (this.#agent ??= this.#newAgent().catch((error: unknown) => {
       this.#agent = undefined;
-      throw new BucketFault(`ca_file cannot be read: ${messageOf(error)}`);
+      throw new StoreFault(`ca_file cannot be read: ${messageOf(error)}`);
     }));
   }
 
@@ -155,10 +155,10 @@ export class Store {
   }
 
   /** The store's own message may quote the request, with the token in it. */
-  #faultOf({status, code, region}: Answer): BucketFault {
+  #faultOf({status, code, region}: Answer): StoreFault {
     const source = this.#credentials.name;
-    const fault = (cause: string, remedy: string): BucketFault =>
-      new BucketFault(`${cause} (${code || status}): ${remedy}`, status >= 500 || status === 200);
+    const fault = (cause: string, remedy: string): StoreFault =>
+      new StoreFault(`${cause} (${code || status}): ${remedy}`, status >= 500 || status === 200);
     if (code === 'RequestTimeTooSkewed')
       return fault('the store refuses the clock of this node', 'set the time, as by NTP');
     if (region !== undefined && region !== this.#access.region)

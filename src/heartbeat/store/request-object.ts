@@ -8,9 +8,9 @@
  */
 
 import type {Work} from '../../base/common/work.ts';
-import {decodeObject} from './bucket-object.ts';
-import {attemptsMax, type BucketObjects} from './bucket-objects.ts';
-import {BucketFault, type Matching, type Stored} from './bucket-port.ts';
+import {decodeObject} from './slot-object.ts';
+import {attemptsMax, type Objects} from './objects.ts';
+import {StoreFault, type Matching, type Stored} from './object-port.ts';
 import type {WriteSteps} from './round.ts';
 import {together} from './together.ts';
 
@@ -23,10 +23,10 @@ export function nameOf(request: Pick<Stored, 'text'> | null): string {
 }
 
 export class RequestObject {
-  readonly #objects: BucketObjects;
+  readonly #objects: Objects;
   readonly #node: string;
 
-  constructor(objects: BucketObjects, node: string) {
+  constructor(objects: Objects, node: string) {
     this.#objects = objects;
     this.#node = node;
   }
@@ -44,7 +44,7 @@ export class RequestObject {
     const reads = [objects.get(`${this.#node}.slot`), this.read()] as const;
     const [slot, first] = yield* together(objects.timers, reads);
     // The request extends the daemon's last write, so it is worthless in a store that lacks it.
-    if (slot === null) throw new BucketFault("the store has lost this node's slot");
+    if (slot === null) throw new StoreFault("the store has lost this node's slot");
     const matching = decodeObject(slot.text)?.matching ?? 'none';
     const how = {matching, untilMs: steps.untilMs, beforeSending: () => steps.sending()};
     let replaces = first;
@@ -55,7 +55,7 @@ export class RequestObject {
       replaces = yield* this.read();
       if (replaces?.text === text) return text;
     }
-    throw new BucketFault('the store has refused the precondition of the request');
+    throw new StoreFault('the store has refused the precondition of the request');
   }
 
   /**
@@ -69,7 +69,7 @@ export class RequestObject {
       const put = yield* this.#objects.replace(`${this.#node}.request`, replacement);
       return typeof put === 'string' ? null : nameOf({text: id});
     } catch (error) {
-      if (error instanceof BucketFault) return null; // The slot must be written all the same.
+      if (error instanceof StoreFault) return null; // The slot must be written all the same.
       throw error;
     }
   }

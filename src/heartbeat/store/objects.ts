@@ -1,9 +1,9 @@
 /** Reads and replaces the objects of a bucket, with preconditions, deadlines and retries. */
 
 import type {Timers, Work} from '../../base/common/work.ts';
-import {retried, type Patience} from './bucket-pace.ts';
-import {BucketFault} from './bucket-port.ts';
-import type {BucketPort, Matching, Precondition, Stored, Written} from './bucket-port.ts';
+import {retried, type Patience} from './pace.ts';
+import {StoreFault} from './object-port.ts';
+import type {ObjectPort, Matching, Precondition, Stored, Written} from './object-port.ts';
 
 export interface Replacement extends Patience {
   readonly text: string;
@@ -22,16 +22,16 @@ const unmatchedMs = {answer: 20_000, doubt: 60_000};
 /** How often one write is tried if its precondition fails, as after a late write of this node. */
 export const attemptsMax = 3;
 
-export class BucketObjects {
+export class Objects {
   readonly timers: Timers;
   /** The daemon reports a fault after `io`, but an answer within this time still counts. */
   readonly withinMs: number;
-  readonly #port: BucketPort;
+  readonly #port: ObjectPort;
   readonly #ioMs: number;
   /** When a write without a reliable precondition last ended with an unknown outcome. */
   #openMs = -Infinity;
 
-  constructor(port: BucketPort, ioMs: number) {
+  constructor(port: ObjectPort, ioMs: number) {
     this.timers = port.timers;
     this.withinMs = 3 * ioMs;
     this.#port = port;
@@ -55,7 +55,7 @@ export class BucketObjects {
     if (dialect === 'none') return yield* put();
     // A store would take an empty tag for no precondition at all.
     if (replaces?.tag === '' && dialect !== 'generation')
-      throw new BucketFault(`${name} has no ETag: check for a proxy that answers for the store`);
+      throw new StoreFault(`${name} has no ETag: check for a proxy that answers for the store`);
     const written = yield* put({dialect, replaces});
     // Some stores implement If-Match, but not If-None-Match.
     return written === 'unknown' && replaces === null ? yield* put() : written;
@@ -77,7 +77,7 @@ export class BucketObjects {
     try {
       return yield* this.#port.put(name, text, how);
     } catch (error) {
-      if (!isMatched && error instanceof BucketFault && error.isOpen)
+      if (!isMatched && error instanceof StoreFault && error.isOpen)
         this.#openMs = this.timers.nowMs();
       throw error;
     }

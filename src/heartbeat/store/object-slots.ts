@@ -2,12 +2,12 @@
 
 import {isRequest, requestBytes, requestRecord} from '../../base/common/lease-request.ts';
 import type {Timers, Work} from '../../base/common/work.ts';
-import {decodeObject, encodeObject, type SlotObject} from './bucket-object.ts';
-import {attemptsMax, BucketObjects} from './bucket-objects.ts';
-import {Pace} from './bucket-pace.ts';
-import {BucketFault, type BucketPort, type BusyFault} from './bucket-port.ts';
-import type {Matching, Stored} from './bucket-port.ts';
-import {nameOf, RequestObject} from './bucket-request.ts';
+import {decodeObject, encodeObject, type SlotObject} from './slot-object.ts';
+import {attemptsMax, Objects} from './objects.ts';
+import {Pace} from './pace.ts';
+import {StoreFault, type ObjectPort, type BusyFault} from './object-port.ts';
+import type {Matching, Stored} from './object-port.ts';
+import {nameOf, RequestObject} from './request-object.ts';
 import {tryStore} from './bucket-trial.ts';
 import {behindText, staleText, type OwnSlot, type SlotStore, type WriteSteps} from './round.ts';
 import {together} from './together.ts';
@@ -24,10 +24,10 @@ export interface Seat {
 
 const lateText = 'a write may still arrive late, and the store ignores If-Match: wait a minute';
 
-export class BucketSlots implements SlotStore {
+export class ObjectSlots implements SlotStore {
   readonly timers: Timers;
-  readonly #port: BucketPort;
-  readonly #objects: BucketObjects;
+  readonly #port: ObjectPort;
+  readonly #objects: Objects;
   readonly #requests: RequestObject;
   readonly #pace: Pace;
   readonly #seat: Seat;
@@ -44,10 +44,10 @@ export class BucketSlots implements SlotStore {
   /** The request that this process has written, if it works for the guard. */
   #asked: Uint8Array | null = null;
 
-  constructor(port: BucketPort, seat: Seat) {
+  constructor(port: ObjectPort, seat: Seat) {
     this.timers = port.timers;
     this.#port = port;
-    this.#objects = new BucketObjects(port, seat.ioMs);
+    this.#objects = new Objects(port, seat.ioMs);
     this.#requests = new RequestObject(this.#objects, seat.node);
     this.#pace = new Pace(port.timers, seat.renewMs ?? 0);
     this.#seat = seat;
@@ -79,7 +79,7 @@ export class BucketSlots implements SlotStore {
     this.#count += 1;
     const names = {writer: this.#writer, count: this.#count, dealtWith: this.#dealtWith};
     yield* this.#replace(encodeObject({...names, matching, bytes}), own, steps);
-    if (this.#objects.mayBeOvertaken) throw new BucketFault(lateText);
+    if (this.#objects.mayBeOvertaken) throw new StoreFault(lateText);
   }
 
   /**
@@ -98,7 +98,7 @@ export class BucketSlots implements SlotStore {
     const {node, isWatcher} = this.#seat;
     if (this.#asked !== null || isWatcher === true) {
       const found = yield* isWatcher ? this.#objects.get(`${node}.watch`) : this.#requests.read();
-      if (found === null || found.text !== this.#text) throw new BucketFault(behindText);
+      if (found === null || found.text !== this.#text) throw new StoreFault(behindText);
       return {bytes: this.#asked ?? this.#bytesOf(null), isAsked: false};
     }
     this.#own = undefined;
@@ -156,7 +156,7 @@ export class BucketSlots implements SlotStore {
       const put = yield* this.#objects.replace(`${this.#seat.node}.slot`, {...how, replaces});
       if (put === 'unknown') {
         this.#matching = null;
-        throw new BucketFault('the store no longer accepts preconditions, and is tested again');
+        throw new StoreFault('the store no longer accepts preconditions, and is tested again');
       }
       this.#pace.noteWritten();
       if (put !== 'unmet') return;
@@ -166,7 +166,7 @@ export class BucketSlots implements SlotStore {
     }
     // If the store keeps refusing the very version that its reads return, those reads are stale.
     const isStale = replaces?.text === first?.text;
-    throw new BucketFault(isStale ? staleText : 'the slot of this node had been changed');
+    throw new StoreFault(isStale ? staleText : 'the slot of this node had been changed');
   }
 
   #bytesOf(object: SlotObject | null): Uint8Array {
@@ -180,7 +180,7 @@ export class BucketSlots implements SlotStore {
 function objectOf(node: string, found: Stored | null): SlotObject | null {
   const object = found && decodeObject(found.text);
   if (found === null || object !== null) return object;
-  throw new BucketFault(
+  throw new StoreFault(
     `the object ${node}.slot is not a slot: check for a proxy that answers in place of the ` +
       'store, and give each cluster its own URL',
   );

@@ -1,7 +1,7 @@
 /** The text of the object `NODE.slot` (docs/internals/wire-format.md). */
 
 import {recordBytes} from '../layout.ts';
-import type {Matching} from './bucket-port.ts';
+import type {Matching} from './object-port.ts';
 
 /** Node.js has these two functions, but the type library of a pure project lacks them. */
 declare function btoa(binary: string): string;

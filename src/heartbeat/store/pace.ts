@@ -1,7 +1,7 @@
 /** Retries requests that a store has refused, and spaces the writes where it limits their rate. */
 
 import {sleep, type Timers, type Work} from '../../base/common/work.ts';
-import {BusyFault} from './bucket-port.ts';
+import {BusyFault} from './object-port.ts';
 import {WriteDeferred} from './round.ts';
 
 export interface Patience {

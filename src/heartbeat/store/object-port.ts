@@ -46,7 +46,7 @@ export interface Writing {
 export type Written = Stored | 'unmet' | 'unknown';
 
 /** A failed request. The operator sees its message, which stays the same while the cause does. */
-export class BucketFault extends Error {
+export class StoreFault extends Error {
   /** True if the store may still carry out the request. */
   readonly isOpen: boolean;
 
@@ -57,7 +57,7 @@ export class BucketFault extends Error {
 }
 
 /** The store has refused a request and asks for another attempt, as with status 429 or 503. */
-export class BusyFault extends BucketFault {
+export class BusyFault extends StoreFault {
   /** True if the store says that it limits the rate of requests. */
   readonly isThrottled: boolean;
 
@@ -67,8 +67,8 @@ export class BusyFault extends BucketFault {
   }
 }
 
-/** Each request ends within its `withinMs`, and throws a `BucketFault` if it fails. */
-export interface BucketPort {
+/** Each request ends within its `withinMs`, and throws a `StoreFault` if it fails. */
+export interface ObjectPort {
   /** The monotonic clock, on which the deadline of a write is measured, and its timers. */
   readonly timers: Timers;
   /** Returns null if there is no such object. */
