@@ -4,9 +4,8 @@
  * etcd 3.4 to 3.6 are recognized.
  */
 
-import {parseJson} from '../base/common/fields.ts';
 import type {WitnessFault} from './witness.ts';
-import {field, numberIn, textIn} from './etcd-wire.ts';
+import {numberIn, parsed, textIn} from './etcd-wire.ts';
 
 export interface HttpAnswer {
   readonly status: number;
@@ -41,27 +40,18 @@ const oldRevision = /revision of auth store is old|revision in header is old/;
 const noToken = /invalid auth token|user name is empty/;
 const commonName = /^CommonName of client/;
 
-export function judgeAnswer(path: string, {status, text}: HttpAnswer): Judged {
+export function judgeAnswer({status, text}: HttpAnswer): Judged {
   const body = parsed(text);
   if (body === null) return judgeText(status, text);
-  // In a streamed response, such as a keep-alive, etcd nests the error in the field `error`. Other
-  // responses have the error's fields at the top level.
-  const nested = field(body, 'error');
-  const error = typeof nested === 'object' && nested !== null ? nested : body;
-  if (status === 200 && error === body) return {ok: true, body};
-  const detail = textIn(error, 'message') ?? textIn(error, 'error') ?? `HTTP ${status}`;
-  // "Already exists" counts as success: an earlier attempt created the lease, and its response was
-  // lost.
-  if (path === '/v3/lease/grant' && detail.includes('already exists')) return {ok: true, body: {}};
-  // The lease to revoke has already expired. This counts as success.
-  if (path === '/v3/lease/revoke' && detail.includes('not found')) return {ok: true, body: {}};
-  return judgeError(detail, status, numberIn(error, 'code') ?? numberIn(error, 'grpc_code'));
+  if (status === 200) return {ok: true, body};
+  const detail = textIn(body, 'message') ?? textIn(body, 'error') ?? `HTTP ${status}`;
+  return judgeError(detail, status, numberIn(body, 'code'));
 }
 
 /** How a witness refuses a kind of request that it does not pass on to etcd. */
 export const unlistedRequest = 'the witness does not permit this request';
 
-/** True if etcd has said that its database is full. It then still reads, and renews leases. */
+/** True if etcd has said that its database is full. It then still answers reads. */
 export const isFull = (detail: string): boolean => detail.includes('database space exceeded');
 
 function judgeError(detail: string, status: number, code: number | null): Refusal {
@@ -119,17 +109,4 @@ function judgeText(status: number, text: string): Refusal {
 
 function refused(fault: WitnessFault, detail: string, cause: Refusal['cause'] = 'other'): Refusal {
   return {ok: false, fault, detail, cause};
-}
-
-/**
- * Parses the response as JSON, or returns null. A stream has one line of JSON per message. Only its
- * last line is returned, because that line says whether the request succeeded.
- */
-function parsed(text: string): unknown {
-  const last = text.trim().split('\n').at(-1)!;
-  for (const candidate of [text, last]) {
-    const value = parseJson(candidate);
-    if (typeof value === 'object' && value !== null) return value;
-  }
-  return null;
 }

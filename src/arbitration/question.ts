@@ -47,6 +47,8 @@ const link = fields<LinkEvidence>({
 
 const disk = fields<DiskEvidence>({
   medium: anyText,
+  isWitness: optional(flag),
+  lacksSlot: optional(choice(['unused', 'old-release'])),
   readAgeMs: orNull(number),
   writeAgeMs: orNull(number),
   changeAgeMs: orNull(number),
@@ -59,8 +61,6 @@ const disk = fields<DiskEvidence>({
   isSilent: optional(flag),
   watchdogMs: number,
 });
-
-type Witness = NonNullable<PeerEvidence['arbiter']>;
 
 const peer = fields<PeerEvidence>({
   node: anyText,
@@ -79,20 +79,6 @@ const peer = fields<PeerEvidence>({
   fence: orNull(choice(['none', 'pending', 'confirmed', 'failed', 'damped'])),
   wentOff: optional(flag),
   short: optional(fields<NonNullable<PeerEvidence['short']>>({onDisks: flag, byMajority: flag})),
-  arbiter: orNull(
-    fields<Witness>({
-      medium: anyText,
-      fault: orNull(anyText),
-      member: orNull(
-        fields<NonNullable<Witness['member']>>({keeping: flag, extraMs: optional(number)}),
-      ),
-      present: flag,
-      lease: optional(choice(['held', 'renewed'])),
-      markedMs: orNull(number),
-      stopMs: number,
-      resetMs: number,
-    }),
-  ),
   quorum: orNull(
     fields<NonNullable<PeerEvidence['quorum']>>({
       needed: number,
@@ -138,6 +124,10 @@ export function parseQuestion(value: unknown): Result<JudgeInput, string> {
         `format ${questionVersion}`,
     );
   }
+  // Release 0.6 has recorded the witness's evidence in a field of its own, with other rules.
+  const recorded = isObject(value) && value['peer'];
+  if (isObject(recorded) && isObject(recorded['arbiter']))
+    return err('this decision rests on the leases of etcd, which this version does not use');
   const read = readFields(kept, value, 'question', 'ignored');
   return read.ok ? ok(value as JudgeInput) : err(`damaged (${read.error})`);
 }

@@ -60,8 +60,8 @@ function endpoints(list: readonly Endpoint[]): string {
 
 function witnessLines(witness: ClusterConfig['witness']): readonly string[] {
   if (witness === null) return [];
-  const {kind, prefix, ttlMs} = witness;
-  return [`arbiter ${kind} ${prefix} ${ttlMs} ${[...witness.endpoints].sort().join(' ')}`];
+  const {kind, prefix, leaseMs} = witness;
+  return [`arbiter ${kind} ${prefix} ${leaseMs} ${[...witness.endpoints].sort().join(' ')}`];
 }
 
 function diskLine(disk: ClusterConfig['disks'][number]): string {

@@ -119,6 +119,7 @@ export function draftCluster(files: ConfigFiles, told: Report): ClusterDraft {
       nodes,
       report,
       ttlMs: timingDefaults(cluster).ttlMs,
+      clockErrorRatio: timing.clockErrorRatio,
     }),
     ...settings,
     ...(sections.web === null ? {} : {web: readWeb(sections.web, nodes, report)}),

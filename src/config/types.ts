@@ -213,26 +213,17 @@ export interface WitnessFiles {
   readonly password: string | null;
 }
 
-/** An external etcd that gives each node a lease. All nodes use the same one. */
-export interface WitnessConfig {
-  /** The name of the section: `arbitrator#1`. */
-  readonly id: string;
+/**
+ * The witness is a store like a heartbeat disk. Its `leaseMs` is the key `ttl`, and its `ioMs` is
+ * the key `timeout`, within which a request tries the etcd members one after the other.
+ */
+export interface WitnessConfig extends DiskConfig {
   readonly kind: 'etcd';
   /** Client URLs of the etcd members, tried in this order. */
   readonly endpoints: readonly string[];
   /** Common prefix of all keys, without a trailing slash. */
   readonly prefix: string;
-  /** How long a lease is valid after its renewal was requested (TTL). */
-  readonly ttlMs: number;
-  /** Time between two renewals. */
-  readonly renewMs: number;
-  /**
-   * The time limit for one request. Within this time, the etcd members are tried one after the
-   * other.
-   */
-  readonly timeoutMs: number;
   readonly files: ReadonlyMap<NodeName, WitnessFiles>;
-  readonly place: Place;
 }
 
 /**

@@ -24,7 +24,6 @@ import type {NewNames} from '../base/common/new-names.ts';
 import {ok, type Result} from '../base/common/result.ts';
 import type {Applier} from './apply/applier.ts';
 import {createApplier} from './apply/create.ts';
-import {Witness} from './node/witness.ts';
 import {daemonView} from './requests/daemon-view.ts';
 import {createExecutor} from './loop/create-executor.ts';
 import type {EffectPorts} from './loop/effects.ts';
@@ -70,7 +69,6 @@ export class Daemon {
   readonly #watchdog: Watchdog;
   readonly #fencer: Fencer;
   readonly #senses: Senses;
-  readonly #witness: Witness;
   readonly #sideProcesses: SideProcesses;
   readonly #peers: Peers;
   readonly #tokens: TokenExchange;
@@ -109,7 +107,7 @@ export class Daemon {
     });
     const give = (input: Input): boolean => this.#loop.give(input);
     this.#services = this.#createServices();
-    this.#media = new Media({node: this.#node, give, log});
+    this.#media = new Media({node: this.#node, keys: () => this.#keys, give, log});
     this.#watchdog = new Watchdog({
       report: (report) => this.#loop.give({type: 'watchdog', report}),
       nowMs: () => performance.now(),
@@ -126,7 +124,6 @@ export class Daemon {
     this.#tokens = new TokenExchange({...this.#sharedPorts(), conf: options.conf});
     const beside = {...this.#sharedPorts(), options, tokens: this.#tokens};
     this.#sideProcesses = new SideProcesses(beside, prepared.bootId);
-    this.#witness = new Witness({node: this.#node, keys: () => this.#keys, give});
     this.#executor = createExecutor(prepared, this.#effectPorts(), options.state);
     this.#peers = new Peers({
       config: this.#config,
@@ -173,7 +170,6 @@ export class Daemon {
     await inTurn({'finding the guard': () => this.#services.guard.open(this.#config)});
     await inTurn({'finding the HTTP port': () => this.#sideProcesses.open(this.#config)});
     this.#media.apply(this.#config);
-    this.#witness.apply(this.#config);
     this.#startEngine();
     const carry = (): void => this.#carryRecords(newNames(this.#live()));
     apart('transferring the records of renamed services', carry);
@@ -224,8 +220,7 @@ export class Daemon {
       'loading the cluster keys': () => this.#useKeys(keys),
       'transferring the records of renamed services': () => this.#carryRecords(renames),
       'updating the service list': () => this.#services.apply(config),
-      'configuring the heartbeat links and disks': () => this.#media.apply(config),
-      'configuring the witness': () => this.#witness.apply(config),
+      'configuring the heartbeat links and stores': () => this.#media.apply(config),
       'configuring the ping targets and the load report': () => this.#senses.apply(config),
     });
     return this.#follow().then((more) => [...failed, ...more]);
@@ -305,7 +300,6 @@ export class Daemon {
       watchdog: this.#watchdog,
       guard: this.#services.guard,
       fencer: this.#fencer,
-      witness: this.#witness,
       selfFence: (method) => this.#fence(method),
       service: (name) => this.#services.known.get(name),
       useConfig: (digest) => this.#files.use(digest),
@@ -503,7 +497,7 @@ export class Daemon {
     this.#loop.stop();
     await closeInTurn([this.#patch, this.#sideProcesses, this.#tokens, this.#files, this.#applier]);
     await closeInTurn([this.#tasks, this.#copies, this.#services.registry, this.#senses]);
-    await closeInTurn([this.#executor, this.#fencer, this.#watchdog, this.#witness, this.#media]);
+    await closeInTurn([this.#executor, this.#fencer, this.#watchdog, this.#media]);
     await closeInTurn([this.#services.guard, this.#viewFile, this.#peers, this.#events]);
     await inTurn({'closing the control socket': () => this.#server?.close()});
     await closeInTurn([journal, store, actions]);

@@ -1,5 +1,5 @@
 /**
- * Creates the initial state of the other nodes (the *peers*), and of the links and disks (the
+ * Creates the initial state of the other nodes (the *peers*), and of the links and stores (the
  * *media*) that carry their heartbeats. This happens when the daemon starts, and again at a reload
  * that changes them. `engine.facts` holds what the previous daemon saved.
  */
@@ -16,6 +16,8 @@ import type {PeerRuntime} from '../state/peer.ts';
 import {savedEnding} from '../ownership/endings.ts';
 import {savedSlots} from '../ownership/slot-trust.ts';
 import {savedStanding} from '../ownership/left-out.ts';
+import {storesOf} from '../lease/groups.ts';
+import {mediumHash} from '../heartbeat/medium-hash.ts';
 
 /** Adds another node to the engine, with whatever the previous daemon saved about it. */
 export function addPeer(engine: Engine, name: NodeName): void {
@@ -27,7 +29,8 @@ export function addPeer(engine: Engine, name: NodeName): void {
     left: false,
     keepingUntilMs: keptUntilMs(engine, name, 0),
     graceAfterReturn: null,
-    leaseSeenMs: null,
+    usesWitnessSlots: true,
+    oldWitnessEntry: null,
     slots: savedSlots(engine, name),
     fence: createFence(
       engine.facts.fences.find(({node}) => node === name),
@@ -96,7 +99,7 @@ export function createPeerView(
         deadMs: link.deadMs,
         beatMs: config.timing.beatMs,
       })),
-      ...config.disks.map((disk) => ({
+      ...storesOf(config).map((disk) => ({
         id: disk.id,
         kind: 'disk' as const,
         deadMs: disk.deadMs,
@@ -110,12 +113,12 @@ export function createPeerView(
   });
 }
 
-/** Creates the initial state of each network link and heartbeat disk. */
+/** Creates the initial state of each network link and store. */
 export function createMedia(config: EngineOptions['config'], nowMs: number): MediumRuntime[] {
   const medium = (id: MediumRuntime['id'], kind: 'link' | 'disk'): MediumRuntime => ({
     id,
     kind,
-    hash: hashName(id),
+    hash: mediumHash(id),
     fault: null,
     faults: {write: null, read: null},
     sentMs: null,
@@ -127,6 +130,6 @@ export function createMedia(config: EngineOptions['config'], nowMs: number): Med
   });
   return [
     ...config.links.map((link) => medium(link.id, 'link')),
-    ...config.disks.map((disk) => medium(disk.id, 'disk')),
+    ...storesOf(config).map((disk) => medium(disk.id, 'disk')),
   ];
 }

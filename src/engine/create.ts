@@ -22,7 +22,6 @@ import {renamesBetween} from '../config/service/renames.ts';
 import type {ServiceConfig} from '../config/types.ts';
 import {hashName} from '../base/common/hash.ts';
 import type {ServiceName} from '../base/common/ids.ts';
-import {createWitness} from './lease/witness.ts';
 import {cause, persistChanged, record} from '../state/emit.ts';
 import {enterLeftovers} from './service/leftovers.ts';
 import {savedRemoved} from './service/removed.ts';
@@ -127,7 +126,6 @@ function emptyEngine(options: EngineOptions): Engine {
     guard: createGuard(),
     interfaces: new Map(),
     ping: {askedMs: new Map(), fault: null},
-    witness: createWitness(nowMs),
     ownDevice: {attempt: 0, askedMs: null, calls: []},
     deferred: [],
     stall: new Stall(),

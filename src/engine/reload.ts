@@ -3,7 +3,7 @@
  * run undisturbed. A removed service is forgotten only when it has stopped. Links and disks are
  * reopened only if they have changed.
  *
- * The *witness* is the etcd server that stores leases. `engine.facts` is this node's saved state.
+ * `engine.facts` is this node's saved state.
  */
 
 import {contestsIn} from '../config/service/claims.ts';
@@ -11,9 +11,8 @@ import {renamesBetween} from '../config/service/renames.ts';
 import type {ClusterConfig, ServiceConfig} from '../config/types.ts';
 import {exitCodes} from '../base/common/exit-codes.ts';
 import type {ServiceName} from '../base/common/ids.ts';
-import {createWitness} from './lease/witness.ts';
 import {adoptStores} from './stores/saved-trust.ts';
-import {acceptWitness} from './stores/witness-access.ts';
+import {acceptWitness} from './stores/history.ts';
 import {endLastLease} from './lease/last-node.ts';
 import {planTests} from './fencing/fence-test.ts';
 import {announceService, forgetReport, storePeerReport, isDown} from '../state/reports.ts';
@@ -36,6 +35,7 @@ import {cedeOwnership} from '../ownership/epoch.ts';
 import {activeStates, plainStates} from '../base/common/words.ts';
 import {refreshHolds} from './inventory/holds.ts';
 import {markOutdatedItems, presumeHoldsOnPeers} from './inventory/on-reload.ts';
+import {storesOf} from '../lease/groups.ts';
 
 /**
  * Makes `config` the active configuration, and updates the links, the witness, the peers and the
@@ -66,11 +66,6 @@ export function onReload(engine: Engine, config: ClusterConfig): void {
       known: savedHeartbeatNumbers(engine),
       nowMs: engine.nowMs,
     });
-  }
-  if (witnessKey(before) !== witnessKey(config) || engine.witness.fault?.kind === 'foreign') {
-    // The request counter is kept, so that a response to an old request never matches a new one.
-    const {questions} = engine.witness;
-    engine.witness = {...createWitness(engine.nowMs), questions};
   }
   reloadPeers(engine, config);
   // Match the tracked disks and witness to the configuration, accept a witness that was rebuilt or
@@ -112,17 +107,12 @@ function savedHeartbeatNumbers({facts, peers}: Engine): ReturnType<typeof knownI
   return knownIncarnations({...facts, peers: known});
 }
 
-/** Returns a text that changes whenever the state of the witness must be reset. */
-function witnessKey({witness, nodes}: ClusterConfig): string {
-  return JSON.stringify([nodes, witness?.endpoints, witness?.prefix, witness?.ttlMs]);
-}
-
 /**
- * Returns a text that changes whenever the state of the links and heartbeat disks must be reset.
+ * Returns a text that changes whenever the state of the links and stores must be reset.
  */
 function mediaKey(config: ClusterConfig): string {
   const links = config.links.map((link) => `${link.id} ${link.deadMs}`);
-  const disks = config.disks.map((disk) => `${disk.id} ${disk.deadMs} ${disk.slotBlocks}`);
+  const disks = storesOf(config).map((disk) => `${disk.id} ${disk.deadMs} ${disk.slotBlocks}`);
   return [...config.nodes, ...links, ...disks, config.timing.beatMs].join('|');
 }
 

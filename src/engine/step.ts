@@ -17,7 +17,6 @@ import {exitCodes} from '../base/common/exit-codes.ts';
 import {priorityDefault} from '../config/options/placement.ts';
 import {ordersMax, servicesPerTurnMax} from '../base/common/limits.ts';
 import {unreachable} from '../base/common/assert.ts';
-import {witnessDueMs, onWitnessAnswer, sendDueWitnessRequest} from './lease/witness.ts';
 import {refreshAlarms} from './status/alarms.ts';
 import {processDirectives} from './commands/process-directives.ts';
 import {updateLeaseExemption, noteAnnouncedFreezeOrKeep} from './lease/spared.ts';
@@ -176,9 +175,6 @@ function dispatchInput(engine: Engine, input: Input): void {
     case 'patching':
     case 'drill':
       return onHostReport(engine, input);
-
-    case 'witness-answer':
-      return onWitnessAnswer(engine, input.answer);
     case 'storage-state':
     case 'saved':
       return input.type === 'saved' ? onSaved(engine, input) : onStorageState(engine, input);
@@ -327,10 +323,9 @@ function decideAndSend(engine: Engine): readonly ServiceRuntime[] {
   if (!isRecoveringFromStall(engine)) continueLeave(engine);
   driveWatchdog(engine, evidence, beat);
   if (engine.selfFenceCause !== null) return [];
-  // Finally advance a configuration change, talk to the witness, and send the heartbeats.
+  // Finally advance a configuration change, and send the heartbeats.
   advanceConfigChange(engine);
   refreshHolds(engine);
-  sendDueWitnessRequest(engine, beat);
   if (sendDue(engine)) countGoodbye(engine);
   endLeave(engine);
   recordVerdicts(engine);
@@ -433,7 +428,7 @@ function nextStepMs(engine: Engine): number {
   if (engine.dirty.length > 0 || engine.deferred.length > 0) return engine.nowMs;
   let dueMs = Math.min(engine.nextBeatMs, engine.burst[0] ?? Infinity, engine.serviceDueMs);
   dueMs = Math.min(dueMs, newsDueMs(engine), engine.standing.dueMs);
-  dueMs = Math.min(dueMs, watchdogDueMs(engine), fencingDueMs(engine), witnessDueMs(engine));
+  dueMs = Math.min(dueMs, watchdogDueMs(engine), fencingDueMs(engine));
   dueMs = Math.min(dueMs, ownLeaseDueMs(engine), checkDueMs(engine));
   if (engine.isResendRequested) dueMs = Math.min(dueMs, engine.answerFromMs);
   engine.peerDueMs = engine.peerView.nextDueMs(engine.nowMs) ?? Infinity;

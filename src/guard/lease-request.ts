@@ -4,73 +4,44 @@
  * With `lease = short`, a healthy node's lease ends within the heartbeat timeout, and a node that
  * is in trouble must request the long lease before then. If the daemon has exited or has not done
  * so in time, the guard, the process that enforces the lease, makes the request once. A helper
- * process writes it to the shared disks and to the witness (an etcd server), because either of them
- * may hang.
+ * process writes it to the stores, because any of them may hang.
  */
 
-import type {WitnessAnswer, WitnessQuestion} from '../arbitration/witness.ts';
 import type {NodeName} from '../base/common/ids.ts';
-import {drive, type Timers, type Work} from '../base/common/work.ts';
 import type {ClusterConfig, DiskConfig} from '../config/types.ts';
 import {isMajority} from '../lease/majority.ts';
 import type {Child, ChildListener, FromLeaseWatcher, PackedInstructions} from './messages.ts';
 import type {LeaseRequestTimes, LeaseExtension} from './types.ts';
+import {groupsOf} from '../lease/groups.ts';
 
 /** What the helper process needs in order to write the request. */
 export interface LeaseRequestInstructions {
   readonly node: NodeName;
   readonly config: Pick<ClusterConfig, 'name' | 'nodes' | 'timing' | 'disks' | 'witness'>;
-  /**
-   * The id of the daemon's lease in etcd. If another node has begun a takeover, that lease no
-   * longer exists, and the request fails.
-   */
-  readonly leaseId: string | null;
 }
 
-/** The parts of the engine's state that `requestOf` reads. */
-interface Known extends Pick<LeaseRequestInstructions, 'node' | 'config'> {
-  readonly witness: {readonly lease: {readonly id: string | null}};
-}
-
-/** Builds the helper's instructions from the engine's state. */
-export function requestOf({node, config, witness}: Known): LeaseRequestInstructions {
-  return {node, config, leaseId: witness.lease.id};
-}
-
-/** The helper's access to the disks, to etcd and to the guard. */
+/** The helper's access to the stores and to the guard. */
 export interface RequestPorts {
-  readonly timers: Timers;
-  /**
-   * Calls `done` when the request has been written to this node's area of the disk and read back.
-   */
-  writeRequest(disk: DiskConfig, done: () => void): void;
-  /** Sends a request to etcd. Null if this node cannot use etcd. */
-  readonly ask: ((question: WitnessQuestion) => Work<WitnessAnswer>) | null;
+  /** Calls `done` when the request has been written to this node's slot and read back. */
+  writeRequest(store: DiskConfig, done: () => void): void;
   say(message: FromLeaseWatcher): void;
 }
 
 /**
- * Writes the request, and reports when a majority of the disks has it, and when etcd has it. This
- * runs in the helper process.
+ * Writes the request, and reports each group of stores of which a majority has it. This runs in the
+ * helper process.
  */
-export function storeRequest(
-  {config: {disks}, leaseId}: LeaseRequestInstructions,
-  ports: RequestPorts,
-): void {
-  let count = 0;
-  for (const disk of disks) {
-    ports.writeRequest(disk, () => {
-      count += 1;
-      if (isMajority(count, disks.length)) ports.say({stored: 'disks'});
-    });
+export function storeRequest({config}: LeaseRequestInstructions, ports: RequestPorts): void {
+  for (const group of groupsOf(config)) {
+    const stored = group[0] === config.witness ? 'arbiter' : 'disks';
+    let count = 0;
+    for (const store of group) {
+      ports.writeRequest(store, () => {
+        count += 1;
+        if (isMajority(count, group.length)) ports.say({stored});
+      });
+    }
   }
-  if (ports.ask === null || leaseId === null) return;
-  // The entry `term` in etcd says whether this node's lease is short or long. Its field `life`
-  // identifies a run of the daemon. That matters only for a short lease, so 0 will do here.
-  const asked = ports.ask({kind: 'term', leaseId, entry: {life: 0, isShort: false}});
-  drive(ports.timers, asked, ({outcome}) => {
-    if (outcome.ok && outcome.done) ports.say({stored: 'arbiter'});
-  });
 }
 
 /**
@@ -139,10 +110,9 @@ export class LongLeaseRequester {
     this.#killHelper?.();
     this.#madeMs = atMs;
     this.#busyMs = askedMs + helperMsMax;
-    // A request in etcd gains no time for the services that only lose their addresses, hence the 0.
     const untilMs = {
       disks: {service: diskMs, addresses: addressesMs},
-      arbiter: {service: arbiterMs, addresses: 0},
+      arbiter: {service: arbiterMs, addresses: addressesMs},
     };
     const helper = this.#ports.start({
       hear: (message) => {

@@ -261,9 +261,7 @@ export class Supervisor {
   /** Sends the guard the instructions for requesting the long lease, if they have changed. */
   #sendLeaseRequestInstructions(): void {
     const order = this.#ports.request();
-    const sent = this.#sentRequestInstructions;
-    const isAlreadySent = order.config === sent?.config && order.leaseId === sent.leaseId;
-    if (isAlreadySent) return;
+    if (order.config === this.#sentRequestInstructions?.config) return;
     this.#sentRequestInstructions = order;
     this.#connection?.send({request: this.#ports.packRequest(order)});
   }

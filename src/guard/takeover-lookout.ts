@@ -16,6 +16,7 @@ import {readFrame} from '../heartbeat/read-frame.ts';
 import {peekLiveness, readPages} from '../heartbeat/read-slot.ts';
 import type {Authenticator} from '../heartbeat/types.ts';
 import {heartbeatIn, slotKey, type WatchInstructions} from './lease-watcher.ts';
+import {mediumHash} from '../heartbeat/medium-hash.ts';
 
 /** What the daemon tells the lookout in advance. */
 export interface LookoutInstructions extends Pick<WatchInstructions, 'node' | 'config'> {
@@ -41,19 +42,16 @@ export class TakeoverLookout {
   readonly #reports = new Map<NodeName, {readonly stateOf: StateOf; readonly atMs: number}>();
   /** The newest heartbeat that was read from each slot, by `slotKey`. */
   readonly #newest = new Map<string, {readonly incarnation: number; readonly sequence: number}>();
-  /** When a peer last reported, or else when the lookout began. */
-  #heardMs: number;
 
   constructor(order: LookoutInstructions, services: readonly ServiceName[], ports: LookoutPorts) {
     this.#order = order;
     this.#services = services;
     this.#ports = ports;
-    this.#heardMs = ports.nowMs();
   }
 
   /** Takes a peer's current report of the states that the services have there. */
   hearPeer(peer: NodeName, stateOf: StateOf): void {
-    const atMs = (this.#heardMs = this.#ports.nowMs());
+    const atMs = this.#ports.nowMs();
     this.#reports.set(peer, {stateOf, atMs});
     const recent = [...this.#reports.values()].filter(
       (one) => atMs - one.atMs < this.#order.config.timing.deadMs,
@@ -70,13 +68,13 @@ export class TakeoverLookout {
   }
 
   /**
-   * Takes a peer's slot on a shared disk. It counts only if it is newer than at an earlier read,
+   * Takes a peer's slot on a store. It counts only if it is newer than at an earlier read,
    * because the slot of a node that crashed long ago still says that the service runs there.
    */
   hearSlot({id}: Pick<DiskConfig, 'id'>, peer: NodeName, slot: Uint8Array): void {
     const {auth} = this.#ports;
     const record = heartbeatIn(slot);
-    const names = {self: hashName(this.#order.node), owner: hashName(peer), disk: hashName(id)};
+    const names = {self: hashName(this.#order.node), owner: hashName(peer), disk: mediumHash(id)};
     const header = peekLiveness(record, names, auth);
     if (typeof header === 'string' || verifyTag(record, header, auth) !== 'ok') return;
     const {incarnation, sequence} = header;
@@ -88,15 +86,5 @@ export class TakeoverLookout {
     const reports = [first, ...readPages(header, slot, auth).frames].flatMap((one) => one.reports);
     const states = new Map(reports.map(({service, state}) => [service, state]));
     this.hearPeer(peer, (service) => states.get(hashName(service)));
-  }
-
-  /**
-   * Notes that the witness holds a takeover claim against this node. The claim names no service, so
-   * it counts only if no peer has given a more exact report for a dead time.
-   */
-  hearClaim(): void {
-    const {clones, config} = this.#order;
-    if (this.#ports.nowMs() - this.#heardMs < config.timing.deadMs) return;
-    for (const service of this.#services) if (!clones.has(service)) this.#ports.taken(service);
   }
 }

@@ -61,11 +61,11 @@ export interface LeaseRequestTimes {
   /** When the guard makes the request. */
   readonly atMs: number;
   /**
-   * The new deadline after a successful request on the disks, and after one in etcd (`arbiter`).
+   * The new deadline after a successful request on the disks, and after one on the witness.
    */
   readonly diskMs: number;
   readonly arbiterMs: number;
-  /** The new deadline for services of class `address` after a successful request on the disks. */
+  /** The new deadline for services of class `address` after a successful request. */
   readonly addressesMs: number;
 }
 
@@ -93,7 +93,7 @@ export interface DeadlineMessage {
    * (see `Guard.extendByWatcher`).
    */
   readonly isAlone?: true;
-  /** Set while a shared disk or etcd may show this node's lease as short. */
+  /** Set while a store may show this node's lease as short. */
   readonly ask?: LeaseRequestTimes;
   /** The deadlines to set or postpone. */
   readonly terms: readonly ServiceDeadline[];

@@ -182,6 +182,7 @@ export function parseFrame(header: FrameHeader): Frame | DropReason {
     ...readGuard(view.getUint16(at.flags)),
     ...readLease(view.getUint16(at.flags)),
     ...((view.getUint16(at.flags) & layout.flagBit.claims) !== 0 && {storesClaims: true}),
+    ...((view.getUint16(at.flags) & layout.flagBit.witnessSlots) !== 0 && {usesWitnessSlots: true}),
     ...((view.getUint16(at.flags) & layout.flagBit.directives) !== 0 && {
       directives: readDirectives(view, extensionsAt, end),
     }),

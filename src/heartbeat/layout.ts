@@ -224,6 +224,7 @@ export const flagBit = {
   offersShort: 0x1000,
   short: 0x2000,
   receipts: 0x4000,
+  witnessSlots: 0x8000,
 } as const;
 
 /** One row of the table of fields. */
@@ -247,13 +248,14 @@ export const headerFields: readonly FieldDoc[] = [
     meaning:
       'sum of: leaving=1, keeping=2, frozen=4, drained=8, wantAll=16, unfit=32, ' +
       'diskless=64, guard=128, unguarded=256, directives=512, checks=1024, claims=2048, ' +
-      'offersShort=4096, short=8192, receipts=16384',
+      'offersShort=4096, short=8192, receipts=16384, witnessSlots=32768',
   },
   {name: 'sender', bytes: 4, meaning: 'FNV-1a hash of the node name'},
   {
     name: 'medium',
     bytes: 4,
-    meaning: 'FNV-1a hash of the id of the link or disk that carries this frame',
+    meaning:
+      'FNV-1a hash of the id of the link or disk that carries this frame, or of `ID/slots` for the witness',
   },
   {name: 'nonce', bytes: 4, meaning: 'random number of this incarnation'},
   {name: 'incarnation', bytes: 6, meaning: 'at least 1; grows with each start of the daemon'},

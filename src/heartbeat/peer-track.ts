@@ -6,6 +6,7 @@ import {recordBytes} from './layout.ts';
 import {LinkTrack, type MediumSpec} from './link-track.ts';
 import {never} from './sent-ring.ts';
 import type {Heard} from './types.ts';
+import {mediumHash} from './medium-hash.ts';
 
 /**
  * One acknowledgement in our outgoing heartbeats. The object is updated in place for each
@@ -108,7 +109,7 @@ export class PeerTrack {
     this.tracks = media.map((medium) => new LinkTrack(medium, options));
     this.heard = media.map((medium) => ({
       peer: this.hash,
-      medium: hashName(medium.id),
+      medium: mediumHash(medium.id),
       incarnation: 0,
       sequence: 0,
     }));

@@ -15,6 +15,7 @@ import type {ReceiveOptions, Received, ReceivedSlot} from './received.ts';
 import {Receiver, type OwnTrack} from './receiver.ts';
 import {SentRing, never} from './sent-ring.ts';
 import type {Authenticator, DropReason, Heard} from './types.ts';
+import {mediumHash} from './medium-hash.ts';
 
 export interface PeerViewOptions {
   readonly self: NodeName;
@@ -56,7 +57,8 @@ export class PeerView {
 
   constructor(options: PeerViewOptions) {
     const {self, nodes, media, auth} = options;
-    assert(nodes.length <= nodesMax && media.length <= mediaMax, 'too many nodes, links or disks');
+    // The witness does not count towards `mediaMax`.
+    assert(nodes.length <= nodesMax && media.length <= mediaMax + 1, 'too many nodes or media');
     this.#options = options;
     this.#peers = nodes
       .filter((node) => node !== self)
@@ -75,7 +77,7 @@ export class PeerView {
       duplicateMs: never,
       twin: null,
     };
-    const mediumHashes = media.map((medium) => hashName(medium.id));
+    const mediumHashes = media.map((medium) => mediumHash(medium.id));
     this.#receiver = new Receiver({own: this.#own, peers: this.#peers, mediumHashes, auth});
     this.drops = this.#receiver.drops;
   }

@@ -10,6 +10,7 @@ import {takePiece} from './arena.ts';
 import {encodeFrameInto} from './encode-frame.ts';
 import {recordBytes} from './layout.ts';
 import type {Authenticator, DropReason, Frame, DirectivesPiece} from './types.ts';
+import {requestBytes} from '../base/common/lease-request.ts';
 
 export interface SlotOptions {
   /** The number of records in the slot, at least 1: DiskConfig.slotBlocks. */
@@ -45,6 +46,14 @@ export function encodeSlot(frame: Frame, options: SlotOptions): EncodedSlot {
     return slot;
   const bare = reports.map((report) => ({...report, confirmed: []}));
   return encodeRecords({...frame, reports: bare}, options);
+}
+
+/** Returns true for a whole slot, and for all of it but the place of the guard's request. */
+export function fitsSlot(
+  {slotBlocks}: {readonly slotBlocks: number},
+  {length}: Uint8Array,
+): boolean {
+  return [length, length + requestBytes].includes(slotBlocks * recordBytes);
 }
 
 function encodeRecords(frame: Frame, options: SlotOptions): EncodedSlot {

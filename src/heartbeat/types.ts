@@ -227,6 +227,8 @@ export interface Frame {
   readonly guard?: 'whole' | 'partial';
   /** Set if the sender stores a takeover on the disks before it starts. */
   readonly storesClaims?: true;
+  /** Set if the sender has a witness and keeps a slot there, which release 0.6 does not. */
+  readonly usesWitnessSlots?: true;
   /**
    * `short`: the sender relies on no long lease, until it asks again. Absent if it always has the
    * long one, and waits for that of others.

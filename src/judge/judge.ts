@@ -48,7 +48,7 @@ export function judge(question: JudgeInput): Verdict {
     clauses: part.clauses,
     evidence,
   });
-  return build(takeWithoutVetoedFencing(question) ?? askInTurn(question));
+  return build(askInTurn(question));
 }
 
 function askInTurn(question: JudgeInput): RuleDecision {
@@ -60,19 +60,6 @@ function askInTurn(question: JudgeInput): RuleDecision {
     judgeFreeze(question.peer) ??
     explainPossibleRestart(question.peer, judgeProof(question))
   );
-}
-
-/**
- * A fence device's report does not count while the peer still holds its lease on the witness (rule
- * D12). But the report must not delay a service that would be taken over without any fence device,
- * such as one of class `address`. Returns that decision, or null if there is none.
- */
-function takeWithoutVetoedFencing(question: JudgeInput): RuleDecision | null {
-  const {peer} = question;
-  if (peer.fence !== 'confirmed' || peer.arbiter?.lease !== 'held') return null;
-  const {wentOff: _wentOff, ...known} = peer;
-  const part = askInTurn({...question, peer: {...known, fence: null}});
-  return part.decision === 'take' ? part : null;
 }
 
 /**

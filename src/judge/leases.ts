@@ -1,13 +1,10 @@
 /**
  * Decides whether an unreachable peer must have stopped its services, because its leases have
  * expired. All times are measured with this node's clock. A source that this node cannot use itself
- * proves nothing. A lease can come from three sources:
- * - Shared disk: a node that is cut off may run services only while it can write heartbeats to its
- *   own area of the disk, its slot. So a slot that stays unchanged for long enough is a proof.
- * - Witness (an etcd server): a missing lease is not enough, because the peer could get a new one
- *   at any moment. So this node first writes a takeover claim, which denies the peer a new lease
- *   until it has stopped its services. The write succeeds only if the peer has used the witness
- *   before and has no lease now.
+ * proves nothing. A lease can come from two sources:
+ * - Stores, which are the heartbeat disks, the buckets and the witness: a node that is cut off may
+ *   run services only while it can write heartbeats to its own area there, its slot. So a slot that
+ *   stays unchanged for long enough is a proof. Each group of stores must give that proof.
  * - Quorum: a node may run services only while a majority acknowledges its heartbeats. So it is a
  *   proof if a majority, including this node, has received no heartbeat from the peer for long
  *   enough.
@@ -27,15 +24,20 @@
 
 import {formatAge} from '../base/common/duration.ts';
 import {isMajority} from '../lease/majority.ts';
+import {refusal, storeName, take} from './types.ts';
 import type {DiskEvidence, RuleDecision, PeerEvidence} from './types.ts';
+import {groupsOf, inEveryGroup, type Stores} from '../lease/groups.ts';
 
 /**
- * Combines the decisions from the disk lease, the witness and the quorum into one. The most
+ * Combines the decisions from each group of stores and from the quorum into one. The most
  * cautious one wins: a refusal comes first, then a wait. If all permit the takeover, the weakest of
  * their proofs is used. Returns null if no lease is configured.
  */
 export function judgeLeases(peer: PeerEvidence): RuleDecision | null {
-  const parts = [judgeDisks(peer), judgeWitness(peer), judgeQuorum(peer)];
+  const parts = [
+    ...groupsOf(storesIn(peer)).map((group) => judgeGroup(peer, group)),
+    judgeQuorum(peer),
+  ];
   const leases = parts.filter((part) => part !== null);
   const refused = leases.find((part) => part.decision === 'refuse');
   if (refused !== undefined) return refused;
@@ -62,49 +64,71 @@ export function judgeLeases(peer: PeerEvidence): RuleDecision | null {
  * leases, because only one of two nodes can reach that conclusion. The result does not prove that
  * the peer has stopped its services, which only `judgeLeases` decides.
  *
- * The peer has lost a disk if its short lease has ended, or if its slot has been unchanged both for
- * `leaseMs` and for the dead time of that disk. Where quorum acts as the lease, it decides alone: a
+ * The peer has lost a store if its short lease has ended, or if its slot has been unchanged both for
+ * `leaseMs` and for the dead time of that store. Where quorum acts as the lease, it decides alone: a
  * majority must have received no heartbeat from the peer for `deadMs`.
  */
 export function mayFenceWithoutDelay(
-  {disks, arbiter: witness, quorum, short}: PeerEvidence,
+  peer: PeerEvidence,
   {leaseMs, deadMs}: {readonly leaseMs: number; readonly deadMs: number},
 ): boolean {
+  const {quorum, short} = peer;
   if (quorum !== null) return quorum.quietMs.filter((ms) => ms >= deadMs).length >= quorum.needed;
-  const expired = disks.filter(
-    (disk) =>
-      isUsable(disk) &&
-      (short?.onDisks === true || seenUnchangedMs(disk) >= Math.max(leaseMs, disk.deadMs)),
+  return inEveryGroup(
+    storesIn(peer),
+    (store) =>
+      isUsable(store) &&
+      (short?.onDisks === true || seenUnchangedMs(store) >= Math.max(leaseMs, store.deadMs)),
   );
-  const hasLostDisks = disks.length === 0 || isMajority(expired.length, disks.length);
-  // `markedMs` is the age of our takeover claim, which the witness accepts only if the lease is
-  // gone.
-  return hasLostDisks && (witness === null || witness.markedMs !== null);
 }
 
-/**
- * Decides from the peer's disk heartbeats whether to take over, wait or refuse. Returns null if no
- * heartbeat disk is configured.
- */
-function judgeDisks(peer: PeerEvidence): RuleDecision | null {
-  if (peer.disks.length === 0) return null;
-  const usable = peer.disks.filter(isUsable);
-  // A majority of the disks must be usable: two of three, both of two, or the only one.
-  if (usable.length * 2 <= peer.disks.length) {
-    const unusable = peer.disks.filter((disk) => !isUsable(disk));
-    const faulty = peer.disks.find((disk) => disk.fault !== null);
-    const why =
-      faulty?.fault ??
-      'this node cannot read the disk, cannot write to it, ' +
-        `or has not yet seen a heartbeat from ${peer.node} on it`;
-    const detail = `${peer.node}'s lease cannot be checked on ${names(unusable)} (${why})`;
-    return {decision: 'refuse', reason: 'disk-unreadable', detail, clauses: ['D9']};
-  }
-  // `short.onDisks` is true if the peer's short lease has ended, and the disks show no request for
+function storesIn({disks: all}: PeerEvidence): Stores<DiskEvidence> {
+  return {
+    disks: all.filter(({isWitness}) => isWitness !== true),
+    witness: all.find(({isWitness}) => isWitness === true) ?? null,
+  };
+}
+
+/** The two groups follow the same rules, but have their own reason codes. */
+function reasonsFor([first]: readonly DiskEvidence[]) {
+  return first?.isWitness === true
+    ? ({unusable: 'arbiter-unreachable', wait: 'arbiter-wait', take: 'arbiter-granted'} as const)
+    : ({unusable: 'disk-unreadable', wait: 'disk-wait', take: 'disk-lease-expired'} as const);
+}
+
+/** Decides from the peer's slots in one group of stores whether to take over, wait or refuse. */
+function judgeGroup(peer: PeerEvidence, group: readonly DiskEvidence[]): RuleDecision {
+  const usable = group.filter(isUsable);
+  // A majority of the stores must be usable: two of three, both of two, or the only one.
+  if (!isMajority(usable.length, group.length))
+    return refuseWithoutSlot(peer, group[0]!) ?? refuseUnusable(peer, group);
+  // `short.onDisks` is true if the peer's short lease has ended, and the stores show no request for
   // the long one.
   if (peer.short?.onDisks !== true) return judgeLongLease(peer, usable);
   const detail = `${shortEndedText(peer)}, and no extension was requested on ${names(usable)}`;
-  return {decision: 'take', proof: 'P2', reason: 'disk-lease-expired', detail, clauses: ['D27']};
+  return take('P2', reasonsFor(group).take, detail, 'D27');
+}
+
+/**
+ * Refuses if the witness works for this node, but the peer has no slot there. Unlike a fault of the
+ * witness, this does not suggest that this node is the one that is cut off.
+ */
+function refuseWithoutSlot({node}: PeerEvidence, store: DiskEvidence): RuleDecision | null {
+  if (store.lacksSlot === undefined || !isAccessible(store)) return null;
+  const detail =
+    store.lacksSlot === 'unused'
+      ? `${node} has never written to the witness, so it has no lease there that could expire`
+      : `${node} runs release 0.6, whose lease on the witness this release cannot check`;
+  return refusal('refuse', 'arbiter-no-member', detail, 'D14');
+}
+
+function refuseUnusable({node}: PeerEvidence, group: readonly DiskEvidence[]): RuleDecision {
+  const unusable = group.filter((store) => !isUsable(store));
+  const why =
+    group.find((store) => store.fault !== null)?.fault ??
+    `this node cannot read it, cannot write to it, or has not yet seen a heartbeat from ${node} on it`;
+  const detail = `${node}'s lease cannot be checked on ${names(unusable)} (${why})`;
+  return refusal('refuse', reasonsFor(group).unusable, detail, 'D9');
 }
 
 /** Returns the message that the peer's short lease has ended. */
@@ -113,7 +137,7 @@ function shortEndedText({node}: PeerEvidence): string {
 }
 
 /**
- * Decides about a long or extended lease on the disks. The takeover is permitted once each of the
+ * Decides about a long or extended lease on a group of stores. The takeover is permitted once each of the
  * peer's slots has been unchanged for the disk's *waiting time* (`disk.waitMs`). That time is
  * computed from the peer's lease and watchdog timeout, so that by its end the peer has stopped its
  * services or has been reset.
@@ -126,32 +150,32 @@ function judgeLongLease(peer: PeerEvidence, usable: readonly DiskEvidence[]): Ru
   const isExtended = usable.some((disk) => disk.isLong);
   const lease = isExtended ? 'extended lease' : 'lease';
   const rest = `${peer.node}'s ${lease} on ${names(usable)} may still be valid`;
-  const wait = {decision: 'wait', reason: 'disk-wait', clauses: ['D5']} as const;
+  const wait = {decision: 'wait', reason: reasonsFor(usable).wait, clauses: ['D5']} as const;
   if (waitMs > 0) return {...wait, detail: `${rest} for ${formatAge(waitMs)}`, waitMs};
   if (usable.some((disk) => seenUnchangedMs(disk) < disk.waitMs)) {
-    return {...wait, detail: `${rest}, so this node waits for its next read of the disk`};
+    return {...wait, detail: `${rest}, so this node waits for its next read there`};
   }
   // If the peer has announced a watchdog, the waiting time included its reset, which gives P3.
   const attested = usable.every((disk) => disk.watchdogMs > 0);
   return {
     decision: 'take',
     proof: attested ? 'P3' : 'P2',
-    reason: 'disk-lease-expired',
+    reason: reasonsFor(usable).take,
     detail:
-      `${peer.node}'s lease has expired (no disk heartbeat on ${names(usable)} for ` +
+      `${peer.node}'s lease has expired (no heartbeat on ${names(usable)} for ` +
       `${formatAge(Math.min(...usable.map(seenUnchangedMs)))})`,
     clauses: [attested ? 'D6' : 'D7'],
   };
 }
 
-/**
- * True if this node has recently read and written the disk, and has seen a valid record of the peer
- * on it.
- */
-function isUsable(disk: DiskEvidence): boolean {
-  const readable = disk.readAgeMs !== null && disk.readAgeMs < disk.deadMs;
-  const writable = disk.writeAgeMs !== null && disk.writeAgeMs < disk.deadMs;
-  return readable && writable && disk.watchedMs > 0 && disk.fault === null;
+/** Returns true if the store is accessible, and has shown a valid heartbeat of the peer. */
+function isUsable(store: DiskEvidence): boolean {
+  return isAccessible(store) && store.watchedMs > 0;
+}
+
+/** Returns true if this node has recently read and written the store, and trusts it. */
+function isAccessible({readAgeMs, writeAgeMs, deadMs, fault}: DiskEvidence): boolean {
+  return Math.max(readAgeMs ?? Infinity, writeAgeMs ?? Infinity) < deadMs && fault === null;
 }
 
 /**
@@ -168,69 +192,7 @@ function unchangedMs(disk: DiskEvidence): number {
 }
 
 function names(disks: readonly DiskEvidence[]): string {
-  return disks.map((disk) => disk.medium).join(', ');
-}
-
-/**
- * Decides from the entries on the witness whether to take over, wait or refuse. Returns null if no
- * witness is configured.
- */
-function judgeWitness(peer: PeerEvidence): RuleDecision | null {
-  const {arbiter: witness} = peer;
-  if (witness === null) return null;
-  const {fault, member} = witness;
-  if (fault !== null) {
-    const detail = `${peer.node}'s lease cannot be checked on the witness (${fault})`;
-    return {decision: 'refuse', reason: 'arbiter-unreachable', detail, clauses: ['D13']};
-  }
-  if (member === null) {
-    const detail =
-      `${peer.node} never had a lease on the witness, so a missing lease does not ` +
-      `show that it has stopped`;
-    return {decision: 'refuse', reason: 'arbiter-no-member', detail, clauses: ['D14']};
-  }
-  if (member.keeping) {
-    const detail = `${peer.node} has told the witness that it left its services running`;
-    return {decision: 'refuse', reason: 'peer-maintenance', detail, clauses: ['D16']};
-  }
-  const wait = {decision: 'wait', reason: 'arbiter-wait', clauses: ['D12']} as const;
-  // The takeover waits for three things in turn: the time that our last acknowledgement gave the
-  // peer, our takeover claim (`markedMs`), and the rest of an extended lease (`extraMs`).
-  const restMs = remainingRunTimeMs(peer, witness.stopMs);
-  if (restMs > 0) {
-    const rest = formatAge(restMs);
-    const detail = `${peer.node} might need another ${rest} to stop its services`;
-    return {...wait, detail, waitMs: restMs};
-  }
-  if (witness.markedMs === null) {
-    const detail = witness.present
-      ? `${peer.node} holds its lease on the witness`
-      : `${peer.node}'s lease has expired, but the witness has not confirmed that yet`;
-    return {...wait, detail};
-  }
-  const waitMs = (member.extraMs ?? 0) - witness.markedMs;
-  if (waitMs <= 0) return judgeAfterClaim(peer, witness.markedMs);
-  const lease = `${peer.node}'s extended lease on the witness`;
-  return {...wait, detail: `${lease} may still be valid for ${formatAge(waitMs)}`, waitMs};
-}
-
-/**
- * Permits the takeover after this node has written its takeover claim to the witness. `markedMs` is
- * the age of the claim. etcd accepts the claim only after the peer's lease has ended, so the peer
- * must have stopped its services (proof P2). If the peer has a watchdog, the proof rises to P3
- * after `resetMs`, because by then a peer that failed to stop has been reset.
- */
-function judgeAfterClaim(peer: PeerEvidence, markedMs: number): RuleDecision {
-  const {resetMs, member} = peer.arbiter!;
-  const ago = formatAge(markedMs);
-  const detail = `${peer.node}'s lease has expired, as the witness confirmed ${ago} ago`;
-  const take = {decision: 'take', reason: 'arbiter-granted', detail} as const;
-  if (resetMs === 0) return {...take, proof: 'P2', clauses: ['D12', 'D7']};
-  // The peer's watchdog may not have fired yet. A service that needs proof of a reset (P3) must
-  // wait for the rest of `resetMs`.
-  const waitMs = (member?.extraMs ?? 0) + resetMs - markedMs;
-  if (waitMs > 0) return {...take, proof: 'P2', clauses: ['D12', 'D7'], waitMs};
-  return {...take, proof: 'P3', clauses: ['D12', 'D6']};
+  return disks.map(storeName).join(', ');
 }
 
 /**

@@ -1,13 +1,18 @@
 /**
- * Looks for a sign that a peer is alive: a heartbeat on the network or on a shared disk, a third
- * node that receives its heartbeats, a second machine with its name, or a lease on the witness (an
- * etcd server). A single sign vetoes every proof that the peer has stopped, so this check comes
+ * Looks for a sign that a peer is alive: a heartbeat on the network or on a store, a third node
+ * that receives its heartbeats, or a second machine with its name. A single sign vetoes every proof that the peer has stopped, so this check comes
  * before any proof is considered. The rule numbers refer to docs/reference/rules.md. The *dead
  * time* is the heartbeat timeout of a link or disk.
  */
 
 import {formatAge} from '../base/common/duration.ts';
-import {refusal, type LinkEvidence, type RuleDecision, type PeerEvidence} from './types.ts';
+import {
+  refusal,
+  storeName,
+  type LinkEvidence,
+  type RuleDecision,
+  type PeerEvidence,
+} from './types.ts';
 
 /** Returns the refusal for the first sign of life, or null if there is none. */
 export function signOfLife(peer: PeerEvidence): RuleDecision | null {
@@ -15,7 +20,7 @@ export function signOfLife(peer: PeerEvidence): RuleDecision | null {
   // the ones that announced the shutdown. The first heartbeat of a later daemon would have reset
   // `left`.
   const heard = peer.left ? null : refuseIfRecentHeartbeat(peer);
-  return heard ?? refuseIfNameDuplicated(peer) ?? waitIfWitnessLease(peer);
+  return heard ?? refuseIfNameDuplicated(peer);
 }
 
 /**
@@ -49,12 +54,12 @@ function refuseIfAliveOnLink({node, links}: PeerEvidence): RuleDecision | null {
   return refusal('refuse', 'one-way', detail, 'D1');
 }
 
-/** Refuses if the peer's heartbeat on a shared disk has changed within the dead time (rule D5). */
+/** Refuses if the peer's heartbeat on a store has changed within the dead time (rule D5). */
 function refuseIfAliveOnDisk({node, disks}: PeerEvidence): RuleDecision | null {
   const living = disks.find(hasChanged);
   if (living === undefined) return null;
   const ago = `${age(living.changeAgeMs)} ago`;
-  const detail = `${node}'s disk heartbeat on ${living.medium} changed ${ago}`;
+  const detail = `${node}'s heartbeat on ${storeName(living)} changed ${ago}`;
   return {
     ...refusal('refuse', 'peer-disk-alive', detail, 'D5'),
     waitMs: remainingDiskDeadMs(living),
@@ -92,24 +97,6 @@ function refuseIfNameDuplicated({node, twinMs}: PeerEvidence): RuleDecision | nu
   if (twinMs === undefined) return null;
   const detail = `a second machine may be using the name ${node}`;
   return {...refusal('refuse', 'duplicate-node', detail, 'D18'), waitMs: twinMs};
-}
-
-/**
- * Waits if the peer's lease on the witness indicates that it is alive (rule D12). A lease that is
- * being renewed always does. A lease that merely exists may belong to a node that has just died, so
- * it only vetoes a clean shutdown, a fencing or an operator's confirmation. The proofs that are
- * based on leases wait for it to expire anyway.
- */
-function waitIfWitnessLease({
-  node,
-  arbiter: witness,
-  left,
-  confirmedDead,
-  fence,
-}: PeerEvidence): RuleDecision | null {
-  const isSaidOff = left || confirmedDead !== null || fence === 'confirmed';
-  if (witness?.lease === undefined || (witness.lease === 'held' && !isSaidOff)) return null;
-  return refusal('wait', 'arbiter-wait', `${node} holds its lease on the witness`, 'D12');
 }
 
 function isFresh(link: LinkEvidence): boolean {

@@ -1,10 +1,9 @@
 /**
  * Types for the input (evidence) and the result (verdict) of the decision whether this node may
- * take a service over from a peer. Each source of evidence, such as a shared disk or the witness,
- * has its own type. A source that is not configured is null or an empty list.
+ * take a service over from a peer. Each source of evidence, such as a link or a store, has its own type. A source that is not configured is null or an empty list.
  *
- * The witness is an etcd server that stores the nodes' leases, and the journal stores it as
- * `arbiter`. The dead time is the heartbeat timeout. With `lease = short`, a healthy node has a
+ * A store is a heartbeat disk, a bucket or the witness. The journal lists all of them as `disks`.
+ * The dead time is the heartbeat timeout. With `lease = short`, a healthy node has a
  * short lease that ends within the dead time, and it requests the long lease only when it is in
  * trouble.
  */
@@ -50,11 +49,18 @@ export interface LinkEvidence {
 }
 
 /**
- * What this node knows about the peer from one shared disk. The peer writes its heartbeats to its
- * own area of the disk, called its slot.
+ * What this node knows about the peer from one store. The peer writes its heartbeats to its own
+ * area there, called its slot.
  */
 export interface DiskEvidence {
   readonly medium: string;
+  /** Set for the witness, which is a group of its own (lease/groups.ts). */
+  readonly isWitness?: true;
+  /**
+   * Set if the peer has no slot on the witness, because it has never written there (`unused`), or
+   * because it runs release 0.6.
+   */
+  readonly lacksSlot?: 'unused' | 'old-release';
   /** The time since this node last read and wrote the disk successfully. Null means never. */
   readonly readAgeMs: number | null;
   readonly writeAgeMs: number | null;
@@ -99,46 +105,6 @@ export interface DiskEvidence {
   readonly isSilent?: true;
   /** The watchdog timeout in the peer's last disk heartbeat. 0 means no watchdog. */
   readonly watchdogMs: number;
-}
-
-/** The peer's entries on the witness, as this node has read them. */
-export interface WitnessEvidence {
-  readonly medium: string;
-  /**
-   * Why the witness cannot be used as proof now, for example because it does not answer, or because
-   * this node holds no lease itself. Null if it can be used.
-   */
-  readonly fault: string | null;
-  /**
-   * The peer's permanent entry on the witness, or null if the peer has never used this witness.
-   * `keeping` is true if the peer left its services running on purpose. `extraMs` is how much
-   * longer its lease lasts because all other nodes had shut down.
-   */
-  readonly member: {readonly keeping: boolean; readonly extraMs?: number} | null;
-  /** True if the peer held its lease at the last read. */
-  readonly present: boolean;
-  /**
-   * Set if a recent read showed that the peer has a lease. With `held`, the peer may have died
-   * since its last renewal. With `renewed`, the lease has lasted too long for that, so the peer is
-   * alive.
-   */
-  readonly lease?: 'held' | 'renewed';
-  /**
-   * How many ms ago this node wrote its takeover claim (`mark`) to the witness. The claim keeps the
-   * peer from getting a new lease before the peer has stopped its services. Null if there is no
-   * claim, or if the peer has shown a sign of life since the claim was written.
-   */
-  readonly markedMs: number | null;
-  /**
-   * The longest time that the peer's services can keep running after the peer has lost the right to
-   * run them. By then, either the peer has stopped them or its watchdog has reset the machine.
-   */
-  readonly stopMs: number;
-  /**
-   * If the peer fails to stop its services, its watchdog resets it at most this long after its
-   * lease has ended. 0 if the peer has announced no watchdog.
-   */
-  readonly resetMs: number;
 }
 
 /**
@@ -223,8 +189,6 @@ export interface PeerEvidence {
    * request.
    */
   readonly short?: {readonly onDisks: boolean; readonly byMajority: boolean};
-  /** The evidence from the witness. Null if none is configured. */
-  readonly arbiter: WitnessEvidence | null;
   /**
    * What the other nodes report about the peer, to show that it has lost quorum. Null unless
    * `no_quorum` is `stop` or `self-fence`. With any other setting, a node without quorum does not
@@ -323,4 +287,9 @@ export function refusal(
   ...rest: [string, string]
 ): RuleDecision {
   return {decision, reason, detail: rest[0], clauses: [rest[1]]};
+}
+
+/** Returns the name of a store in a message. */
+export function storeName({medium, isWitness}: DiskEvidence): string {
+  return isWitness === true ? 'the witness' : medium;
 }

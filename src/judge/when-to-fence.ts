@@ -6,7 +6,7 @@
  * 1. The peer can be fenced now. `peer.fence` is then `none`, rather than, for example, `failed` or
  *    `damped` (fenced too recently).
  * 2. It has answered a heartbeat of this daemon (`heardThisLife`), and takeovers are automatic.
- * 3. The peer has not announced maintenance (`keepingMs`), and holds no lease on the witness.
+ * 3. The peer has not announced maintenance (`keepingMs`).
  * 4. The service may be taken over only with proof that the peer has stopped it, that is, at least
  *    an expired lease (proof level P2). That is so for the service classes `exclusive` and `data`.
  * 5. Nothing suggests that this node is the one that is cut off.
@@ -39,9 +39,8 @@ export function judgeFence(question: JudgeInput, lease: RuleDecision | null): Ru
 /** Returns true if the service needs a strong proof, and the peer may be fenced automatically. */
 function isToBeFenced({peer, serviceClass, takeover}: JudgeInput): boolean {
   if (peer.fence !== 'none' || !peer.heardThisLife || takeover === 'manual') return false;
-  // A peer that announced maintenance is not fenced, and neither is one that holds its lease on the
-  // witness, because it may be alive.
-  if (peer.keepingMs !== null || peer.arbiter?.present === true) return false;
+  // A peer that announced maintenance is not fenced.
+  if (peer.keepingMs !== null) return false;
   return proofRank(proofNeeded[serviceClass]) >= proofRank('P2');
 }
 

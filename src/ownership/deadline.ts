@@ -6,20 +6,21 @@
  * The deadlines follow from this node's lease (node-lease.ts). That is either the short lease,
  * which ends within the heartbeat timeout, or the long lease, which leaves time for a normal stop.
  *
- * `ownLease.unaware` lists the peers, disks and witness that may still believe that the lease is
+ * `ownLease.unaware` lists the peers and stores that may still believe that the lease is
  * short, because they have not confirmed our request for the long one.
  *
  * A service of class `address` needs no lease, so its deadline follows from this node's last
- * heartbeat instead (`addressesEndMs`). The last function, `isReportOnDisks`, computes no deadline.
+ * heartbeat instead (`addressesEndMs`). The last function, `isReportStored`, computes no deadline.
  * It tells whether a node that takes over is certain to read what this node has announced.
  */
 
 import type {ServiceRuntime} from '../state/service.ts';
-import type {Engine} from '../state/state.ts';
+import {mediumOf, type Engine} from '../state/state.ts';
 import {isAlive} from '../state/peer.ts';
 import type {NodeLease} from './node-lease.ts';
 import {guardStopMs, addressHoldMs} from '../config/times/inequalities.ts';
-import {isMajority} from '../lease/majority.ts';
+import {inAnyGroup, storesOf} from '../lease/groups.ts';
+import type {DiskConfig} from '../config/types.ts';
 
 /**
  * Two views of this node's lease. `presumed` assumes that a new daemon obtained a lease when it
@@ -85,22 +86,30 @@ export function addressesEndMs(engine: Engine, {config}: ServiceRuntime): number
   // sent in this turn of the engine, so their timeout starts now.
   const {nowMs, nextBeatMs, guard} = engine;
   const lastMs = Math.max(guard.beatMs, nextBeatMs - engine.config.timing.beatMs);
-  // The disks make the other nodes wait longer only if all of them show our lease as long.
-  const isLong = engine.config.disks.every(({id}) => !engine.ownLease.unaware.has(id));
-  const holdMs = addressHoldMs(isLong ? engine.config : {...engine.config, disks: []});
+  const holdMs = addressHoldMs(engine.config, storesAwaitedByPeers(engine));
   return (nextBeatMs > nowMs ? lastMs : nowMs) + holdMs;
 }
 
 /**
- * Returns true if a majority of the shared disks holds what our heartbeats have reported since
- * `sinceMs`. Another node must read at least one of these disks before it takes over. Writes in the
+ * Returns the stores for whose dead time the other nodes wait before they take an address over. A
+ * store has that effect only if all stores show our lease as long, and if our slot there is current.
+ */
+function storesAwaitedByPeers(engine: Engine): readonly DiskConfig[] {
+  const stores = storesOf(engine.config);
+  if (stores.some(({id}) => engine.ownLease.unaware.has(id))) return [];
+  const working = stores.filter(({id}) => mediumOf(engine, id).fault === null);
+  return engine.config.links.length === 0 ? stores : working;
+}
+
+/**
+ * Returns true if a majority of some group of stores holds what our heartbeats have reported since
+ * `sinceMs`. Another node must read at least one of these stores before it takes over. Writes in the
  * first half of a renewal interval after `sinceMs` do not count, because they may have been queued
  * with older data.
  */
-export function isReportOnDisks({config, media}: Engine, sinceMs: number): boolean {
-  const written = config.disks.filter(({id, renewMs}) => {
-    const writeMs = media.find((medium) => medium.id === id)?.writeMs ?? -Infinity;
-    return writeMs >= sinceMs + renewMs / 2;
-  });
-  return isMajority(written.length, config.disks.length);
+export function isReportStored(engine: Engine, sinceMs: number): boolean {
+  return inAnyGroup(
+    engine.config,
+    ({id, renewMs}) => (mediumOf(engine, id).writeMs ?? -Infinity) >= sinceMs + renewMs / 2,
+  );
 }

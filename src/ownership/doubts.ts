@@ -39,8 +39,8 @@ import {hasRunSince} from './takeover-claim.ts';
 import type {Refusal} from './refusal.ts';
 import {type PromotionCheck, dataLossRefusal, bringBackRefusal} from './promotion-check.ts';
 import {refuseIfRecordUnread} from './last-record.ts';
-import {hasOtherConfig} from './skew.ts';
 import {namesNode, usesStorePromise} from './store-promise.ts';
+import {hasStores} from '../lease/groups.ts';
 
 /**
  * Returns a refusal if another node may have newer data than the known record shows, and null
@@ -169,7 +169,7 @@ function refuseIfStateMayBeRestored(
   const {engine, service} = check;
   const {config, startedMs: sinceMs} = engine;
   if (service.replication.primaryBoot === engine.bootId) return null;
-  const hasStore = config.disks.length > 0 || config.witness !== null || isLeasedByMajority(config);
+  const hasStore = hasStores(config) || isLeasedByMajority(config);
   for (const peer of gone) {
     const {name} = peer;
     if (!replicatesToUs(check, name) || doubtAbout(check, name)?.cause !== 'unheard') continue;
@@ -242,8 +242,7 @@ function refuseUnlessStoreShowsAll(check: PromotionCheck, peer: PeerRuntime): Re
   const {engine, service} = check;
   const {name} = peer;
   const isBound = service.replication.storePromise.isRelied && usesStorePromise(engine, service);
-  if (!isBound || hasOtherConfig(engine, peer))
-    return bringBackRefusal(name, unreachableSinceStart(name));
+  if (!isBound || peer.isSkewed) return bringBackRefusal(name, unreachableSinceStart(name));
   const unread = refuseIfRecordUnread(check, peer, {cause: 'unheard', sinceMs: engine.startedMs});
   if (unread !== null) return unread;
   if (!storesRecords(check, name))
@@ -266,11 +265,7 @@ function mayHaveStartedAlone(
   const {engine, service} = check;
   const {record} = service.replica;
   const state = reportOf(service, peer)?.state;
-  const wasStarting =
-    state === 'START_READY' ||
-    state === 'STARTING' ||
-    witnessEntryOf(check, peer.name)?.starts === true;
-  if (!wasStarting) return false;
+  if (state !== 'START_READY' && state !== 'STARTING') return false;
   // While this node had no lease, the peer may have started and run the service unnoticed.
   if (wasWithoutLease) return true;
   // If the record lists the local replica as up to date, a start that this node has acknowledged
@@ -278,14 +273,7 @@ function mayHaveStartedAlone(
   return record !== null && record.writer !== peer.name && !isComplete(record, engine.node);
 }
 
-/** Returns what the node has stored on the witness about the service's replicas. */
-function witnessEntryOf({engine, service}: PromotionCheck, name: NodeName) {
-  return engine.witness.rows.get(name)?.member?.copies?.[service.config.name];
-}
-
 /** Returns true if the node is known to store its records where this node can read them. */
 function storesRecords(check: PromotionCheck, name: NodeName): boolean {
-  const {config} = check.engine;
-  const hasEntry = config.witness === null || witnessEntryOf(check, name) !== undefined;
-  return isLeasedByMajority(config) || (check.service.replication.heard.has(name) && hasEntry);
+  return isLeasedByMajority(check.engine.config) || check.service.replication.heard.has(name);
 }

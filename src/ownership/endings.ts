@@ -11,7 +11,7 @@
  *    the confirmation, so that it survives a restart of its own daemon.
  * 2. node2 takes over node1's services.
  * 3. node1 boots, and its daemon runs as incarnation 8.
- * 4. node2 learns of that from a heartbeat, from the witness or from a third node (`hearsay`), and
+ * 4. node2 learns of that from a heartbeat, from a store or from a third node (`hearsay`), and
  *    cancels the confirmation.
  *
  * Whether step 4 could have been missed is decided in outdated-endings.ts.
@@ -26,7 +26,6 @@ import type {NodeName} from '../base/common/ids.ts';
 import {isOff, type PeerRuntime} from '../state/peer.ts';
 import {hearsayOf, isExcludedAsDead, quorumLeaseEndMs} from './quorum.ts';
 import {leasesOf, promiseMs} from '../config/times/inequalities.ts';
-import {leaseTtlsMax} from './witness.ts';
 import {remember} from './epoch.ts';
 import type {Confirmation} from '../state/saved-state.ts';
 import {byAddition} from '../base/common/proof.ts';
@@ -157,33 +156,6 @@ function cancelEnding(engine: Engine, peer: PeerRuntime): void {
   cancelDeathConfirmation(engine, peer);
   if (peer.fence.state === 'confirmed') peer.fence.state = 'none';
   engine.peerDueMs = engine.nowMs;
-}
-
-/**
- * Cancels the ending of each peer that the witness shows to be alive, either because the peer has a
- * later incarnation (`life`) there or because it keeps renewing its lease. Call this after each
- * response from the witness. `gapMs` is the time since the previous response.
- */
-export function noteWitnessRows(engine: Engine, gapMs: number): void {
-  for (const peer of engine.peers.values()) {
-    const {present, member} = engine.witness.rows.get(peer.name) ?? {};
-    noteIncarnation(engine, peer, Math.max(present?.life ?? 0, member?.life ?? 0));
-    noteLeaseOfOffPeer(engine, peer, {hasLease: present != null, gapMs});
-  }
-}
-
-/** Cancels the ending of a peer whose lease has existed for too long to be a leftover. */
-function noteLeaseOfOffPeer(
-  engine: Engine,
-  peer: PeerRuntime,
-  {hasLease, gapMs}: {readonly hasLease: boolean; readonly gapMs: number},
-): void {
-  const {config, nowMs} = engine;
-  const {ttlMs} = config.witness!;
-  // An etcd that was down gives each lease a new TTL, so the count restarts after a gap.
-  if (!hasLease || !isOff(peer) || gapMs > ttlMs) writable(peer).leaseSeenMs = null;
-  else if (nowMs - (writable(peer).leaseSeenMs ??= nowMs) > leaseTtlsMax * ttlMs)
-    cancelEnding(engine, peer);
 }
 
 /**

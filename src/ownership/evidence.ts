@@ -3,28 +3,22 @@
  * node, and passes it to `judge` for a verdict. The evidence is collected once per turn of the
  * engine, so that all decisions in that turn use the same data. Services of the same class, which
  * need the same proof, share the result.
- *
- * A *takeover claim* is a record that this node writes there before it takes over on an expired
- * lease. It keeps the peer from getting a new lease before the peer has stopped its services.
  */
 
-import type {MemberEntry} from '../arbitration/witness.ts';
 import {judge} from '../judge/judge.ts';
 import type {
-  WitnessEvidence,
   DiskEvidence,
   JudgeInput,
   LinkEvidence,
   OwnEvidence,
   PeerEvidence,
 } from '../judge/types.ts';
-import {contenderWaitMs, ownerEndsMs, watchedWaitMs} from '../config/times/inequalities.ts';
+import {contenderWaitMs, ownerEndsMs} from '../config/times/inequalities.ts';
 import type {OwnersNumbers} from '../config/times/inequalities.ts';
 import type {ServiceClass} from '../config/types.ts';
 import type {ServiceName, DiskId} from '../base/common/ids.ts';
 import type {Judged} from '../state/peer-verdicts.ts';
 import type {PeerRuntime} from '../state/peer.ts';
-import {holdsWitnessLease, takeoverClaimAgainst, peerWitnessLease} from './witness.ts';
 import {hasQuorum, quorumEvidence, hearsayOf} from './quorum.ts';
 import {NodeLease} from './node-lease.ts';
 import type {Engine, MediumRuntime} from '../state/state.ts';
@@ -34,10 +28,10 @@ import {pingReachable} from '../state/ping.ts';
 import {judgedBurst} from '../base/common/limits.ts';
 import {isEndingOutdated} from './outdated-endings.ts';
 import {shortEvidence} from './short-lease.ts';
-import {distrustOf} from './store-trust.ts';
 import {slotDoubt} from './slot-trust.ts';
-import {hasOtherConfig} from './skew.ts';
 import {isFrozenThere} from './directives-rule.ts';
+import {storesOf} from '../lease/groups.ts';
+import {ignoresWitnessSlots} from '../state/peer-release.ts';
 
 /**
  * Caches the evidence on which the engine decides during one turn, such as this node's
@@ -97,7 +91,7 @@ export class TurnEvidence {
         ...(unguarded && {unguarded}),
         ...(frozen && {frozen}),
       },
-      own: {...this.own, configSkew: hasOtherConfig(this.#engine, peer)},
+      own: {...this.own, configSkew: peer.isSkewed},
     };
     const judged = {question, verdict: judge(question)};
     this.#judged.set(key, judged);
@@ -130,7 +124,7 @@ export function ownEvidence(engine: Engine): Omit<OwnEvidence, 'configSkew'> {
   };
 }
 
-/** Collects what the links, disks, fence devices, witness and other nodes show about a peer. */
+/** Collects what the links, stores, fence devices and other nodes show about a peer. */
 export function peerEvidence(engine: Engine, peer: PeerRuntime): PeerEvidence {
   const links: LinkEvidence[] = [];
   const disks: DiskEvidence[] = [];
@@ -155,7 +149,6 @@ export function peerEvidence(engine: Engine, peer: PeerRuntime): PeerEvidence {
     ...(isReportedOffAndSilent(engine, peer) && {wentOff: true}),
     // With `lease = short`, this adds whether the short lease of the peer has ended.
     ...shortEvidence(engine, peer),
-    arbiter: witnessEvidence(engine, peer),
     quorum: quorumEvidence(engine, peer, links),
     heardThisLife: peer.wasEverConnected,
   };
@@ -173,67 +166,6 @@ function fenceEvidence(engine: Engine, peer: PeerRuntime): PeerEvidence['fence']
   return fence.state === 'none' && fencesOf(engine, name).length === 0 ? null : fence.state;
 }
 
-/** Collects what the witness shows about the peer. Returns null if there is no witness. */
-function witnessEvidence(engine: Engine, peer: PeerRuntime): WitnessEvidence | null {
-  const {config, witness, nowMs} = engine;
-  if (config.witness === null) return null;
-  // `member` is the peer's permanent entry on the witness, and `present` exists while it has a
-  // lease.
-  const {member = null, present = null} = witness.rows.get(peer.name) ?? {};
-  const claim = takeoverClaimAgainst(engine, peer.name);
-  const lease = peerWitnessLease(engine, peer);
-  return {
-    medium: config.witness.id,
-    // A fault of the witness is ignored if this node has already written its takeover claim against
-    // the peer. That claim is valid until this node's own lease on the witness expires.
-    fault:
-      (claim === null ? witnessFault(engine) : null) ?? distrustOf(engine, config.witness.id, peer),
-    member: member && memberEvidence(member),
-    present: present !== null,
-    ...(lease === null ? {} : {lease}),
-    markedMs: claim === null ? null : nowMs - claim.atMs,
-    ...stopAndResetTimes(engine, peer, member ?? {ttlMs: 0, watchdogMs: 0}),
-  };
-}
-
-/**
- * Extracts from the peer's permanent entry on the witness whether it has left its services running
- * (`keeping`), and by how much its lease is extended (`extraMs`).
- */
-function memberEvidence({keeping, extraMs = 0}: MemberEntry): WitnessEvidence['member'] {
-  return {keeping, ...(extraMs > 0 && {extraMs})};
-}
-
-/**
- * Returns how long after losing its lease the peer needs to stop its services (`stopMs`), and how
- * long its watchdog needs to reset it (`resetMs`).
- */
-function stopAndResetTimes(
-  {config}: Engine,
-  peer: PeerRuntime,
-  member: Pick<MemberEntry, 'ttlMs' | 'watchdogMs'>,
-): Pick<WitnessEvidence, 'stopMs' | 'resetMs'> {
-  const {clockErrorRatio} = config.timing;
-  const watchdogMs = Math.max(peer.watchdogMs, member.watchdogMs);
-  const owner = {leaseMs: member.ttlMs, watchdogMs, clockErrorRatio};
-  // The peer announces its watchdog on the witness and in its heartbeats. One of the two can be
-  // outdated and still announce a watchdog that has failed since, so both must announce it. If we
-  // have never received a heartbeat from the peer, the witness is enough.
-  const isAttested = member.watchdogMs > 0 && (peer.incarnation === 0 || peer.watchdogMs > 0);
-  return {
-    stopMs: ownerEndsMs(owner, config.witness!.ttlMs),
-    resetMs: isAttested ? watchedWaitMs(0, watchdogMs, clockErrorRatio) : 0,
-  };
-}
-
-/** Returns why this node cannot use the witness for a takeover now, or null if it can. */
-function witnessFault(engine: Engine): string | null {
-  const {fault, answeredMs} = engine.witness;
-  if (fault !== null) return `${fault.kind}: ${fault.detail}`;
-  if (answeredMs === null) return 'the witness has not answered this daemon yet';
-  return holdsWitnessLease(engine) ? null : 'this node itself has no lease on the witness';
-}
-
 /** Collects what one network link shows about the peer. judge/types.ts explains the fields. */
 function linkEvidence(engine: Engine, peer: PeerRuntime, medium: MediumRuntime): LinkEvidence {
   const health = engine.peerView.health(peer.name, medium.id, engine.nowMs);
@@ -248,10 +180,11 @@ function linkEvidence(engine: Engine, peer: PeerRuntime, medium: MediumRuntime):
   };
 }
 
-/** Collects what one shared disk shows about the peer. judge/types.ts explains the fields. */
+/** Collects what one store shows about the peer. judge/types.ts explains the fields. */
 function diskEvidence(engine: Engine, peer: PeerRuntime, medium: MediumRuntime): DiskEvidence {
   const health = engine.peerView.health(peer.name, medium.id, engine.nowMs);
-  const disk = engine.config.disks.find((entry) => entry.id === medium.id);
+  const stores = storesOf(engine.config);
+  const disk = stores.find((entry) => entry.id === medium.id);
   const owner = announcedTimeoutsOf(engine, peer);
   const ageOf = (atMs: number | null): number | null =>
     atMs === null ? null : engine.nowMs - atMs;
@@ -265,10 +198,26 @@ function diskEvidence(engine: Engine, peer: PeerRuntime, medium: MediumRuntime):
     deadMs: health.deadMs,
     stopMs: ownerEndsMs(owner, disk?.leaseMs ?? 0),
     fault: health.fault ?? slotDoubt(engine, peer, medium.id as DiskId),
-    ...(engine.config.disks.every(({leaseMs}) => peer.leaseMs > leaseMs) && {isLong: true}),
+    ...(stores.every(({leaseMs}) => peer.leaseMs > leaseMs) && {isLong: true}),
     ...(health.isGivenUp && {isSilent: true}),
     watchdogMs: peer.watchdogMs,
+    ...(disk === engine.config.witness && witnessEvidence(engine, peer, medium)),
   };
+}
+
+/** Returns what the evidence from the witness has beyond that from a disk. */
+function witnessEvidence(
+  {config, peerView, nowMs}: Engine,
+  peer: PeerRuntime,
+  {id, readMs}: MediumRuntime,
+): Partial<DiskEvidence> {
+  if (!ignoresWitnessSlots(config, peer)) {
+    const isUnused = peerView.health(peer.name, id, nowMs).watchedMs === 0;
+    return {isWitness: true, ...(isUnused && {lacksSlot: 'unused'})};
+  }
+  // A peer of release 0.6 shows that it is alive by holding a lease of etcd.
+  const changeAgeMs = peer.oldWitnessEntry?.holdsLease === true ? nowMs - (readMs ?? nowMs) : null;
+  return {isWitness: true, lacksSlot: 'old-release', watchedMs: 0, fault: null, changeAgeMs};
 }
 
 /**

@@ -22,7 +22,6 @@ import type {TurnEvidence} from './evidence.ts';
 import {refuseIfDirectivesMissing} from './directives-rule.ts';
 import {checkPeerStopped, checkPeersStopped, confirmDeadHint} from './peers-stopped.ts';
 import {no, asLocalRefusal, type StoppedPeer, type Refusal} from './refusal.ts';
-import {hasOtherConfig} from './skew.ts';
 
 interface Question {
   readonly engine: Engine;
@@ -78,7 +77,7 @@ export function checkPeersAllowStart(question: Question): ReturnType<typeof chec
     // Two cases cannot be counted as one instance. With a different configuration the service may
     // not be a clone on the peer, and two machines with the same name may run two instances.
     const isUncountable = ['config-skew', 'duplicate-node'].includes(refusal.cause.reason);
-    if (isUncountable || (!isAlive(peer) && hasOtherConfig(engine, peer))) return refusal;
+    if (isUncountable || (!isAlive(peer) && peer.isSkewed)) return refusal;
   }
   // If several nodes announce a start at the same time, those that come first in `nodes` win.
   const ahead = ready.filter(({name}) => nodes.indexOf(name) < nodes.indexOf(engine.node));

@@ -13,7 +13,6 @@ import {activeStates} from '../base/common/words.ts';
 /** Throws if the state of the node, or of one of the services in `touched`, is inconsistent. */
 export function checkInvariants(engine: Engine, touched: readonly ServiceRuntime[]): void {
   engine.stall.check(engine.sequence);
-  engine.witness.lease.check();
   // An operator's `ha confirm-dead` refers to one run of the peer's daemon (an incarnation), and
   // must be gone once a later run is known.
   for (const {confirmedDead, latestIncarnation} of engine.peers.values()) {

@@ -18,11 +18,11 @@ import {isAlive, type PeerRuntime} from '../state/peer.ts';
 import type {Doubt} from '../state/replica.ts';
 import type {MediumRuntime} from '../state/state.ts';
 import {isMajority} from '../lease/majority.ts';
-import {takeoverClaimAgainst} from './witness.ts';
-import {isUnbrokenSince, witnessVouches} from './store-trust.ts';
+import {isUnbrokenSince} from './store-trust.ts';
 import {no, type Refusal} from './refusal.ts';
-import {readsSlotOf} from './slot-trust.ts';
+import {trustedSlot} from './slot-trust.ts';
 import {type PromotionCheck, bringBackRefusal} from './promotion-check.ts';
+import {inAnyGroup} from '../lease/groups.ts';
 
 /**
  * Returns a refusal unless this node has read every record that the unreachable peer has stored
@@ -33,11 +33,11 @@ export function refuseIfRecordUnread(
   peer: PeerRuntime,
   {sinceMs}: Doubt,
 ): Refusal | null {
-  const {config, nowMs, viewSinceMs, witness} = question.engine;
+  const {config, nowMs, viewSinceMs} = question.engine;
   const {name} = peer;
   const detail = `${name} may have gone on alone, and what it has stored for the cluster`;
   // The stores that are in use now cannot show what was stored before a reload set them up.
-  if (Math.max(viewSinceMs, witness.bornMs) > sinceMs)
+  if (viewSinceMs > sinceMs)
     return bringBackRefusal(name, `${detail} was not read before the cluster was changed`);
   // If a store was replaced or restored since the doubt arose, the record may be lost. The other
   // stores cannot stand in for it, because they may have been restored too without showing it.
@@ -58,28 +58,17 @@ export function refuseIfRecordUnread(
 }
 
 /**
- * Returns true if this node has read the peer's last stored record. A record is written to the
- * disks AND to the witness, so reading either is enough. The read must have happened AFTER the peer
+ * Returns true if this node has read the peer's last stored record. A record is written to every group of stores, so reading any group is enough. The read must have happened AFTER the peer
  * became unreachable or went off, and the store must not have been replaced or restored since
  * `sinceMs`.
  */
 function hasReadLastRecord(question: PromotionCheck, peer: PeerRuntime, sinceMs: number): boolean {
   const {engine} = question;
-  const {config, witness} = engine;
+  const {config} = engine;
   if (isLeasedByMajority(config)) return hasHeardMajority(question, peer);
   const isRead = ({id, readMs}: MediumRuntime): boolean =>
     (readMs ?? -Infinity) >= peer.stateSinceMs && isUnbrokenSince(engine, id, sinceMs);
-  if (readsSlotOf(engine, peer, isRead)) return true;
-  // The disks were not enough. The witness can stand in only if it is trusted, has an entry for the
-  // peer (`member`), and is neither a different etcd server than before nor has conflicting
-  // entries (`foreign`).
-  if (!witnessVouches(engine, peer, sinceMs)) return false;
-  if (witness.rows.get(peer.name)?.member == null || witness.fault?.kind === 'foreign')
-    return false;
-  // A read of the witness is recent enough if we have announced our takeover there (a takeover
-  // claim), or if it happened after the peer was known to be off.
-  const isAnswered = witness.fault === null && witness.answeredMs! >= peer.stateSinceMs;
-  return takeoverClaimAgainst(engine, peer.name) !== null || (peer.state === 'dead' && isAnswered);
+  return inAnyGroup(config, trustedSlot(engine, peer, isRead));
 }
 
 /**

@@ -1,5 +1,5 @@
 /**
- * Computes when each of this node's leases expires: on the heartbeat disks, on the witness, and
+ * Computes when each of this node's leases expires: on the stores, and
  * from quorum. It does the same for each peer's *promise* not to take over, which the peer makes by
  * acknowledging (echoing) our heartbeat. node-lease.ts combines these times.
  *
@@ -12,20 +12,18 @@
  *    on that (`capByExpiryAtReload`).
  * 3. node1's next write to the disk renews the lease for 30 s.
  *
- * With `lease = short`, a disk or the witness grants the full ("long") lease only after it has
+ * With `lease = short`, a store grants the full ("long") lease only after it has
  * received this node's request for it. Until then it is listed in `ownLease.unaware`.
  */
 
 import {leasesOf, promiseMs} from '../config/times/inequalities.ts';
-import {lastStepsMs} from '../base/common/ending.ts';
 import type {DiskConfig} from '../config/types.ts';
 import type {NodeName} from '../base/common/ids.ts';
 import type {LeasesLeft} from '../state/own-leases.ts';
-import {witnessLeaseEndMs} from './witness.ts';
 import {whyNoLease} from './store-trust.ts';
 import {quorumLeaseEndMs, isExcludedAsDead} from './quorum.ts';
 import type {Engine} from '../state/state.ts';
-import {reachedByMajority} from '../lease/majority.ts';
+import {reachedInAnyGroup, storesOf} from '../lease/groups.ts';
 
 /**
  * Says how to treat a daemon that has just started, and so has no lease or acknowledged heartbeat
@@ -46,18 +44,14 @@ export function captureLeaseExpiries(engine: Engine, basis: LeaseBasis = 'presum
   const {config, nowMs} = engine;
   return {
     atMs: nowMs,
-    disksMs: new Map(config.disks.map((disk) => [disk.id, leaseEndOnDiskMs(engine, disk, basis)])),
+    disksMs: new Map(
+      storesOf(config).map((disk) => [disk.id, leaseEndOnDiskMs(engine, disk, basis)]),
+    ),
     promisesMs: promiseEndTimes(engine, basis),
     promisedMs: promiseMs(config),
     leases: leasesOf(config),
     quorumMs: quorumMs(engine, basis),
-    witnessMs: config.witness === null ? null : witnessMs(engine, basis),
   };
-}
-
-/** Returns true unless the witness may still show this node's lease as short. */
-export function witnessKnowsLongLease({config, ownLease}: Engine): boolean {
-  return config.witness === null || !ownLease.unaware.has(config.witness.id);
 }
 
 /**
@@ -68,11 +62,13 @@ export function longLeaseDeadlines(engine: Engine): {
   readonly diskMs: number;
   readonly witnessMs: number;
 } {
-  // A request on a disk that was replaced may never reach the nodes that still use the original.
-  const distrusted = engine.config.disks.filter(({id}) => whyNoLease(engine, id) !== null);
+  const {disks, witness} = engine.config;
+  // A request on a store that was replaced may never reach the nodes that still use the original.
+  const endOf = (store: DiskConfig): number =>
+    whyNoLease(engine, store.id) === null ? extendedEndMs(engine, store, 'proven') : -Infinity;
   return {
-    diskMs: diskLeaseEndMs(engine, 'proven', new Set(distrusted.map(({id}) => id))),
-    witnessMs: engine.witness.lease.untilMs - lastStepsMs,
+    diskMs: reachedInAnyGroup({disks, witness: null}, endOf),
+    witnessMs: reachedInAnyGroup({disks: [], witness}, endOf),
   };
 }
 
@@ -94,33 +90,23 @@ export function durationsBeforeReload({
   return nowMs - before.atMs < longestMs ? before : noFormerDurations;
 }
 
-/**
- * Returns the time until which this node's disk leases allow it to run services. With several
- * disks, the node needs a valid lease on a majority of them.
- */
-export function diskLeaseEndMs(
-  engine: Engine,
-  basis: LeaseBasis,
-  unaware: ReadonlySet<string>,
-): number {
-  const {disks} = engine.config;
-  // Without disks, nothing limits the node if the cluster has no lease of any kind. If it has
-  // another kind, the disks contribute nothing.
-  if (disks.length === 0) return leasesOf(engine.config).length === 0 ? Infinity : -Infinity;
-  // A disk in `unaware` grants nothing. `lastLease` is the extended lease that a node takes when
-  // all others have shut down.
-  const ends = disks.map((disk) =>
-    unaware.has(disk.id)
-      ? -Infinity
-      : Math.max(
-          leaseEndOnDiskMs(engine, disk, basis),
-          engine.lastLease?.disksMs.get(disk.id) ?? -Infinity,
-        ),
+/** Returns the time until which the stores allow this node to run services. */
+export function storeLeaseEndMs(engine: Engine, basis: LeaseBasis): number {
+  const {config, ownLease} = engine;
+  // Nothing limits the node if the cluster has no lease of any kind.
+  if (leasesOf(config).length === 0) return Infinity;
+  return reachedInAnyGroup(config, (store) =>
+    ownLease.unaware.has(store.id) ? -Infinity : extendedEndMs(engine, store, basis),
   );
-  return reachedByMajority(ends);
 }
 
-/** Returns when this node's lease on one disk expires. */
+/** Returns when the lease on one store expires, including the extension of the last node. */
+function extendedEndMs(engine: Engine, store: DiskConfig, basis: LeaseBasis): number {
+  const extendedMs = engine.lastLease?.disksMs.get(store.id) ?? -Infinity;
+  return Math.max(leaseEndOnDiskMs(engine, store, basis), extendedMs);
+}
+
+/** Returns when this node's ordinary lease on one store expires. */
 function leaseEndOnDiskMs(engine: Engine, disk: DiskConfig, basis: LeaseBasis): number {
   const medium = engine.media.find(({id}) => id === disk.id);
   if (medium === undefined) return disk.leaseMs;
@@ -172,17 +158,6 @@ export function quorumMs(engine: Engine, basis: LeaseBasis): number {
     quorumLeaseEndMs(engine, basis),
     expiriesAtReload(engine, basis)?.quorumMs ?? -Infinity,
   );
-}
-
-/**
- * Returns when the lease on the witness expires. Until a lease has been obtained after a reload,
- * the expiry time from before the reload limits the result.
- */
-export function witnessMs(engine: Engine, basis: LeaseBasis): number {
-  const endMs = witnessLeaseEndMs(engine, basis);
-  const leftMs = expiriesAtReload(engine, basis)?.witnessMs ?? null;
-  if (!engine.witness.lease.isPresumed || leftMs === null) return endMs;
-  return basis === 'proven' ? leftMs : Math.min(endMs, leftMs);
 }
 
 /** Returns the expiry times that were captured at the last reload, or null if there was none. */

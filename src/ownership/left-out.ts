@@ -4,16 +4,14 @@
  * they would ignore it after their next boot and start the same services.
  *
  * There are two signs of a removal: a peer's daemon refuses this node's connection (`refusedBy`),
- * or a shared disk, a bucket or the witness shows that a peer has changed the configuration without
- * this node (`supersededBy`). Both are saved until that peer accepts this node again. The *witness*
- * is an etcd server that stores the leases.
+ * or a store shows that a peer has changed the configuration without
+ * this node (`supersededBy`). Both are saved until that peer accepts this node again.
  */
 
 import type {NodeName} from '../base/common/ids.ts';
 import type {PeerRuntime} from '../state/peer.ts';
 import type {Engine} from '../state/state.ts';
 import {remember} from './epoch.ts';
-import {hasOtherConfig} from './skew.ts';
 
 /**
  * Reads from the saved state whether the peer has refused this node (`greeting`), and whether both
@@ -32,7 +30,7 @@ export function savedStanding(
 
 /**
  * Returns true if the peer has changed the configuration without this node, and so may have removed
- * it. A disk or the witness holds only a checksum of the configuration, so a removal cannot be
+ * it. A store holds only a checksum of the configuration, so a removal cannot be
  * distinguished from any other change.
  */
 export function hasSuperseded(engine: Engine, peer: PeerRuntime): boolean {
@@ -41,12 +39,9 @@ export function hasSuperseded(engine: Engine, peer: PeerRuntime): boolean {
   // Without any report of the peer's configuration, the saved result stands. With one, a different
   // configuration counts only if the two were equal before (`hadSameConfig`), or if it was already
   // saved as a sign of removal.
-  const isShown = peer.configReport !== null || engine.witness.rows.get(peer.name)?.member != null;
   const isSaved = engine.facts.supersededBy?.includes(peer.name) === true;
-  if (!isShown) return isSaved;
-  return (
-    (isSaved || peer.hadSameConfig) && hasOtherConfig(engine, peer) && !sharesProposal(engine, peer)
-  );
+  if (peer.configReport === null) return isSaved;
+  return (isSaved || peer.hadSameConfig) && peer.isSkewed && !sharesProposal(engine, peer);
 }
 
 /**

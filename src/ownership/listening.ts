@@ -11,19 +11,18 @@
  * `same` or an `other` one, or that it rejects this node (`turned-away`). It is null until then.
  *
  * The wait depends on the service's *class*, which says how harmful it would be to run the service
- * on two nodes. The *witness* is an etcd server that stores each node's lease and a digest of its
- * configuration.
+ * on two nodes.
  */
 
 import type {ServiceClass} from '../config/types.ts';
-import {isOff, type PeerRuntime} from '../state/peer.ts';
+import {isAlive, isOff, type PeerRuntime} from '../state/peer.ts';
 import type {ServiceRuntime} from '../state/service.ts';
 import type {Engine} from '../state/state.ts';
 import {isEndingOutdated} from './outdated-endings.ts';
 import {hasSuperseded} from './left-out.ts';
 import {isExcludedAsDead} from './quorum.ts';
 import {no, asLocalRefusal, type Refusal} from './refusal.ts';
-import {hasOtherConfig, isUnmet} from './skew.ts';
+import {isUnmet} from './skew.ts';
 
 /**
  * How long a network switch may take to forward packets after this machine has booted, in ms for
@@ -86,7 +85,7 @@ function refuseIfPeerMayBeNewer(
   const isEnded = (peer.left || isOff(peer)) && !isEndingOutdated(engine, peer, serviceClass);
   const sign = isEnded ? null : signOfOtherConfig(engine, peer);
   if (sign !== null) return asLocalRefusal({...no('config-skew', sign), waitMs});
-  if (peer.greeting !== null || reportsSameConfig(engine, peer)) return null;
+  if (peer.greeting !== null || reportsSameConfig(peer)) return null;
   const restMs = listensUntilMs(engine, peer, serviceClass) - engine.nowMs;
   if (restMs <= 0) return null;
   const detail =
@@ -105,15 +104,14 @@ export function turnedAwayText({name}: PeerRuntime): string {
 
 /**
  * Returns a description of the evidence that a running daemon has a different configuration, or
- * null if there is none. A heartbeat on a shared disk is not enough, because it may be of any age.
+ * null if there is none. A slot that does not change is not enough, because it may be of any age.
  */
 function signOfOtherConfig(engine: Engine, peer: PeerRuntime): string | null {
-  const {witness, config, peerView, nowMs} = engine;
+  const {config, peerView, nowMs} = engine;
   const {name} = peer;
-  const holdsLease = (witness.rows.get(name)?.present ?? null) !== null;
-  if (peer.greeting === 'other' || (holdsLease && hasOtherConfig(engine, peer)))
+  if (peer.greeting === 'other' || (isAlive(peer) && peer.isSkewed))
     return `${name}'s configuration differs from this node's`;
-  if (reportsSameConfig(engine, peer)) return null;
+  if (reportsSameConfig(peer)) return null;
   if (config.links.some(({id}) => peerView.health(name, id, nowMs).authFailing))
     return `the heartbeats of ${name} cannot be read, so its configuration is unknown`;
   // Heartbeats from a node that we do not know suggest that the cluster has a newer list of nodes.
@@ -123,12 +121,11 @@ function signOfOtherConfig(engine: Engine, peer: PeerRuntime): string | null {
 }
 
 /**
- * Returns true if a heartbeat or the witness shows that the peer has our configuration. Even an old
- * entry is enough, because a change of the configuration would have updated it.
+ * Returns true if a heartbeat shows that the peer has our configuration. Even an old one in a slot
+ * is enough, because a change of the configuration would have updated it.
  */
-function reportsSameConfig(engine: Engine, peer: PeerRuntime): boolean {
-  const member = engine.witness.rows.get(peer.name)?.member ?? null;
-  return (peer.configReport !== null || member !== null) && !hasOtherConfig(engine, peer);
+function reportsSameConfig({configReport, isSkewed}: PeerRuntime): boolean {
+  return configReport !== null && !isSkewed;
 }
 
 /**

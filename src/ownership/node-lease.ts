@@ -3,8 +3,7 @@
  * lease has expired (docs/reference/rules.md).
  *
  * This node may run such a service while at least one of these conditions is true:
- * - It has recently written to a majority of the heartbeat disks.
- * - It has a lease on the witness.
+ * - It has recently written to a majority of the heartbeat disks, or to the witness.
  * - It has quorum, if the cluster uses quorum as the lease (`byMajority`).
  * - In any other cluster, every node that could take the service over (its `contenders`) has
  *   recently acknowledged our heartbeats. An acknowledgement is a *promise* not to take over for
@@ -22,7 +21,7 @@
  * its heartbeats. If the network fails too, node1 must end `db` when node2's last promise expires.
  *
  * With `lease = short`, a healthy node has only a short lease, which ends within one dead time. A
- * node in trouble requests the ordinary, long lease, which counts on each peer, disk or witness
+ * node in trouble requests the ordinary, long lease, which counts on each peer or store
  * once the request is confirmed there.
  */
 
@@ -33,7 +32,6 @@ import {
   promiseMs,
   promiseReserveMs,
   stopReserveMs,
-  witnessLeadMs,
   promiseSlackMs,
 } from '../config/times/inequalities.ts';
 import {shortLeaseMs} from '../config/times/short-lease.ts';
@@ -44,12 +42,10 @@ import {shortQuorumEndMs} from './quorum.ts';
 import type {Engine} from '../state/state.ts';
 import {
   type LeaseBasis,
-  witnessKnowsLongLease,
   durationsBeforeReload,
-  diskLeaseEndMs,
+  storeLeaseEndMs,
   promiseEndTimes,
   quorumMs,
-  witnessMs,
 } from './lease-expiries.ts';
 import {mayAttestP3, contenders} from './needs-lease.ts';
 
@@ -72,9 +68,8 @@ export class NodeLease {
    */
   readonly #leases: Leases;
   readonly #promiseDurationMs: number;
-  /** When the leases from the disks, the witness and the quorum expire. */
-  readonly #diskMs: number;
-  readonly #witnessMs: number;
+  /** When the leases from the stores and the quorum expire. */
+  readonly #storeMs: number;
   readonly #quorumMs: number;
   /**
    * When the short lease from a quorum ends. It is kept apart from `#quorumMs` because no time for
@@ -98,21 +93,16 @@ export class NodeLease {
     this.#byMajority = isLeasedByMajority(engine.config);
     this.#leases = [...leases, ...former.leases];
     this.#promiseDurationMs = Math.min(promiseMs(engine.config), former.promisedMs);
-    // `unaware` lists the peers, disks and witness that have not confirmed our request for the long
-    // lease. `lastLease` is the extended lease that a node gets when all others have shut down.
-    this.#diskMs = diskLeaseEndMs(engine, basis, engine.ownLease.unaware);
-    this.#witnessMs = witnessKnowsLongLease(engine)
-      ? Math.max(witnessMs(engine, basis), engine.lastLease?.witnessMs ?? -Infinity)
-      : -Infinity;
+    this.#storeMs = storeLeaseEndMs(engine, basis);
     this.#quorumMs = quorumMs(engine, basis);
     this.#shortQuorumMs = shortQuorumEndMs(engine);
     this.#leftToGuardUntilMs = basis === 'presumed' ? engine.guard.stallGraceUntilMs : -Infinity;
     this.#promisesMs = promiseEndTimes(engine, basis);
   }
 
-  /** When the last of the leases from the disks, the witness and the quorum expires. */
+  /** When the last of the leases from the stores and the quorum expires. */
   get #leaseEndMs(): number {
-    return Math.max(this.#diskMs, this.#witnessMs, this.#quorumMs);
+    return Math.max(this.#storeMs, this.#quorumMs);
   }
 
   /** Returns the time when this node must have stopped the service. */
@@ -150,13 +140,12 @@ export class NodeLease {
    * it.
    */
   guardDeadlineMs(service: ServiceRuntime): number {
-    const witnessEndMs = this.#witnessMs - witnessLeadMs(this.reserveMs(service));
     const shortestMs = Math.min(...this.#leases.map(({leaseMs}) => leaseMs));
     const promisedMs = this.#firstPromiseEndMs(
       service,
       promiseSlackMs(shortestMs, this.#promiseDurationMs),
     );
-    return Math.max(this.#diskMs, witnessEndMs, this.#quorumMs, promisedMs);
+    return Math.max(this.#leaseEndMs, promisedMs);
   }
 
   /**

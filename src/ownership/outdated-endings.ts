@@ -26,11 +26,10 @@ import {
   leasesOf,
   promiseMs,
 } from '../config/times/inequalities.ts';
-import {holdsWitnessLease} from './witness.ts';
 import {mayAttestP3} from './needs-lease.ts';
 import {slotDoubt} from './slot-trust.ts';
 import {byAddition} from '../base/common/proof.ts';
-import {isMajority} from '../lease/majority.ts';
+import {inAnyGroup} from '../lease/groups.ts';
 
 /**
  * Returns true if the peer's ending cannot be relied on, because a later daemon on the peer could
@@ -93,18 +92,16 @@ function mayHaveFencedThisNode(
 }
 
 /**
- * Returns true if this node would notice a new lease of the peer, because it has quorum, holds its
- * own lease on the witness, or reads the peer's heartbeat area (slot) on most shared disks.
+ * Returns true if this node would notice a new lease of the peer, because it has quorum, or reads the peer's heartbeat area (slot) on a majority of some group of stores.
  */
 function seesLease(engine: Engine, peer: PeerRuntime): boolean {
   const {config, media, peerView, nowMs} = engine;
   if (isLeasedByMajority(config)) return hasQuorum(engine) === true;
-  const seen = config.disks.filter(({id, deadMs}) => {
+  return inAnyGroup(config, ({id, deadMs}) => {
     const readMs = media.find((medium) => medium.id === id)?.readMs ?? -Infinity;
     const fault = peerView.health(peer.name, id, nowMs).fault ?? slotDoubt(engine, peer, id);
     // A fault in the slot of a newly added node is ignored, because that node may have inherited
     // the slot of a removed node, with the removed node's last heartbeat still in it.
     return nowMs - readMs < deadMs && (fault === null || peer.confirmedDead?.by === byAddition);
   });
-  return holdsWitnessLease(engine) || isMajority(seen.length, config.disks.length);
 }

@@ -6,7 +6,7 @@
  *
  * A *verdict* says whether the service may be taken over from that node (the decision `take`), and
  * on which proof, such as fencing or an expired lease. `reading` holds the current evidence, and
- * computes the verdicts. The *witness* is an etcd that stores the leases.
+ * computes the verdicts.
  */
 
 import type {Verdict} from '../judge/types.ts';
@@ -23,7 +23,6 @@ import type {ServiceRuntime} from '../state/service.ts';
 import {reportOf, type Engine} from '../state/state.ts';
 import {isDownByReport, refuseWeakCrossSiteProof} from './other-site.ts';
 import {asLocalRefusal, no, stallRefusal, type StoppedPeer, type Refusal} from './refusal.ts';
-import {outlivesPeerLease, renewsLease, requestTakeoverClaim} from './witness.ts';
 import {fenceCooldownMs} from '../state/fences.ts';
 import {refuseUntilPeerProbe} from './fresh-probe.ts';
 import {refuseIfDirectivesMissing} from './directives-rule.ts';
@@ -74,7 +73,7 @@ function wouldSwitchoverLackProof(
   const unproven = unprovenPeers(engine, service, {reading, target: engine.node});
   return unproven.some(({peer, judged, weak}) => {
     noteVerdict(engine, {service, peer, judged});
-    return weak !== null || !isProofUnderWay(engine, peer, judged.verdict);
+    return weak !== null || !isProofUnderWay(judged.verdict);
   });
 }
 
@@ -117,8 +116,8 @@ export function unprovenPeers(
  * to expire. Every other node would have to wait just as long, so the wait is no reason to prefer
  * another node for the start.
  */
-function isProofUnderWay(engine: Engine, peer: PeerRuntime, {decision}: Verdict): boolean {
-  return decision === 'wait' && !renewsLease(engine, peer.name);
+function isProofUnderWay({decision}: Verdict): boolean {
+  return decision === 'wait';
 }
 
 interface PeerQuestion {
@@ -150,17 +149,13 @@ export function checkPeerStopped(question: PeerQuestion): PeerAnswer {
   const judged = reading.judgePeer(peer, service.config.name, service.config.serviceClass);
   const {verdict} = judged;
   noteVerdict(engine, {service, peer, judged});
-  const {reason} = verdict.cause;
-  // If the verdict waits for a lease to expire, a takeover claim will be needed. That is a record
-  // on the witness which tells the peer not to resume its services.
-  if (reason === 'arbiter-wait' || reason === 'disk-wait') requestTakeoverClaim(engine, peer);
   // After a stall of this daemon, the refusal carries a timer, because an unreachable peer sends no
   // heartbeat that would trigger the next check.
   if (reading.own.stalled) return stallRefusal(engine);
   const refusal =
     refuseUnlessProven(question, verdict) ??
     refuseWeakCrossSiteProof(engine, service, {peer, verdict}) ??
-    refuseIfServiceOutlivesProof(question, verdict);
+    refuseIfServiceOutlivesProof(question);
   return refusal ?? {ok: true, judged};
 }
 
@@ -170,26 +165,14 @@ function refuseUnlessProven({engine, peer}: PeerQuestion, verdict: Verdict): Ref
   const {cause: why} = verdict;
   const waitMs = why.reason === 'fenced-recently' ? fenceCooldownMs(engine, peer) : verdict.waitMs;
   const refusal = {ok: false, cause: why, waitMs, exit: exitCodes.noProof} as const;
-  return isProofUnderWay(engine, peer, verdict) ? refusal : asLocalRefusal(refusal);
+  return isProofUnderWay(verdict) ? refusal : asLocalRefusal(refusal);
 }
 
 /**
  * Refuses if the service may still run on the peer despite a positive verdict. An expired lease or
- * a clean shutdown of the daemon proves nothing about a service that the peer does not stop, for
- * example because the service is frozen there or its stop has failed.
+ * a clean shutdown of the daemon proves nothing about a service that the peer does not stop, for example because its stop has failed.
  */
-function refuseIfServiceOutlivesProof(
-  {engine, service, peer}: PeerQuestion,
-  {proof}: Verdict,
-): Refusal | null {
-  // P4 means that the peer is powered off or has shut down cleanly.
-  if (proof !== 'P4' && outlivesPeerLease(engine, peer.name, service.config.name)) {
-    return no(
-      'peer-frozen',
-      `according to the witness, the service may still run on ${peer.name}, ` +
-        `because it was frozen or unguarded there, or failed to stop. ${confirmDeadHint(peer)}`,
-    );
-  }
+function refuseIfServiceOutlivesProof({service, peer}: PeerQuestion): Refusal | null {
   if (isOff(peer)) return null;
   const last = lastStateOn(service, peer);
   if (peer.left && !isDown(last)) {

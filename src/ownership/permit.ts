@@ -24,7 +24,6 @@ import {epochsUnheard} from './other-site.ts';
 import {isAlive} from '../state/peer.ts';
 import {keepQuestion} from '../arbitration/kept-question.ts';
 import {lastOwner, takeOwnership} from './epoch.ts';
-import {takeoverClaimAgainst} from './witness.ts';
 import {proofRank} from '../base/common/proof.ts';
 import {record} from '../state/emit.ts';
 import {rulesOf} from '../fsm/service-machine.ts';
@@ -83,7 +82,7 @@ function takeOver({engine, service, stoppedPeers}: StartRequest): void {
   const mayBeBehind = mayLackLatestWrites(engine, service);
   const leap = epochsUnheard(engine, service, stoppedPeers) + (unheard ? 2 : 1);
   const known = Math.max(service.epoch, service.replica.record?.epoch ?? 0);
-  takeOwnership(service, Math.max(known + leap, claimRevisionOf(engine, stoppedPeers)));
+  takeOwnership(service, known + leap);
   // Tell the resource drivers on which proof the start rests, and whether the data may be behind.
   const behind = mayBeBehind ? {behind: true} : {};
   service.startGrounds = {...groundsFor(stoppedPeers), ...behind};
@@ -119,30 +118,6 @@ function groundsFor(stoppedPeers: readonly StoppedPeer[]): Grounds {
   const gone = stoppedPeers.map(({peer}) => peer.name);
   const left = stoppedPeers.filter(({peer}) => peer.left).map(({peer}) => peer.name);
   return {proof: weakest(stoppedPeers)?.proof ?? 'P4', gone, left};
-}
-
-/**
- * A takeover may use an etcd revision as the new epoch of the service. Revisions above this limit
- * are ignored, because a heartbeat has only 32 bits for the epoch.
- */
-const epochMax = 0xffff_fff0;
-
-/**
- * Returns a lower bound for the service's new epoch, or 0 if there is none. If the cluster has a
- * witness (an etcd server), this node writes a *takeover claim* there before it takes over on a
- * peer's expired lease (`requestTakeoverClaim` in witness.ts). This function writes nothing. It
- * only looks up the claims against the nodes in `stoppedPeers`, and returns their highest etcd
- * revision.
- *
- * A revision can serve as an epoch because etcd increases it with every write, whichever node makes
- * that write. An earlier takeover that took its epoch from its own claim therefore has a lower
- * epoch than this one, even if this node has never heard of that takeover.
- */
-function claimRevisionOf(engine: Engine, stoppedPeers: readonly StoppedPeer[]): number {
-  const revisions = stoppedPeers.map(
-    ({peer}) => takeoverClaimAgainst(engine, peer.name)?.revision ?? 0,
-  );
-  return Math.max(0, ...revisions.filter((revision) => revision <= epochMax));
 }
 
 /**

@@ -30,7 +30,9 @@ import {hasReceivedStates} from '../state/reports.ts';
 import type {PeerRuntime} from '../state/peer.ts';
 import type {ServiceRuntime} from '../state/service.ts';
 import type {Engine} from '../state/state.ts';
-import {isDiskless, readsSlotOf} from './slot-trust.ts';
+import {hasSlot, isDiskless, trustedSlot} from './slot-trust.ts';
+import {inAnyGroup} from '../lease/groups.ts';
+import {ignoresWitnessSlots} from '../state/peer-release.ts';
 
 /**
  * Returns true if this node, as a standby, announces in its heartbeats that it will read the stored
@@ -56,7 +58,9 @@ export function hasPromisedToRead(
 ): boolean {
   // `heard` holds each peer's last report about the replicas, and `readsStore` is its promise.
   const report = service.replication.heard.get(peer.name);
-  return report?.readsStore === true && report.record?.writer === engine.node;
+  const hasPromised = report?.readsStore === true && report.record?.writer === engine.node;
+  // A peer of release 0.6 looks for the record on the witness in a place that we do not write to.
+  return hasPromised && !ignoresWitnessSlots(engine.config, peer);
 }
 
 /**
@@ -109,15 +113,18 @@ export function mayContinueWithoutUs(
 
 /**
  * Returns true if the service replicates synchronously, and this node can currently read the peer's
- * record on the witness or on the shared disks.
+ * record in some group of stores.
  */
 function canReadRecord(engine: Engine, service: ServiceRuntime, peer: PeerRuntime): boolean {
-  const {config, witness} = engine;
+  const {config} = engine;
+  // The witness must show that the peer writes its records there.
+  const isWritten = (id: string): boolean =>
+    id === config.witness?.id ? hasSlot(engine, peer, id) : !isDiskless(engine);
   // The kind `awaited` means that commits wait for the standbys.
   if (service.replica.schemeOf(service.config)?.kind !== 'awaited') return false;
   if (!leavesByStore(config, service.config)) return false;
-  // The witness works, and the peer has an entry there.
-  if (witness.fault === null && witness.rows.get(peer.name)?.member != null) return true;
-  // Otherwise a working disk must show the peer's slot, the area to which it writes its heartbeats.
-  return !isDiskless(engine) && readsSlotOf(engine, peer, ({fault}) => fault === null);
+  return inAnyGroup(
+    config,
+    trustedSlot(engine, peer, ({id, fault}) => fault === null && isWritten(id)),
+  );
 }

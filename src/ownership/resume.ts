@@ -4,8 +4,7 @@
  * nothing of what happens meanwhile. So it is not enough that no other node runs the service now:
  * no other node may have run it at any time since the suspension.
  *
- * A node that takes over on an expired lease first stores a takeover claim, on the shared disks or
- * on the witness (an etcd server). So the absence of a claim shows that even an unreachable node
+ * A node that takes over on an expired lease first writes a takeover claim to the stores. So the absence of a claim shows that even an unreachable node
  * has not taken over.
  *
  * Each exported function is one rule, and returns a refusal or null. After a permanent refusal, the
@@ -23,14 +22,11 @@ import {isAlive, isOff, type PeerRuntime} from '../state/peer.ts';
 import type {ServiceRuntime} from '../state/service.ts';
 import {reportOf, type Engine, type MediumRuntime} from '../state/state.ts';
 import {isMajority} from '../lease/majority.ts';
-import {holdsWitnessLease} from './witness.ts';
 import {findsNoClaim, hasRunSince} from './takeover-claim.ts';
 import {hasLostSavedState} from './doubts.ts';
 import type {TurnEvidence} from './evidence.ts';
-import {isUnbrokenSince, witnessVouches} from './store-trust.ts';
 import {peersOf} from './instance.ts';
 import {contenders} from './needs-lease.ts';
-import {witnessKnowsLongLease} from './lease-expiries.ts';
 import {NodeLease} from './node-lease.ts';
 import {checkPeerStopped} from './peers-stopped.ts';
 import {no, type Refusal} from './refusal.ts';
@@ -78,44 +74,7 @@ export function refuseUnlessLeaseRenewed(question: ResumeCheck): Refusal | null 
   if (engine.duplicateNode) return no('duplicate-node', `another machine is called ${engine.node}`);
   if (!new NodeLease(engine, 'proven').mustBeginStop(service)) return null;
   const lack = `${engine.node} has neither a valid lease nor contact with all other nodes`;
-  return refuseIfClaimBlocksLease(question) ?? no('no-right', lack);
-}
-
-/**
- * Refuses permanently if a takeover claim on the witness will keep this node from getting a lease.
- * While such a claim exists, a node gets a lease only if it runs nothing, or if all other nodes
- * acknowledge its heartbeats. Waiting is therefore pointless if all missing acknowledgements would
- * have to come from nodes that are off.
- */
-function refuseIfClaimBlocksLease({engine, service}: ResumeCheck): Refusal | null {
-  const {config, witness, peerView} = engine;
-  // `markedUs` is the takeover claim against this node, if there is one.
-  const {markedUs} = witness;
-  if (markedUs === null || config.disks.length > 0) return null;
-  const rivals = contenders(engine, service);
-  // Find the nodes that could take over and have acknowledged no heartbeat sent since we saw the
-  // claim.
-  const awaited = peersOf(engine, service).filter(
-    ({name}) => rivals.includes(name) && (peerView.echoSentMs(name) ?? -1) <= markedUs.seenMs,
-  );
-  if (awaited.length === 0 || !awaited.every((peer) => seemsPoweredOff(engine, peer))) return null;
-  const why = 'the witness has a takeover claim against this node';
-  return no('outcome-unknown', `${why}, and ${awaited[0]!.name} is not there to acknowledge it`);
-}
-
-/**
- * Returns true if the peer can be treated as powered off: no node receives its heartbeats, and it
- * holds no lease. A peer whose daemon left with `--keep` does not count. Its services still run, so
- * it would block a new start as well.
- */
-function seemsPoweredOff({witness, config, nowMs, peers}: Engine, peer: PeerRuntime): boolean {
-  // On the witness, `present` is the peer's lease, and `member` is its permanent entry.
-  const {present, member} = witness.rows.get(peer.name) ?? {};
-  // `thirdNodeReports` says when a node last received a heartbeat from each of the others.
-  const hears = ({thirdNodeReports}: PeerRuntime): boolean =>
-    nowMs < (thirdNodeReports.get(peer.name)?.advancedMs ?? -Infinity) + config.timing.deadMs;
-  const isKept = peer.keepingUntilMs !== null || member?.keeping === true;
-  return present === null && !isKept && !isAlive(peer) && ![...peers.values()].some(hears);
+  return no('no-right', lack);
 }
 
 /**
@@ -151,9 +110,7 @@ function takeoverEvidence(engine: Engine, service: ServiceRuntime): string | nul
     return hasStarted || (isAlive(peer) && reportsRunning(service, peer));
   });
   if (rival !== undefined) return `${rival.name} has taken the service over`;
-  if (!service.owner) return 'another node has started the service later than this one';
-  const isClaimed = engine.witness.markedUs !== null && !peers.some(isAlive);
-  return isClaimed ? 'the witness has a takeover claim against this node' : null;
+  return service.owner ? null : 'another node has started the service later than this one';
 }
 
 /**
@@ -196,7 +153,7 @@ function refuseIfPeerMayHaveRun(question: ResumeCheck, peer: PeerRuntime): Refus
 }
 
 /**
- * Postpones the permanent refusal between the renewal of the lease on a disk and the read that
+ * Postpones the permanent refusal between the renewal of the lease on a store and the read that
  * follows it, because that read may show that there was no takeover.
  */
 function awaitReadOfDisks({engine, service}: ResumeCheck): Refusal | null {
@@ -206,7 +163,10 @@ function awaitReadOfDisks({engine, service}: ResumeCheck): Refusal | null {
     faults.write === null &&
     (writeMs ?? -Infinity) > Math.max(endMs, readMs ?? 0);
   if (!engine.media.some(isUnread)) return null;
-  return no('no-right', 'the shared disk has not been read since the lease was renewed');
+  return no(
+    'no-right',
+    'the shared disk or the witness has not been read since the lease was renewed',
+  );
 }
 
 /**
@@ -244,8 +204,7 @@ function isClearedDespiteOneWay(
 
 /**
  * Refuses if the peer might have run the service without remembering it, because it has lost its
- * saved state or its daemon has restarted. The refusal is permanent, unless the witness can still
- * show that there was no takeover.
+ * saved state or its daemon has restarted. The refusal is permanent.
  */
 function refuseIfPeerMayHaveForgotten(question: ResumeCheck, peer: PeerRuntime): Refusal | null {
   const {engine, service} = question;
@@ -253,44 +212,18 @@ function refuseIfPeerMayHaveForgotten(question: ResumeCheck, peer: PeerRuntime):
     return no('outcome-unknown', `${peer.name} has lost its saved state, and may have run it`);
   const {endMs} = service.lease.suspension!;
   const isRestarted = peer.incarnation > 0 && !hasRunSince(engine, peer, endMs);
-  if (!isRestarted || witnessHasNoClaim(question, peer)) return null;
-  if (isWitnessAwaited(engine, endMs))
-    return no('no-right', 'the witness has not yet confirmed that there was no takeover');
+  if (!isRestarted) return null;
   const restart = `the daemon on ${peer.name} has restarted during the suspension`;
   return no('outcome-unknown', `${restart}, and its predecessor may have run the service`);
 }
 
 /**
- * Returns true if the witness works and could rule out a takeover, but has not granted this node a
- * full-length lease again yet.
- */
-function isWitnessAwaited(engine: Engine, sinceMs: number): boolean {
-  const {config, witness} = engine;
-  if (config.witness === null || witness.fault !== null || witness.markedUs !== null) return false;
-  const hasLease = holdsWitnessLease(engine) && witnessKnowsLongLease(engine);
-  return !hasLease && isUnbrokenSince(engine, config.witness.id, sinceMs);
-}
-
-/**
- * Returns true if a peer that is out of contact is known not to have taken the service over. If the
- * cluster has both shared disks and a witness, a takeover needs a claim on both, so it is enough
- * that one of them shows no claim.
+ * Returns true if a peer that is out of contact is known not to have taken the service over.
  */
 function isTakeoverRuledOut(question: ResumeCheck, peer: PeerRuntime): boolean {
   const {engine, service} = question;
   if (isLeasedByMajority(engine.config)) return wasUnheardByMajority(engine, service, peer);
-  return witnessHasNoClaim(question, peer) || findsNoClaim(engine, service, peer);
-}
-
-/**
- * Returns true if the witness shows that nobody has claimed a takeover from this node. Holding a
- * full-length lease shows that, because the witness neither grants a new lease nor extends a short
- * one while a claim exists.
- */
-function witnessHasNoClaim({engine, service}: ResumeCheck, peer: PeerRuntime): boolean {
-  const isUnclaimed =
-    holdsWitnessLease(engine) && witnessKnowsLongLease(engine) && engine.witness.markedUs === null;
-  return isUnclaimed && witnessVouches(engine, peer, service.lease.suspension!.endMs);
+  return findsNoClaim(engine, service, peer);
 }
 
 /**

@@ -9,20 +9,17 @@
  * 1. It checks that node1's last heartbeat announced the short lease, and waits for one dead time
  *    after node1's last sign of life, by when that lease has expired (`shortEndMs`).
  * 2. It then looks for a request, in the place that grants the lease:
- *    - With heartbeat disks, it writes its own request first, and then reads node1's area (`slot`)
- *      on a majority of the disks (`findsNoRequest`).
+ *    - With stores, it writes its own request first, and then reads node1's area (`slot`) on a
+ *      majority of every group (`findsNoRequest`).
  *    - With quorum, a majority of the nodes must report that they have received no request
  *      (`majorityGrantedNoLongLease`).
- *    - With the witness (an etcd server), it writes a takeover claim in a transaction that fails if
- *      node1 has made a request (`revisionsForEarlyClaim`).
  * 3. If there is no request, node1 has no lease left. Otherwise node2 must respect the long lease.
  *
- * An `incarnation` (`life` in the witness) is the number of one run of a node's daemon, and a
+ * An `incarnation` is the number of one run of a node's daemon, and a
  * `sequence` is the number of a heartbeat. A `ThirdNodeReport` holds what a third node says about
  * the last heartbeat that it has received from the peer.
  *
- * A *takeover claim* is a record on the witness that tells the peer not to resume its services. The
- * *guard* is the process that enforces a node's lease, and it makes the request if the daemon fails
+ * The *guard* is the process that enforces a node's lease, and it makes the request if the daemon fails
  * to.
  */
 
@@ -30,10 +27,11 @@ import {isLeasedByMajority, leasesOf, promiseMs} from '../config/times/inequalit
 import {hasShortLease} from '../config/times/short-lease.ts';
 import type {PeerEvidence} from '../judge/types.ts';
 import type {PeerRuntime, ThirdNodeReport} from '../state/peer.ts';
-import type {Engine} from '../state/state.ts';
-import {endsWithCleanShutdown, lastIncarnation} from './endings.ts';
+import type {Engine, MediumRuntime} from '../state/state.ts';
+import {endsWithCleanShutdown} from './endings.ts';
 import {isAnswering, isLaterThanOurs, quorumSize} from './quorum.ts';
-import {readsSlotOf} from './slot-trust.ts';
+import {hasSlot, trustedSlot} from './slot-trust.ts';
+import {inEveryGroup, storesOf} from '../lease/groups.ts';
 
 /**
  * Returns the time from which this node may look for the peer's request for the long lease, because
@@ -61,16 +59,9 @@ export function shortEndMs(engine: Engine, peer: PeerRuntime): number {
  *
  * Half a lease is enough, because an acknowledgement does not grant a whole lease. It lets the peer
  * run its services for one dead time, which `shortEndMs` already includes, and then stop them, for
- * which at most half a lease is allowed (`stopReserveMs`). A long lease from the disks, the witness
- * or a majority is ruled out separately, by looking for the request there.
+ * which at most half a lease is allowed (`stopReserveMs`). A long lease from the stores or a majority is ruled out separately, by looking for the request there.
  */
 function uncertaintyWaitMs(engine: Engine, peer: PeerRuntime): number {
-  // Without any heartbeat from the peer, only a clean shutdown of its latest daemon, recorded on
-  // the witness, rules out the long lease.
-  if (peer.incarnation === 0) {
-    const member = engine.witness.rows.get(peer.name)?.member;
-    return member?.left === true && member.life >= lastIncarnation(engine, peer) ? 0 : Infinity;
-  }
   if (peer.lease !== 'short' || peer.incarnation < peer.latestIncarnation) return Infinity;
   // If this daemon has been in contact with the peer, or the peer has shut down, no earlier grant
   // is still in effect. Otherwise wait for the longest stop, which is half a lease.
@@ -81,7 +72,7 @@ function uncertaintyWaitMs(engine: Engine, peer: PeerRuntime): number {
 /**
  * Collects the evidence with which judge/leases.ts can permit a takeover without waiting for the
  * long lease. Returns `{}` until the peer's short lease has expired. After that, `short` says
- * whether the disks, and whether a majority of the nodes, show that the peer has not obtained the
+ * whether the stores, and whether a majority of the nodes, show that the peer has not obtained the
  * long lease.
  */
 export function shortEvidence(engine: Engine, peer: PeerRuntime): Pick<PeerEvidence, 'short'> {
@@ -92,20 +83,23 @@ export function shortEvidence(engine: Engine, peer: PeerRuntime): Pick<PeerEvide
 }
 
 /**
- * Returns true if a majority of the disks was read after `endMs`, and no disk holds a request from
+ * Returns true if a majority of every group was read after `endMs`, and no store holds a request from
  * the peer for the long lease. This node must have written its own request before the read. So if
  * two nodes lose contact, at most one of them can find no request.
  */
 function findsNoRequest(engine: Engine, peer: PeerRuntime, endMs: number): boolean {
-  const {peerView, nowMs, ownLease, config} = engine;
-  // `peer.askedOn` lists the disks on which the peer's guard has stored a request. A read counts
+  const {ownLease, config} = engine;
+  // `peer.askedOn` lists the stores on which the peer's guard has stored a request. A read counts
   // only if our own slot already held our own request, that is, if the heartbeat in that slot
   // (`readSequence`) was not older than our first request (`askedSequence`).
-  if (ownLease.isShort || config.disks.some(({id}) => peer.askedOn.has(id))) return false;
-  return readsSlotOf(engine, peer, ({id, readMs, readSequence = 0}) => {
-    const hasSlot = peerView.health(peer.name, id, nowMs).watchedMs > 0;
-    return hasSlot && (readMs ?? -Infinity) >= endMs && readSequence >= ownLease.askedSequence;
-  });
+  const stores = storesOf(config);
+  if (stores.length === 0 || ownLease.isShort || stores.some(({id}) => peer.askedOn.has(id)))
+    return false;
+  const isRead = ({id, readMs, readSequence = 0}: MediumRuntime): boolean =>
+    hasSlot(engine, peer, id) &&
+    (readMs ?? -Infinity) >= endMs &&
+    readSequence >= ownLease.askedSequence;
+  return inEveryGroup(config, trustedSlot(engine, peer, isRead));
 }
 
 /**
@@ -146,23 +140,4 @@ function nonGrantingPeers(
     const counts = isNear && isAnswering(other) && other.configDigest === config.digest;
     return counts ? [{other, report}] : [];
   });
-}
-
-/**
- * Returns the etcd revisions for an early takeover claim, which is one that does not wait for the
- * peer's lease in etcd to run out. Returns null if the claim must wait. etcd accepts an early claim
- * only if two of the peer's entries still have these revisions:
- * - `term` says whether the peer's lease is short or long. The name means a duration, not an
- *   election term. A request for the long lease changes this entry, and so makes the claim fail.
- * - `member` records which run of the peer's daemon uses the witness, and with which settings. A
- *   restart of that daemon changes this entry, and so makes the claim fail too.
- */
-export function revisionsForEarlyClaim(
-  engine: Engine,
-  peer: PeerRuntime,
-): {readonly termRevision: number; readonly memberRevision: number} | null {
-  const {term, member} = engine.witness.rows.get(peer.name) ?? {};
-  if (term?.isShort !== true || term.life !== member?.life) return null;
-  if (member.life !== peer.incarnation || engine.nowMs < shortEndMs(engine, peer)) return null;
-  return {termRevision: term.revision, memberRevision: member.revision};
 }

@@ -4,8 +4,7 @@
  * other links, disks, timeouts or service classes (rule D18 in docs/reference/rules.md).
  *
  * The nodes compare a *digest*, a hash of the settings on which they must agree. A peer reports its
- * digest in its heartbeats (`configReport`), and also stores it on the *witness*, the etcd server
- * that holds the leases. `engine.facts` is this node's saved state.
+ * digest in its heartbeats (`configReport`). `engine.facts` is this node's saved state.
  */
 
 import type {PeerRuntime} from '../state/peer.ts';
@@ -14,31 +13,13 @@ import type {NodeName} from '../base/common/ids.ts';
 import {remember} from './epoch.ts';
 
 /**
- * Returns true if the peer may use a different configuration, according to its heartbeats or to its
- * entry on the witness. An entry from a release that is too old also counts as different.
- */
-export function hasOtherConfig({witness, config}: Engine, peer: PeerRuntime): boolean {
-  const member = witness.rows.get(peer.name)?.member ?? null;
-  if (peer.isSkewed) return true;
-  return member !== null && (member.config !== config.digest || member.isTooOld === true);
-}
-
-/**
- * Returns true if this daemon has had no heartbeat from the peer, and knows from the witness alone
- * that its release is too old.
- */
-export function isTooOldOnWitness({witness}: Engine, peer: PeerRuntime): boolean {
-  return peer.configReport === null && witness.rows.get(peer.name)?.member?.isTooOld === true;
-}
-
-/**
  * Returns true if this node has never had any sign of the peer, for example because the peer is not
  * installed yet. For such a peer, a changed configuration on this node is no different from a new
  * installation.
  */
-export function isUnmet({facts, witness}: Engine, {name, configReport}: PeerRuntime): boolean {
+export function isUnmet({facts}: Engine, {name, configReport}: PeerRuntime): boolean {
   const isSaved = facts.peers.some(({node}) => node === name);
-  return configReport === null && !isSaved && (witness.rows.get(name)?.member ?? null) === null;
+  return configReport === null && !isSaved;
 }
 
 /**

@@ -15,12 +15,16 @@
 
 import type {DiskId, NodeName} from '../base/common/ids.ts';
 import type {DiskConfig} from '../config/types.ts';
-import {type Engine, type MediumRuntime} from '../state/state.ts';
+import {mediumOf, type Engine, type MediumRuntime} from '../state/state.ts';
 import type {PeerRuntime, SlotTrust} from '../state/peer.ts';
 import {cause, notice, record} from '../state/emit.ts';
 import {isMajority} from '../lease/majority.ts';
 import {disqualifiedFor, distrustOf} from './store-trust.ts';
 import {remember} from './epoch.ts';
+import {storesOf} from '../lease/groups.ts';
+import {ignoresWitnessSlots} from '../state/peer-release.ts';
+import {mediumHash} from '../heartbeat/medium-hash.ts';
+import type {Frame} from '../heartbeat/types.ts';
 
 /** Restores from the saved state which of the node's slots were found to be stuck. */
 export function savedSlots({facts}: Engine, node: NodeName): Map<DiskId, SlotTrust> {
@@ -59,28 +63,24 @@ function stuckSlotText({name, slots}: PeerRuntime, disk: DiskId): string | null 
   );
 }
 
-/**
- * Returns true if a majority of the disks both holds a trustworthy slot of the peer and satisfies
- * `test`.
- */
-export function readsSlotOf(
+/** Returns a test that a store passes if its slot of the peer is trustworthy, and it passes `test`. */
+export function trustedSlot(
   engine: Engine,
   peer: PeerRuntime,
-  test: (medium: MediumRuntime, disk: DiskConfig) => boolean,
-): boolean {
-  const {config, media, peerView, nowMs} = engine;
-  const good = config.disks.filter((disk) => {
-    const fault =
-      peerView.health(peer.name, disk.id, nowMs).fault ?? slotDoubt(engine, peer, disk.id);
-    return (
-      fault === null &&
-      test(
-        media.find(({id}) => id === disk.id)!,
-        disk,
-      )
-    );
-  });
-  return isMajority(good.length, config.disks.length);
+  test: (medium: MediumRuntime, store: DiskConfig) => boolean,
+): (store: DiskConfig) => boolean {
+  const {peerView, nowMs} = engine;
+  return (store) => {
+    const {id} = store;
+    const fault = peerView.health(peer.name, id, nowMs).fault ?? slotDoubt(engine, peer, id);
+    return fault === null && test(mediumOf(engine, id), store);
+  };
+}
+
+/** Returns true if this node has read a heartbeat of the peer on the store, and can expect more. */
+export function hasSlot({config, peerView, nowMs}: Engine, peer: PeerRuntime, id: string): boolean {
+  if (id === config.witness?.id && ignoresWitnessSlots(config, peer)) return false;
+  return peerView.health(peer.name, id as DiskId, nowMs).watchedMs > 0;
 }
 
 /**
@@ -95,13 +95,17 @@ export function forgetPeerWritesSeen({slots}: PeerRuntime): void {
 /**
  * Notes that the peer's slots are expected to change, and flags a change as overdue once it has
  * been expected for the disk's dead time. Call this for each current heartbeat that arrives on a
- * network link. Nothing is expected of a peer that reports failing disk writes (`diskless`),
- * because that peer knows that it has no lease.
+ * network link. Nothing is expected of a peer that reports failing writes, because that peer knows that it has no lease.
  */
-export function expectSlots({config, nowMs}: Engine, peer: PeerRuntime, diskless: boolean): void {
-  for (const {id, deadMs} of config.disks) {
+export function expectSlots({config, nowMs}: Engine, peer: PeerRuntime, frame: Frame): void {
+  for (const {id, deadMs} of storesOf(config)) {
     const trust = trustOf(peer, id);
-    trust.expectedChange = diskless
+    // The flag `diskless` covers the disks. For the witness, the peer's receipt shows its writes.
+    const isFailing =
+      id === config.witness?.id
+        ? !frame.receipts?.some(({medium, position}) => medium === mediumHash(id) && position > 0)
+        : frame.flags.diskless;
+    trust.expectedChange = isFailing
       ? null
       : (trust.expectedChange ?? {sinceMs: nowMs, overdueMs: null});
     if (trust.expectedChange !== null && nowMs - trust.expectedChange.sinceMs >= deadMs)
@@ -140,7 +144,7 @@ export function isDiskless({config, media, nowMs}: Engine): boolean {
     const writeMs = media.find((medium) => medium.id === id)?.writeMs ?? -Infinity;
     return nowMs - writeMs <= renewMs + 2 * ioMs;
   });
-  return config.disks.length > 0 && written.length * 2 <= config.disks.length;
+  return config.disks.length > 0 && !isMajority(written.length, config.disks.length);
 }
 
 /** Returns what is known about the peer's slot on this disk, and creates the entry if needed. */
@@ -158,7 +162,7 @@ function setStuck(
   const {peer, disk, isStill} = change;
   trustOf(peer, disk).isStill = isStill;
   const stillSlots = [...engine.peers.values()].flatMap(({name, slots}) =>
-    engine.config.disks
+    storesOf(engine.config)
       .filter(({id}) => slots.get(id)?.isStill === true)
       .map(({id}) => ({node: name, disk: id})),
   );

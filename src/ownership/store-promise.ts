@@ -25,8 +25,8 @@ import type {NodeName} from '../base/common/ids.ts';
 import {isLeasedByMajority, leavesByStore} from '../config/times/inequalities.ts';
 import type {PeerRuntime} from '../state/peer.ts';
 import type {ServiceRuntime} from '../state/service.ts';
-import type {Engine} from '../state/state.ts';
-import {isMajority} from '../lease/majority.ts';
+import {mediumOf, type Engine} from '../state/state.ts';
+import {inEveryGroup} from '../lease/groups.ts';
 
 /** Returns true if the service replicates synchronously, and stores its records on a store. */
 export function usesStorePromise({config}: Engine, service: ServiceRuntime): boolean {
@@ -34,12 +34,9 @@ export function usesStorePromise({config}: Engine, service: ServiceRuntime): boo
   return isAwaited && leavesByStore(config, service.config) && !isLeasedByMajority(config);
 }
 
-/** Returns true if this node can currently write to the witness and to a majority of the disks. */
-export function canStoreRecord({config, media, witness}: Engine): boolean {
-  const disks = media.filter(({kind}) => kind === 'disk');
-  const working = disks.filter(({fault}) => fault === null);
-  const hasDisks = disks.length === 0 || isMajority(working.length, disks.length);
-  return hasDisks && (config.witness === null || (witness.fault ?? witness.write.fault) === null);
+/** Returns true if this node can currently write to a majority of every group of stores. */
+export function canStoreRecord(engine: Engine): boolean {
+  return inEveryGroup(engine.config, ({id}) => mediumOf(engine, id).fault === null);
 }
 
 /** Returns true if the record names the node as the primary or as a replica. */

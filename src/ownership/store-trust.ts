@@ -78,13 +78,3 @@ export function isUnbrokenSince({trust}: Engine, id: string, sinceMs: number): b
   const brokenMs = trust.get(id)?.brokenMs ?? Infinity;
   return brokenMs === -Infinity || brokenMs < sinceMs;
 }
-
-/**
- * Returns true if the witness can be trusted to show everything that the peer has stored there
- * since `sinceMs`.
- */
-export function witnessVouches(engine: Engine, peer: PeerRuntime, sinceMs: number): boolean {
-  const {witness} = engine.config;
-  if (witness === null) return false;
-  return isUnbrokenSince(engine, witness.id, sinceMs) && !distrustOf(engine, witness.id, peer);
-}

@@ -1,16 +1,14 @@
 /**
- * Implements the takeover claim on the shared disks. The claim keeps a former owner from resuming
+ * Implements the takeover claim on the stores. The claim keeps a former owner from resuming
  * its suspended (paused) service after another node has begun to take the service over.
  *
- * Each node writes its heartbeats to its own area of a shared disk, called its slot. A node that
+ * Each node writes its heartbeats to its own area of a store, called its slot. A node that
  * takes over on an expired lease first writes the state START_READY to its slot, and then reads the
  * owner's slot. An owner that wants to resume first renews its lease in its slot, and then reads
  * the other slots. Because both write before they read, at least one of them sees the other.
  *
- * witness.ts has the equivalent for the witness.
- *
  * A node's slot also shows whether it has the short lease (`lease = short`) or has requested the
- * long one. `ownLease.unaware` lists the disks that may still show our lease as short.
+ * long one. `ownLease.unaware` lists the stores that may still show our lease as short.
  *
  * An *epoch* numbers the starts of a service, like a term in Raft.
  */
@@ -19,45 +17,46 @@ import {isDown} from '../state/reports.ts';
 import {isTooOld} from '../state/peer-release.ts';
 import type {PeerRuntime} from '../state/peer.ts';
 import type {ServiceRuntime} from '../state/service.ts';
-import {reportOf, type Engine} from '../state/state.ts';
-import {isMajority} from '../lease/majority.ts';
+import {mediumOf, reportOf, type Engine} from '../state/state.ts';
 
 import {isUnbrokenSince} from './store-trust.ts';
-import {readsSlotOf} from './slot-trust.ts';
+import {hasSlot, trustedSlot} from './slot-trust.ts';
+import {inAnyGroup, inEveryGroup} from '../lease/groups.ts';
 
 /** Returns true if this node's takeover claim, its announcement of the start, is complete. */
 export function hasClaimed(engine: Engine, {announcement}: ServiceRuntime): boolean {
-  return hasReadDisksSince(engine, announcement.sequence);
+  return hasReadStoresSince(engine, announcement.sequence);
 }
 
 /**
- * Returns true if this node has written its heartbeat `sequence` to a majority of the disks, and
- * has read them afterwards, so that it knows any earlier takeover claim. Always true if there are
- * no shared disks.
+ * Returns true if this node has written its heartbeat `sequence` to a majority of every group of
+ * stores, and has read them afterwards, so that it knows any earlier takeover claim. Always true if
+ * there are no stores.
  */
-export function hasReadDisksSince({config, media}: Engine, sequence: number): boolean {
-  const read = media.filter(({readSequence = 0}) => sequence > 0 && readSequence >= sequence);
-  return config.disks.length === 0 || isMajority(read.length, config.disks.length);
+export function hasReadStoresSince(engine: Engine, sequence: number): boolean {
+  return inEveryGroup(
+    engine.config,
+    ({id}) => sequence > 0 && (mediumOf(engine, id).readSequence ?? 0) >= sequence,
+  );
 }
 
 /**
- * Returns true if the disks show that an unreachable peer has made no takeover claim for a service
- * that is suspended on this node. A majority of the disks must count. A disk counts only if this
- * node has renewed the long lease there since the suspension (`endMs`), has read the disk after
+ * Returns true if the stores show that an unreachable peer has made no takeover claim for a service
+ * that is suspended on this node. A majority of some group must count. A store counts only if this
+ * node has renewed the long lease there since the suspension (`endMs`), has read the store after
  * that, and has not found it replaced or restored.
  */
 export function findsNoClaim(engine: Engine, service: ServiceRuntime, peer: PeerRuntime): boolean {
   const {endMs} = service.lease.suspension!;
-  const isShown = readsSlotOf(engine, peer, ({id, readMs, writeMs}, {leaseMs}) => {
+  const showsSlot = trustedSlot(engine, peer, ({id, readMs, writeMs}, {leaseMs}) => {
     // Our last write must be later than the suspension, and in the last half of a lease period.
     const isRenewed = writeMs !== null && writeMs > Math.max(endMs, engine.nowMs - leaseMs / 2);
-    const hasSlot = engine.peerView.health(peer.name, id, engine.nowMs).watchedMs > 0;
     const isLong = !engine.ownLease.unaware.has(id);
     const isRead = isRenewed && (readMs ?? -Infinity) >= writeMs;
-    return isRead && isLong && hasSlot && isUnbrokenSince(engine, id, endMs);
+    return isRead && isLong && hasSlot(engine, peer, id) && isUnbrokenSince(engine, id, endMs);
   });
   // A release that is too old may take over without a claim, so its slot proves nothing.
-  if (!isShown || isTooOld(peer)) return false;
+  if (!inAnyGroup(engine.config, showsSlot) || isTooOld(peer)) return false;
   // The peer's slot is now known to be current. It shows no claim if the peer has written nothing
   // since our lease expired, or if its daemon has run throughout and reports no start.
   if (peer.lastSignOfLifeMs < endMs) return true;

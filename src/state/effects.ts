@@ -16,7 +16,6 @@
  * position of a device in the list of a node's fence devices.
  */
 
-import type {WitnessQuestion} from '../arbitration/witness.ts';
 import type {WatchdogConfig} from '../config/types.ts';
 import type {ActionPlan, Expectation, PlanId, Round} from '../failover/types.ts';
 import type {DeadlineMessage} from '../guard/types.ts';
@@ -226,11 +225,6 @@ export type Effect =
       readonly attempt: number;
       readonly level: number;
     }
-  /**
-   * Sends a request to the witness. The result is the input `witness-answer`, within the configured
-   * time limit.
-   */
-  | {readonly type: 'ask-witness'; readonly id: number; readonly question: WitnessQuestion}
   /** Resets this node now. */
   | {
       readonly type: 'self-fence';

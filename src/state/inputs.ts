@@ -15,7 +15,7 @@
  * nodes must agree.
  */
 
-import type {WitnessAnswer} from '../arbitration/witness.ts';
+import type {OldWitnessEntry} from '../arbitration/witness.ts';
 import type {WatchdogReport} from '../arbitration/watchdog.ts';
 import type {PauseResult} from '../base/common/pause.ts';
 import type {ClusterConfig} from '../config/types.ts';
@@ -66,10 +66,12 @@ type News =
       readonly disk: DiskId;
       readonly node: NodeName;
       readonly bytes: Uint8Array;
+      /** Set if the store is the witness, and the node last used it with release 0.6. */
+      readonly oldEntry?: OldWitnessEntry;
     }
   /** The fault of this node's end of a link. Null if there is none. */
   | {readonly type: 'link-state'; readonly link: LinkId; readonly fault: string | null}
-  /** The result of a read or write of a shared disk or bucket. */
+  /** The result of a read or write of a store. */
   | ({readonly type: 'disk-state'} & DiskAccess)
   | {readonly type: 'tick'}
   /** The response to the effect `drain`: all packets that were waiting have been read. */
@@ -196,8 +198,6 @@ type News =
   /** `ha drill` runs for at most `forMs` from now. 0 means that it has ended. */
   | {readonly type: 'drill'; readonly forMs: number}
 
-  /** The response to `ask-witness`. Every request gets one, even if the witness did not answer. */
-  | {readonly type: 'witness-answer'; readonly answer: WitnessAnswer}
   /** True if a record could not be written to disk, false if writing works again. */
   | {readonly type: 'storage-state'; readonly failed: boolean; readonly detail: string}
   /**

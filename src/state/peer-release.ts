@@ -8,6 +8,7 @@
 
 import type {Frame} from '../heartbeat/types.ts';
 import type {PeerRuntime} from './peer.ts';
+import type {ClusterConfig} from '../config/types.ts';
 
 const tooOldMark = 'too old: ';
 
@@ -32,4 +33,12 @@ export function isTooOld({configDigest}: PeerRuntime): boolean {
 /** Returns true if this daemon has seen a heartbeat of the peer, and its release is not too old. */
 export function hasSupportedRelease(peer: PeerRuntime): boolean {
   return peer.configDigest !== '' && !isTooOld(peer);
+}
+
+/**
+ * Returns true if the cluster has a witness and the peer runs release 0.6. Such a peer neither
+ * writes a slot on the witness nor reads ours.
+ */
+export function ignoresWitnessSlots({witness}: ClusterConfig, peer: PeerRuntime): boolean {
+  return witness !== null && (!peer.usesWitnessSlots || peer.oldWitnessEntry !== null);
 }

@@ -39,9 +39,8 @@ export interface PeerRuntime {
   incarnation: number;
   /**
    * The peer's highest incarnation that any source has shown: its heartbeats, a third node, or
-   * etcd. A clean shutdown, a fencing and an operator's confirmation only count until this number
-   * grows. Only ownership/endings.ts changes this field, `left`, `confirmedDead`,
-   * `graceAfterReturn` and `leaseSeenMs`.
+   * a store. A clean shutdown, a fencing and an operator's confirmation only count until this number
+   * grows. Only ownership/endings.ts changes this field, `left`, `confirmedDead` and `graceAfterReturn`.
    */
   readonly latestIncarnation: number;
   /** True if the peer's last daemon has announced a clean shutdown. */
@@ -56,8 +55,10 @@ export interface PeerRuntime {
    * so until `promiseMs` and `quorumMs`, so that the peer has time to acknowledge our heartbeats.
    */
   readonly graceAfterReturn: {readonly promiseMs: number; readonly quorumMs: number} | null;
-  /** Since when etcd has shown a lease of this peer, although the peer is believed to be off. */
-  readonly leaseSeenMs: number | null;
+  /** False if the peer's heartbeats show that it runs release 0.6, or has no witness. */
+  usesWitnessSlots: boolean;
+  /** Set while the witness has an entry of release 0.6 in place of the peer's slot. */
+  oldWitnessEntry: {readonly holdsLease: boolean} | null;
   /** For each shared disk, whether this peer's writes have been seen on it. */
   readonly slots: Map<DiskId, SlotTrust>;
   readonly fence: FenceRuntime;

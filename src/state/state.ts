@@ -17,14 +17,7 @@ import type {PeerView} from '../heartbeat/peer-view.ts';
 import type {DiskId, LinkId, NodeName, ServiceName} from '../base/common/ids.ts';
 import type {NodeLoad} from '../base/common/node-load.ts';
 import type {Cause} from '../base/common/words.ts';
-import type {
-  WitnessRuntime,
-  WatchdogRuntime,
-  LeasesLeft,
-  PingRuntime,
-  LastLease,
-  OwnLease,
-} from './own-leases.ts';
+import type {WatchdogRuntime, LeasesLeft, PingRuntime, LastLease, OwnLease} from './own-leases.ts';
 import type {OwnDevice} from './peer-fencing.ts';
 import type {PeerReport, PeerRuntime} from './peer.ts';
 import type {ServiceRuntime} from './service.ts';
@@ -40,6 +33,7 @@ import type {Stall} from './stall.ts';
 import type {StoreTrust} from './store-trust.ts';
 import type {Hold} from './inventory.ts';
 import type {Frame} from '../heartbeat/types.ts';
+import type {WitnessHealth} from '../arbitration/witness.ts';
 
 /** After a change, the new state is sent three times: at once, after 5 ms and after 20 ms. */
 export const announceRepeats = 3;
@@ -96,6 +90,8 @@ export interface MediumRuntime {
   isAsked?: boolean;
   /** For a disk, true if our slot is too small for the reports of all services. */
   isCramped?: boolean;
+  /** For the witness, what it has reported about itself. */
+  witness?: WitnessHealth;
   /**
    * When this daemon began to use the link or disk. A disk lease normally counts from the last
    * successful write. Before the first such write, it counts from this time.
@@ -328,7 +324,6 @@ export interface Engine {
    * state is unknown is absent.
    */
   interfaces: ReadonlyMap<string, string | null>;
-  witness: WitnessRuntime;
   /**
    * Set once this node has decided to reset itself, with the reason. From then on it sends nothing.
    */
@@ -480,13 +475,11 @@ export interface Preparation {
     | (Command & {readonly verb: 'restart'})
     | (Accepting & {readonly verb: 'drain'});
   /**
-   * What the command is waiting for. A move passes through `readiness` and `databases`, and a
-   * restart through `witness` and `databases`. A phase with nothing to wait for is skipped.
+   * What the command is waiting for. A move passes through both phases, and a restart only through `databases`. A phase with nothing to wait for is skipped.
    * - `readiness`: the other nodes check whether they could start the services.
-   * - `witness`: the witness stores a takeover claim that the restart needs.
    * - `databases`: the drivers of the services in `pausing` prepare them for their stop.
    */
-  readonly phase: 'readiness' | 'witness' | 'databases';
+  readonly phase: 'readiness' | 'databases';
   readonly pausing: readonly ServiceName[];
   readonly sinceMs: number;
   /** What the preparation is waiting for. `changedMs` is when that last changed. */
@@ -494,4 +487,9 @@ export interface Preparation {
   changedMs: number;
   /** The last progress message that the operator was shown. */
   shown: string;
+}
+
+/** Returns the state of a configured link or store. */
+export function mediumOf({media}: Pick<Engine, 'media'>, id: string): MediumRuntime {
+  return media.find((medium) => medium.id === id)!;
 }

@@ -1,7 +1,6 @@
 /**
  * Holds what this node has found out about each lease store, that is, each shared disk, S3 bucket
- * or witness (etcd) on which the nodes store their leases. On a disk or in a bucket, each node
- * writes its heartbeats to its own slot.
+ * or witness (etcd) on which the nodes store their leases. Each node writes its heartbeats to its own slot there.
  *
  * To test a store, a peer sends a receipt for its last confirmed write in a network heartbeat, and
  * this node's next read must return that write or a newer one. The files in engine/stores change
@@ -10,8 +9,9 @@
 
 import type {DiskId, NodeName} from '../base/common/ids.ts';
 import type {Receipt} from '../heartbeat/types.ts';
+import type {WitnessHealth} from '../arbitration/witness.ts';
 
-/** The result of a read or write of a shared disk or bucket. */
+/** The result of a read or write of a store. */
 export interface DiskAccess {
   readonly disk: DiskId;
   readonly action: 'read' | 'write';
@@ -30,12 +30,13 @@ export interface DiskAccess {
   readonly identity?: string;
   /** Set if this node's slot no longer held its last confirmed write. */
   readonly isRolledBack?: true;
+  /** Set if the store is the witness. */
+  readonly witness?: WitnessHealth;
 }
 
 /**
  * How far one node's entry on a store has advanced. For a slot, these are the incarnation (the
- * daemon's start number) and the sequence number of its heartbeat. For the witness, the incarnation
- * is 0 and the sequence is an etcd revision.
+ * daemon's start number) and the sequence number of its heartbeat. For the entry that release 0.6 keeps on the witness, the incarnation is 0 and the sequence is an etcd revision.
  */
 export interface Version {
   readonly incarnation: number;
@@ -108,17 +109,12 @@ export interface PeerOnStore {
   reported: Receipt | null;
   /** The receipt that the next read must confirm. */
   awaited: AwaitedReceipt | null;
-  /** For a disk, the version of the peer's slot in the read that is currently being processed. */
+  /** The version of the peer's slot in the read that is currently being processed. */
   shown: Version | null;
   /** True if the store has passed a test with this peer since this daemon opened it. */
   hasPassed: boolean;
   /** The position that the store showed when it last failed a test. Null after it passes one. */
   missedAt: number | null;
-  /**
-   * For the witness, since when it has shown no lease of the peer while the peer's permanent
-   * `member` entry has stayed at this revision, and its heartbeats have kept arriving.
-   */
-  leaseless: {readonly sinceMs: number; readonly memberRevision: number} | null;
 }
 
 /** A peer's receipt for a write, which this node has yet to find on the store. */
@@ -126,6 +122,4 @@ export interface AwaitedReceipt {
   readonly receipt: Receipt;
   readonly incarnation: number;
   readonly heardMs: number;
-  /** The peer sent the receipt after this time, as its acknowledgements prove. */
-  readonly sentAfterMs: number;
 }

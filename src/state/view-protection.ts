@@ -86,8 +86,7 @@ export interface WitnessView {
   readonly nodes: readonly {
     readonly node: NodeName;
     /**
-     * `marked-out` means that the node has no lease, and that another node has recorded a takeover
-     * from it. `never-seen` means that the node has never joined the witness.
+     * `marked-out` means that the node has no lease, and that this node has taken a service over from it. `never-seen` means that the node has never written to the witness.
      */
     readonly lease: 'held' | 'none' | 'marked-out' | 'never-seen';
   }[];

@@ -1,5 +1,5 @@
 /**
- * The requests that a cluster may send to the witness: those of `etcd-wire.ts`, about its own keys.
+ * The requests that a cluster may send to the witness: those of `arbitration/io/etcd.ts`, about its own keys. The requests about etcd's leases come only from nodes of release 0.6, which need them until they are upgraded.
  *
  * The permissions of etcd are not enough. Leases have no owner there, and before 3.4.42 and 3.5.28
  * a transaction inside a transaction is not checked at all. So whatever is not listed here is
@@ -12,7 +12,7 @@ import {unlistedRequest} from '../arbitration/etcd-answer.ts';
 import {parsed, trialWriteBody} from '../arbitration/etcd-wire.ts';
 import {err, ok, type Result} from '../base/common/result.ts';
 import {prefixOf} from './record.ts';
-import {bytesOf, claimBytes, type Entry} from './share.ts';
+import {bytesOf, trialBytes, type Entry} from './share.ts';
 
 export interface Permitted {
   readonly path: string;
@@ -77,12 +77,12 @@ type Effects = Pick<Permitted, 'body'> & Partial<Permitted>;
 
 function effectsOfTxn(body: z.output<ReturnType<typeof formsOfKeys>['txn']>): Effects {
   const puts = body.success.flatMap((step) => step.request_put ?? []);
-  // The test of a write must fail if the claim of a takeover would.
+  // The test of a write must fail if the write of a slot would.
   const isTrial = isDeepStrictEqual(body, trialWriteBody(puts[0]?.key ?? ''));
   return {
     body,
     leases: puts.flatMap(({lease}) => lease ?? []),
-    writes: puts.map(({key, value}) => ({key, bytes: isTrial ? claimBytes : bytesOf(key, value)})),
+    writes: puts.map(({key, value}) => ({key, bytes: isTrial ? trialBytes : bytesOf(key, value)})),
   };
 }
 

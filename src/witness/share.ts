@@ -7,15 +7,15 @@ export const quotaBytes = 67_108_864;
 
 export const share = {
   keys: 128,
-  bytes: 160_000,
+  bytes: 400_000,
   leases: 256,
   connections: 64,
-  requestBytes: 32_768,
-  requestsPerSecond: 45,
+  requestBytes: 65_536,
+  requestsPerSecond: 100,
 } as const;
 
-/** No claim of a takeover is larger. */
-export const claimBytes = 1_024;
+/** The test of a write counts as this many bytes, which is the size of a small slot. */
+export const trialBytes = 1_024;
 
 /** A key in base64, and the size of the key with its value. */
 export interface Entry {

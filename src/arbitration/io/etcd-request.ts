@@ -29,8 +29,8 @@ export interface HttpQuestion {
   readonly timeoutMs: number;
 }
 
-/** The maximum size of a response. It is enough for 64 entries of a few hundred bytes each. */
-const answerBytesMax = 256 * 1_024;
+/** The maximum size of a response. It is enough for 64 slots of the largest size. */
+const answerBytesMax = 4 * 1_024 * 1_024;
 
 /**
  * Matches the Node.js and OpenSSL error codes for a TLS failure: the server's certificate is not
@@ -173,8 +173,8 @@ function open(
 }
 
 /**
- * Returns white space that makes a request's body unique. All renewals of a lease would otherwise
- * have the same text, which a cache could answer. A witness permits no query and no other field.
+ * Returns white space that makes a request's body unique. All reads would otherwise have the same
+ * text, which a cache could answer. A witness permits no query and no other field.
  */
 function randomSpace(): string {
   return randomInt(2 ** 40)

@@ -125,6 +125,6 @@ export class EtcdSession {
       token: token === noToken ? null : token,
       timeoutMs: Math.max(1, Math.ceil(endMs - this.#nowMs())),
     });
-    return outcome.ok ? judgeAnswer(request.path, outcome) : {...outcome, cause: 'other'};
+    return outcome.ok ? judgeAnswer(outcome) : {...outcome, cause: 'other'};
   }
 }

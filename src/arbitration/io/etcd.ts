@@ -1,350 +1,200 @@
 /**
- * Uses etcd as the witness, through its JSON gateway and Node's http client. It sends one request
- * at a time. Within one deadline it tries the etcd members in turn until one responds.
+ * Reads and writes the keys of one cluster in etcd, through its JSON gateway. Within the deadline of
+ * a request, it tries the etcd members in turn until one responds.
  */
 
-import {randomBytes} from 'node:crypto';
-import {isDeepStrictEqual} from 'node:util';
 import type {WitnessConfig, WitnessFiles} from '../../config/types.ts';
-import type {NodeName} from '../../base/common/ids.ts';
-import type {WitnessAnswer, WitnessOutcome, WitnessQuestion, WriteFault} from '../witness.ts';
-import {isFull, unlistedRequest} from '../etcd-answer.ts';
-import {probeBody, probedLease, showsChanges, storedIn} from '../etcd-readback.ts';
-import {
-  field,
-  numberIn,
-  rangeBody,
-  readAnswer,
-  readKeepAlive,
-  sealAnewBody,
-  txnBody,
-  type Json,
-  type Seal,
-  type StoredEntries,
-  type WireContext,
-  type WriteContext,
-} from '../etcd-wire.ts';
-import {EtcdSession, trialWrite, warningsIn, type Asked} from './etcd-session.ts';
+import {StoreFault} from '../../heartbeat/store/object-port.ts';
+import {isFull} from '../etcd-answer.ts';
+import {field, numberIn, textIn} from '../etcd-wire.ts';
+import type {WitnessHealth, WitnessWarnings} from '../witness.ts';
+import {EtcdSession, warningsIn, type Asked, type Request} from './etcd-session.ts';
 
 export interface EtcdOptions {
-  readonly config: Pick<WitnessConfig, 'endpoints' | 'prefix' | 'timeoutMs'>;
+  readonly witness: Pick<WitnessConfig, 'endpoints' | 'prefix' | 'ioMs'>;
   readonly files: WitnessFiles;
   readonly cluster: string;
-  readonly self: NodeName;
-  readonly nodes: readonly NodeName[];
-  readonly seal: Seal;
-  /** The monotonic clock of the engine, ms. */
   readonly nowMs: () => number;
 }
 
-type Fault = Asked & {readonly ok: false};
-type Good = WitnessOutcome & {readonly ok: true};
-
-/** An outcome, with the raft term of its response. */
-type Reading = {readonly ok: true; readonly term: string; readonly outcome: Good} | Fault;
-
-interface KeptAlive {
-  readonly ok: true;
-  readonly term: string;
-  readonly ttlMs: number;
+/** The current value of one key. */
+export interface Entry {
+  readonly text: string;
+  /** The revision of etcd at which the key was last written, and at which it was created. */
+  readonly revision: number;
+  readonly createdRevision: number;
+  /** How often the key has been written. */
+  readonly writeCount: number;
 }
 
-/** The guard sends its request to each member at once, and these writes compete with each other. */
-const writeTriesMax = 4;
+/** All entries of the cluster, by their names below `PREFIX/CLUSTER/`. */
+export type Entries = ReadonlyMap<string, Entry>;
+
+export interface Change {
+  /** The revisions that entries must still have. Revision 0 means that the entry must not exist. */
+  readonly unchanged: Readonly<Record<string, number>>;
+  /** The new text of each entry. Null deletes the entry. */
+  readonly write: Readonly<Record<string, string | null>>;
+}
+
+type Fault = Asked & {readonly ok: false};
+
+/** A read returns 64 entries at a time, which is all that the port of a witness permits. */
+const pageEntries = '64';
+const pagesMax = 8;
 
 const notFromEtcd =
   'the response does not match the request, so it may not come from etcd: ' +
   'remove any cache or proxy between this node and etcd that answers by itself';
 
-const newStamp = (): string => randomBytes(8).toString('hex');
+const toBase64 = (text: string): string => Buffer.from(text).toString('base64');
+const fromBase64 = (text: string | null): string => Buffer.from(text ?? '', 'base64').toString();
 
-export class EtcdWitness {
+/** Each method throws a `StoreFault` if it fails. */
+export class Etcd {
+  /** The common prefix of this cluster's keys, with its trailing slash. */
+  readonly root: string;
+  /** The result of the last successful read. */
+  entries: Entries = new Map();
+  /** The ID of the etcd cluster that has answered that read. */
+  identity: string | undefined;
   readonly #options: EtcdOptions;
-  readonly #context: WireContext;
   readonly #session: EtcdSession;
   /** The index of the member that answered last. It is tried first. */
   #favourite = 0;
-  /**
-   * True once this node's etcd entries have been signed again with the current cluster key. Starts
-   * as false, because a configuration reload might have changed the key. The first successful lease
-   * renewal signs the entries again.
-   */
-  #isSealed = false;
-  /**
-   * True if the server is a witness, which does not report a lease's remaining time. That is not
-   * needed there, because both ends of the connection authenticate each other and no gateway fits
-   * in between.
-   */
-  #isWitness = false;
-  /** The entries in the last response. Null until there has been one. */
-  #stored: StoredEntries | null = null;
+  #nextRead: Promise<Entries> | null = null;
+  #revision = 0;
+  #warnings: WitnessWarnings = {};
+  #isRefused = false;
 
   constructor(options: EtcdOptions) {
-    const {config, cluster, self, nodes, seal} = options;
+    this.root = `${options.witness.prefix}/${options.cluster}/`;
     this.#options = options;
     this.#session = new EtcdSession(options.files, options.nowMs);
-    this.#context = {
-      root: `${config.prefix}/${cluster}`,
-      self,
-      nodes,
-      seal,
-      toBase64: (text) => Buffer.from(text, 'utf8').toString('base64'),
-      fromBase64: (text) => Buffer.from(text, 'base64').toString('utf8'),
-    };
   }
 
-  /** Sends a request to etcd. Returns the result or an error within the configured timeout. */
-  async ask(id: number, question: WitnessQuestion): Promise<WitnessAnswer> {
-    const issuedMs = this.#options.nowMs();
-    const untilMs = issuedMs + this.#options.config.timeoutMs;
-    const outcome = await this.#carryOut(question, untilMs);
-    return {id, issuedMs, outcome};
+  get health(): WitnessHealth {
+    return {revision: this.#revision, warnings: this.#warnings, isRefused: this.#isRefused};
   }
 
   close(): void {
     this.#session.close();
   }
 
-  async #carryOut(question: WitnessQuestion, untilMs: number): Promise<WitnessOutcome> {
-    switch (question.kind) {
-      case 'acquire':
-        return this.#acquire(question, untilMs);
-      case 'renew':
-        return this.#renew(question, untilMs);
-      case 'release':
-        return this.#release(question, untilMs);
-      case 'term':
-        return this.#term(question, untilMs);
-      case 'read':
-      case 'mark':
-        return this.#read(question, untilMs);
-    }
-  }
-
   /**
-   * Creates an etcd lease with the id that the caller chose, and writes this node's entries. If
-   * etcd creates the lease but its response is lost, a retry with the same id gets the error
-   * "already exists". That error counts as success.
+   * Reads all entries. The read is linearizable, and is sent after this call. Calls in the same
+   * turn of the event loop share one request.
    */
-  async #acquire(
-    question: WitnessQuestion & {readonly kind: 'acquire'},
-    untilMs: number,
-  ): Promise<WitnessOutcome> {
-    const {leaseId, ttlMs} = question;
-    const seconds = Math.ceil(ttlMs / 1_000);
-    const granted = await this.#post('/v3/lease/grant', {ID: leaseId, TTL: seconds}, untilMs);
-    if (!granted.ok) return granted;
-    const grantedMs = (numberIn(granted.body, 'TTL') ?? seconds) * 1_000;
-    const read = await this.#read(question, untilMs);
-    if (!read.ok) return read;
-    return {...read, grantedMs, done: read.done && this.#holds(read, leaseId)};
+  read(): Promise<Entries> {
+    this.#nextRead ??= Promise.resolve().then(() => {
+      this.#nextRead = null;
+      return this.#readPages();
+    });
+    return this.#nextRead;
   }
 
-  /**
-   * Renews the lease, then confirms the renewal with a quorum read. The read is needed because a
-   * former etcd leader can renew a lease that the new leader has already revoked. To detect such a
-   * change of leader, both responses must have the same raft term.
-   */
-  async #renew(
-    question: WitnessQuestion & {readonly kind: 'renew'},
-    untilMs: number,
-  ): Promise<WitnessOutcome> {
-    const {leaseId} = question;
-    const alive = await this.#keepAlive(leaseId, untilMs);
-    if (!alive.ok) return alive;
-    // A renewal that writes `member` is confirmed by reading that entry back.
-    const needsProbe = alive.ttlMs > 0 && question.member === null;
-    const probed = needsProbe ? await this.#probe(leaseId, untilMs) : true;
-    if (typeof probed !== 'boolean') return probed;
-    const read = await this.#reading(question, untilMs);
-    if (!read.ok) return read;
-    const {term, outcome} = read;
-    if (alive.ttlMs > 0 && alive.term !== term) {
-      return lost(
-        `the etcd leader changed during the lease renewal (term ${alive.term}, then ${term})`,
-      );
-    }
-    const done = alive.ttlMs > 0 && this.#holds(outcome, leaseId);
-    if (done && !(probed && outcome.done)) return this.#reject(notFromEtcd);
-    if (done && !this.#isSealed) await this.#sealAnew(outcome, untilMs);
-    const writeFault = done && question.testsWrite === true ? await this.#testWrite(untilMs) : null;
-    return {...outcome, grantedMs: alive.ttlMs, done, ...(writeFault !== null && {writeFault})};
+  /** Makes the change in one transaction. Returns its revision, or null if a condition has failed. */
+  async change({unchanged, write}: Change): Promise<number | null> {
+    const compare = Object.entries(unchanged).map(([name, revision]) => ({
+      target: 'MOD',
+      key: this.keyOf(name),
+      result: 'EQUAL',
+      mod_revision: String(revision),
+    }));
+    const success = Object.entries(write).map(([name, text]) =>
+      text === null
+        ? {request_delete_range: {key: this.keyOf(name)}}
+        : {request_put: {key: this.keyOf(name), value: toBase64(text)}},
+    );
+    const body = await this.#post({path: '/v3/kv/txn', body: {compare, success}});
+    return field(body, 'succeeded') === true ? this.#revision : null;
   }
 
-  /**
-   * Restarts the lease's TTL, and reads the remaining time back. The entries alone cannot show that
-   * a renewal has arrived, because they also exist during the rest of the previous TTL.
-   */
-  async #keepAlive(leaseId: string, untilMs: number): Promise<KeptAlive | Fault> {
-    const sentMs = this.#options.nowMs();
-    const kept = await this.#post('/v3/lease/keepalive', {ID: leaseId}, untilMs);
-    if (!kept.ok) return kept;
-    const alive = readKeepAlive(kept.body);
-    if (alive === null)
-      return this.#reject('the response to a lease renewal is not a valid etcd response');
-    if (alive.ttlMs === 0 || this.#isWitness) return {ok: true, ...alive};
-    const left = await this.#post('/v3/lease/timetolive', {ID: leaseId}, untilMs);
-    this.#isWitness = !left.ok && left.detail.endsWith(unlistedRequest);
-    if (!left.ok) return this.#isWitness ? {ok: true, ...alive} : left;
-    // etcd rounds the remaining time down to whole seconds.
-    const leftMsMax = ((numberIn(left.body, 'TTL') ?? 0) + 1) * 1_000;
-    const isRenewed = this.#options.nowMs() + leftMsMax >= sentMs + alive.ttlMs;
-    return isRenewed ? {ok: true, ...alive} : this.#reject(notFromEtcd);
+  /** Returns the key of an entry as a request names it. */
+  keyOf(name: string): string {
+    return toBase64(this.root + name);
   }
 
-  /** Reads this node's `node` entry alone (see `probeBody`). True if it has this lease. */
-  async #probe(leaseId: string, untilMs: number): Promise<boolean | Fault> {
-    const asked = await this.#post('/v3/kv/range', probeBody(this.#context, newStamp()), untilMs);
-    if (!asked.ok) return asked;
-    const stored = storedIn(asked.body);
-    const found = probedLease(this.#context, stored);
-    return found === null && stored.size > 0 ? this.#reject(notFromEtcd) : found === leaseId;
-  }
-
-  /** If a request for the long lease is not done, the caller concludes that it has no lease. */
-  async #term(
-    question: WitnessQuestion & {readonly kind: 'term'},
-    untilMs: number,
-  ): Promise<WitnessOutcome> {
-    const read = await this.#read(question, untilMs);
-    if (!read.ok || question.revision !== undefined) return read;
-    const holds = this.#holds(read, question.leaseId);
-    return holds && !read.done ? this.#reject(notFromEtcd) : {...read, done: holds};
-  }
-
-  async #testWrite(untilMs: number): Promise<WriteFault | null> {
-    const {path, body} = trialWrite(this.#context.root);
-    const asked = await this.#post(path, body, untilMs);
-    return asked.ok ? null : {isRefused: isRefusal(asked), detail: asked.detail};
-  }
-
-  /**
-   * Rewrites this node's entries with a signature from the current cluster key. Otherwise they
-   * would fail verification once the old key is removed.
-   */
-  async #sealAnew({rows}: Good, untilMs: number): Promise<void> {
-    const own = rows.find(({node}) => node === this.#context.self);
-    const txn = own === undefined ? null : sealAnewBody(this.#writeContext(newStamp()), own);
-    if (txn === null) return;
-    const written = await this.#exchange(txn, untilMs);
-    this.#isSealed = written.ok && written.outcome.done;
-  }
-
-  /**
-   * Ends the lease. `done` is true if the lease no longer exists, even if it had expired before
-   * this request.
-   */
-  async #release(
-    question: WitnessQuestion & {readonly kind: 'release'},
-    untilMs: number,
-  ): Promise<WitnessOutcome> {
-    const {leaseId, member} = question;
-    // The entry gets half of the time. A full etcd refuses it, but still ends the lease.
-    if (member !== undefined) await this.#read(question, (this.#options.nowMs() + untilMs) / 2);
-    const revoked = await this.#post('/v3/lease/revoke', {ID: leaseId}, untilMs);
-    if (!revoked.ok) return revoked;
-    const read = await this.#read({kind: 'read'}, untilMs);
-    return read.ok ? {...read, done: !this.#holds(read, leaseId)} : read;
-  }
-
-  #holds(outcome: Good, leaseId: string): boolean {
-    const {self} = this.#context;
-    return outcome.rows.find(({node}) => node === self)?.present?.leaseId === leaseId;
-  }
-
-  async #read(question: WitnessQuestion, untilMs: number): Promise<WitnessOutcome> {
-    const read = await this.#reading(question, untilMs);
-    return read.ok ? read.outcome : read;
-  }
-
-  /**
-   * Carries out the request's transaction, or only reads if it needs none. If an entry has changed
-   * since it was read, for example by a write whose response was lost, the transaction is sent
-   * again with the new revision. The caller is still waiting then, so it has made no newer write.
-   */
-  async #reading(question: WitnessQuestion, untilMs: number): Promise<Reading> {
-    const stamp = newStamp();
-    const build = (): Json | null => txnBody(this.#writeContext(stamp), question);
-    if (this.#stored === null && build() !== null) {
-      const first = await this.#exchange(null, untilMs);
-      if (!first.ok) return first;
-    }
-    for (let tried = 0; tried < writeTriesMax; tried += 1) {
-      const txn = build();
-      const read = await this.#exchange(txn, untilMs);
-      if (!read.ok || read.outcome.done || isDeepStrictEqual(build(), txn)) return read;
-    }
-    return lost(`other requests changed the entry during ${writeTriesMax} attempts to write it`);
-  }
-
-  #writeContext(stamp: string): WriteContext {
-    return {...this.#context, stamp, stored: this.#stored ?? new Map()};
-  }
-
-  /**
-   * Sends one transaction, or reads all entries if `txn` is null. The transaction is done if the
-   * entries show its changes. Its conditions may have failed even so, if a member whose response
-   * was lost has already carried it out.
-   */
-  async #exchange(txn: Json | null, untilMs: number): Promise<Reading> {
-    const asked =
-      txn === null
-        ? await this.#post('/v3/kv/range', rangeBody(this.#context), untilMs)
-        : await this.#post('/v3/kv/txn', txn, untilMs);
-    if (!asked.ok) return asked;
-    const result = readAnswer(this.#context, asked.body);
-    if (!result.ok) return result.fault === 'foreign' ? result : this.#reject(result.detail);
-    const {clusterId, revision, term, succeeded, rows} = result.reading;
-    const stored = storedIn(asked.body);
-    const done = txn === null || showsChanges(txn, stored);
-    const isGenuine =
-      txn === null
-        ? probedLease(this.#context, stored) === null
-        : field(asked.body, 'responses') !== undefined && (done || !succeeded);
-    if (!isGenuine) return this.#reject(notFromEtcd);
-    this.#stored = stored;
-    const outcome = {done, clusterId, revision, grantedMs: null, rows, ...warningsIn(asked.body)};
-    return {ok: true, term, outcome: {ok: true, ...outcome}};
-  }
-
-  /**
-   * Fails the whole request, because its earlier responses came from the same source. The next
-   * request goes to another member.
-   */
-  #reject(detail: string): Fault {
-    const {endpoints} = this.#options.config;
-    const endpoint = endpoints[this.#favourite];
-    this.#favourite = (this.#favourite + 1) % endpoints.length;
-    return lost(`${endpoint}: ${detail}`);
-  }
-
-  /** Tries the members one after the other. Each gets an equal share of the remaining time. */
-  async #post(path: string, body: object, untilMs: number): Promise<Asked> {
-    const {endpoints} = this.#options.config;
-    let worst: Fault = lost('no time was left for the request');
+  /** Sends any request, and returns its fault instead of throwing it. */
+  async ask(request: Request): Promise<Asked> {
+    const {witness, nowMs} = this.#options;
+    const {endpoints} = witness;
+    const untilMs = nowMs() + witness.ioMs;
+    let worst: Fault | null = null;
     for (let tried = 0; tried < endpoints.length; tried += 1) {
       const index = (this.#favourite + tried) % endpoints.length;
-      const leftMs = untilMs - this.#options.nowMs();
-      if (leftMs <= 0) break;
-      const shareMs = Math.ceil(leftMs / (endpoints.length - tried));
-      const asked = await this.#session.ask(endpoints[index]!, {path, body}, shareMs);
+      // Each member gets an equal share of the remaining time.
+      const shareMs = Math.ceil((untilMs - nowMs()) / (endpoints.length - tried));
+      if (shareMs <= 0) break;
+      const asked = await this.#session.ask(endpoints[index]!, request, shareMs);
       if (asked.ok) {
         this.#favourite = index;
         return asked;
       }
-      // If all members fail, report the first refusal, if there is one.
-      // Such an error needs an operator, whereas an unreachable member might recover by itself.
-      if (!isRefusal(worst)) worst = asked;
+      // If all members fail, report the first refusal, because it needs an operator, whereas an
+      // unreachable member might recover by itself.
+      if (worst === null || !isRefusal(worst)) worst = asked;
     }
-    this.#favourite = (this.#favourite + 1) % Math.max(1, endpoints.length);
-    return worst;
+    this.#favourite = (this.#favourite + 1) % endpoints.length;
+    return worst ?? {ok: false, fault: 'unreachable', detail: 'no time was left for the request'};
   }
+
+  async #readPages(): Promise<Entries> {
+    const entries = new Map<string, Entry>();
+    // "0" follows "/" in ASCII, so the range covers exactly the keys that begin with the root.
+    const end = toBase64(`${this.root.slice(0, -1)}0`);
+    let from = '';
+    for (let page = 0; page < pagesMax; page += 1) {
+      const range = {key: this.keyOf(from), range_end: end, limit: pageEntries};
+      const body = await this.#post({path: '/v3/kv/range', body: range});
+      const found = field(body, 'kvs') ?? [];
+      const hasMore = field(body, 'more') === true;
+      // A slot that is missing from the response would look as if the witness had lost it.
+      if (!Array.isArray(found) || (!hasMore && found.length !== (numberIn(body, 'count') ?? 0)))
+        throw this.#reject();
+      for (const one of found as readonly unknown[]) {
+        const name = fromBase64(textIn(one, 'key')).slice(this.root.length);
+        entries.set(name, entryOf(one));
+        from = `${name}\0`;
+      }
+      if (hasMore) continue;
+      this.identity = textIn(field(body, 'header'), 'cluster_id') ?? undefined;
+      this.entries = entries;
+      return entries;
+    }
+    throw new StoreFault(`${this.root} has too many keys: give each cluster its own prefix`);
+  }
+
+  async #post(request: Request): Promise<unknown> {
+    const asked = await this.ask(request);
+    this.#isRefused = !asked.ok && asked.fault !== 'unreachable';
+    if (!asked.ok) throw new StoreFault(`${asked.fault}: ${asked.detail}`);
+    const header = field(asked.body, 'header');
+    const revision = numberIn(header, 'revision');
+    if (revision === null || textIn(header, 'cluster_id') === null) throw this.#reject();
+    this.#revision = revision;
+    this.#warnings = warningsIn(asked.body).warnings ?? {};
+    return asked.body;
+  }
+
+  /** Returns the fault for a response that etcd cannot have sent, and turns to another member. */
+  #reject(): StoreFault {
+    const {endpoints} = this.#options.witness;
+    const endpoint = endpoints[this.#favourite];
+    this.#favourite = (this.#favourite + 1) % endpoints.length;
+    return new StoreFault(`unreachable: ${endpoint}: ${notFromEtcd}`);
+  }
+}
+
+function entryOf(found: unknown): Entry {
+  return {
+    text: fromBase64(textIn(found, 'value')),
+    revision: numberIn(found, 'mod_revision') ?? 0,
+    createdRevision: numberIn(found, 'create_revision') ?? 0,
+    writeCount: numberIn(found, 'version') ?? 0,
+  };
 }
 
 function isRefusal({fault, detail}: Fault): boolean {
   return fault !== 'unreachable' || isFull(detail);
-}
-
-function lost(detail: string): Fault {
-  return {ok: false, fault: 'unreachable', detail};
 }

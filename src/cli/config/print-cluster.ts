@@ -23,6 +23,7 @@ import type {Invocation} from '../command-line/invocation.ts';
 import {printJson} from '../terminal/print.ts';
 import {unnamedSecrets} from './unnamed-secrets.ts';
 import {usableConfig} from './usable-config.ts';
+import type {WitnessConfig} from '../../config/types.ts';
 
 export async function printCluster(invocation: Invocation): Promise<number> {
   const {world, flags} = invocation;
@@ -36,9 +37,30 @@ export async function printCluster(invocation: Invocation): Promise<number> {
 }
 
 /** The witness is printed as `arbiter`, which is also its name in the status. */
-function withPrintedNames(cluster: object): object {
-  const fields = Object.entries(cluster);
-  return Object.fromEntries(fields.map(([key, one]) => [key === 'witness' ? 'arbiter' : key, one]));
+function withPrintedNames<Cluster extends Pick<ClusterConfig, 'witness'>>(
+  cluster: Cluster,
+): object {
+  const fields = Object.entries(cluster).map(([key, one]) =>
+    key === 'witness'
+      ? ['arbiter', cluster.witness && printedWitness(cluster.witness)]
+      : [key, one],
+  );
+  return Object.fromEntries(fields) as object;
+}
+
+function printedWitness(witness: WitnessConfig): object {
+  const {id, kind, endpoints, prefix, leaseMs: ttlMs, renewMs, ioMs: timeoutMs} = witness;
+  return {
+    id,
+    kind,
+    endpoints,
+    prefix,
+    ttlMs,
+    renewMs,
+    timeoutMs,
+    files: witness.files,
+    place: witness.place,
+  };
 }
 
 /** Hides secrets, because people paste this output into mails. */

@@ -20,6 +20,7 @@ import {misuse} from '../command-line/usage.ts';
 import {usableConfig} from '../config/usable-config.ts';
 import {printJson} from '../terminal/print.ts';
 import {liveView, quietly, refuse, say, tellTrial} from '../apply/edits.ts';
+import {storesOf} from '../../lease/groups.ts';
 
 const keyFile = 'secret.key';
 const keyBytes = 32;
@@ -142,9 +143,9 @@ async function play(
 }
 
 /**
- * Slots on the disks and entries on the witness keep their signature until they are written again.
+ * Slots keep their signature until they are written again.
  * A node that works has done that within its lease.
  */
-function resignMs({timing, disks, witness}: ClusterConfig): number {
-  return Math.max(timing.beatMs, witness?.ttlMs ?? 0, ...disks.map(({leaseMs}) => leaseMs));
+function resignMs(config: ClusterConfig): number {
+  return Math.max(config.timing.beatMs, ...storesOf(config).map(({leaseMs}) => leaseMs));
 }

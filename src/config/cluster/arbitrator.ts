@@ -1,10 +1,9 @@
 /**
- * `[arbitrator#1]` of cluster.conf: an external etcd cluster. Each node renews a lease there, which
- * permits it to run its services. All nodes must use the same etcd, so there is only one such
+ * `[arbitrator#1]` of cluster.conf: an external etcd cluster. It is a store like a heartbeat disk, in which each node renews its lease. All nodes must use the same etcd, so there is only one such
  * section.
  */
 
-import {nodeName, type NodeName} from '../../base/common/ids.ts';
+import {diskId, nodeName, type NodeName} from '../../base/common/ids.ts';
 import {quote, type Report} from '../findings/findings.ts';
 import type {HostFacts} from '../host-facts.ts';
 import type {IniSection} from '../read/ini.ts';
@@ -13,6 +12,8 @@ import type {Place} from '../findings/place.ts';
 import {readSection, type Section} from '../section/section.ts';
 import type {WitnessConfig, WitnessFiles} from '../types.ts';
 import {limits} from '../../base/common/limit-table.ts';
+import {slotBlocksMax} from '../findings/limits.ts';
+import {diskConfig} from './disk-lease.ts';
 
 export const arbitratorKeys = {
   type: {type: 'choice', choices: ['etcd']},
@@ -28,8 +29,8 @@ export const arbitratorKeys = {
   ),
   ttl: key.duration(
     'The length of the lease (TTL), that is, how long a node may run its services after its ' +
-      'last renewal if no other node acknowledges its heartbeats. etcd uses whole seconds, and ' +
-      'grants at least 1.5 times its election timeout.',
+      'last renewal if no other node acknowledges its heartbeats. Each node renews its lease ' +
+      'four times per TTL, and each renewal is a write.',
     {range: ['2s', '10m'], otherwise: '10s', agree: true},
   ),
   timeout: key.duration(
@@ -69,6 +70,7 @@ export interface ArbitratorScope {
   readonly report: Report;
   /** The default lease time in ms. */
   readonly ttlMs: number;
+  readonly clockErrorRatio: number;
 }
 
 /** Returns the witness of the cluster, or null if none is configured. */
@@ -103,18 +105,42 @@ export function readArbitrator(
   }
   const endpoints = values.get('endpoints') ?? [];
   checkEndpoints(endpoints, values.placeOf('endpoints'), report);
-  const ttlMs = values.get('ttl') ?? scope.ttlMs;
-  return {
-    id: first.name,
-    kind: 'etcd',
-    endpoints,
-    prefix: values.get('prefix').replace(/\/+$/, ''),
-    ttlMs,
-    renewMs: Math.floor(ttlMs / renewalsPerLease),
-    timeoutMs: values.get('timeout') ?? Math.floor(ttlMs / (2 * renewalsPerLease)),
-    files: new Map(nodes.map((node) => [nodeName(node), filesOf(values, node, report)])),
-    place: values.place,
+  return witnessConfig(
+    {
+      id: diskId(first.name),
+      endpoints,
+      prefix: values.get('prefix').replace(/\/+$/, ''),
+      files: new Map(nodes.map((node) => [nodeName(node), filesOf(values, node, report)])),
+      place: values.place,
+    },
+    {ttlMs: values.get('ttl') ?? scope.ttlMs, timeoutMs: values.get('timeout')},
+    scope.clockErrorRatio,
+  );
+}
+
+/** Completes the settings of a witness with the slots and the times that every store has. */
+export function witnessConfig(
+  access: Pick<WitnessConfig, 'id' | 'endpoints' | 'prefix' | 'files' | 'place'>,
+  {ttlMs, timeoutMs}: {readonly ttlMs: number; readonly timeoutMs: number | null},
+  clockErrorRatio: number,
+): WitnessConfig {
+  const {id, endpoints, prefix, files, place} = access;
+  const nodes = [...files.keys()];
+  const location = [...endpoints.toSorted(), prefix].join(' ');
+  const places = {
+    id,
+    device: new Map(nodes.map((node) => [node, location])),
+    slotBlock: new Map(nodes.map((node, rank) => [node, rank * slotBlocksMax])),
+    place,
   };
+  const numbers = {
+    ioMs: timeoutMs ?? Math.floor(ttlMs / (2 * renewalsPerLease)),
+    renewMs: Math.floor(ttlMs / renewalsPerLease),
+    leaseMs: ttlMs,
+    deadMs: null,
+    slotBlocks: slotBlocksMax,
+  };
+  return {...diskConfig(places, numbers, clockErrorRatio), ...access, kind: 'etcd'};
 }
 
 function checkEndpoints(endpoints: readonly string[], place: Place, report: Report): void {

@@ -8,6 +8,7 @@ import {leasesOf} from './inequalities.ts';
 import {rereadMs} from './silence.ts';
 import type {NodeName} from '../../base/common/ids.ts';
 import type {ClusterConfig, FenceConfig, Timing} from '../types.ts';
+import {storesOf} from '../../lease/groups.ts';
 
 type Fenced = Pick<ClusterConfig, 'fences' | 'timing'>;
 
@@ -141,9 +142,9 @@ export function turnSpan(
     return {fromMs: shared.length > 1 ? 0 : biasMs(config, node, 0), untilMs};
   }
   // From the silence until the end of the lease is seen: in a read, or in the others' heartbeats.
-  const {disks, quorum, timing} = config;
+  const {quorum, timing} = config;
   const seenMs = Math.max(
-    ...disks.map((disk) => Math.max(0, disk.leaseMs - disk.deadMs) + rereadMs(disk)),
+    ...storesOf(config).map((disk) => Math.max(0, disk.leaseMs - disk.deadMs) + rereadMs(disk)),
     quorum?.leaseMs == null ? 0 : 3 * timing.beatMs + 4 * timing.delayMs,
   );
   return {fromMs: 0, untilMs: Math.min(untilMs, seenMs)};

@@ -15,6 +15,7 @@ import type {
   Timing,
 } from '../types.ts';
 import {lastStepsMs} from '../../base/common/ending.ts';
+import {hasStores, storesOf} from '../../lease/groups.ts';
 
 export const ruleIds = [
   ...(['I1', 'I2', 'I3', 'I4', 'I5', 'I6', 'I7', 'I8'] as const),
@@ -125,7 +126,7 @@ export function leasesOf({
   readonly quorum?: ClusterConfig['quorum'];
 }): readonly {readonly leaseMs: number}[] {
   if (quorum?.leaseMs != null) return [{leaseMs: quorum.leaseMs}];
-  return witness === null ? disks : [...disks, {leaseMs: witness.ttlMs}];
+  return storesOf({disks, witness});
 }
 
 /**
@@ -136,14 +137,8 @@ export function extraLeaseMs(leaseMs: number): number {
   return Math.min(7 * leaseMs, 60_000);
 }
 
-/** The interval at which a node that wants to take over polls the witness, ms. */
-export function markEveryMs(ttlMs: number): number {
-  return Math.min(1_000, Math.floor(ttlMs / 8));
-}
-
 /**
- * For how many ms after sending a renewal a node treats its etcd lease as valid. This is slightly
- * less than the TTL, to allow for clock error.
+ * For how many ms after sending a renewal a node treats a lease as valid. This is slightly less than its length, to allow for clock error.
  */
 export function heldMs(ttlMs: number, clockErrorRatio: number): number {
   return Math.floor(ttlMs * (1 - 2 * clockErrorRatio));
@@ -256,7 +251,7 @@ export function isLeasedByMajority({quorum}: Pick<ClusterConfig, 'quorum'>): boo
  * class takes over while the writer may live, and may store its record too late.
  */
 export function leavesByStore(config: ClusterConfig, {serviceClass}: ServiceConfig): boolean {
-  const hasStore = isLeasedByMajority(config) || config.witness !== null || config.disks.length > 0;
+  const hasStore = isLeasedByMajority(config) || hasStores(config);
   return hasStore && (serviceClass === 'exclusive' || serviceClass === 'data');
 }
 
@@ -275,14 +270,6 @@ export function isBoundByLease(question: BoundQuestion): boolean {
   if (byMajority) return need === 'P2' || need === 'P3';
   if (leaseCount === 0 || nodeCount < 2) return false;
   return need === 'P2' || (need === 'P3' && mayAttest);
-}
-
-/**
- * The guard's deadline lies this long before the end of a lease in etcd. Another node may take over
- * at that very moment, so the last steps must be over by then. The other leases have a margin.
- */
-export function witnessLeadMs(reserveMs: number): number {
-  return Math.min(lastStepsMs, reserveMs / 2);
 }
 
 /**
@@ -305,11 +292,14 @@ export function guardStopMs(times: Record<'beginMs' | 'endMs' | 'reserveMs', num
 /** The addresses of class `address` go this long before another node may add them. */
 const addressLeadMs = 150;
 
-/** How long the addresses of class `address` stay after the last heartbeat of the daemon. */
-export function addressHoldMs({links, disks}: ClusterConfig): number {
+/**
+ * How long the addresses of class `address` stay after the last heartbeat of the daemon. `stores`
+ * are those for whose dead time the other nodes wait.
+ */
+export function addressHoldMs({links}: ClusterConfig, stores: readonly DiskConfig[]): number {
   const silencesMs = [
     ...links.map(({deadMs}) => deadMs),
-    ...disks.map(({deadMs, renewMs}) => deadMs - renewMs),
+    ...stores.map(({deadMs, renewMs}) => deadMs - renewMs),
   ];
   return Math.max(...silencesMs) - addressLeadMs;
 }

@@ -8,11 +8,11 @@ import {
   promiseMs,
   promiseReserveMs,
   stopReserveMs,
-  witnessLeadMs,
   promiseSlackMs,
 } from './inequalities.ts';
 import {shortLeaseMs} from './short-lease.ts';
-import type {WitnessConfig, ClusterConfig, ServiceConfig} from '../types.ts';
+import type {ClusterConfig, ServiceConfig} from '../types.ts';
+import {storesOf} from '../../lease/groups.ts';
 
 /** The earliest and the latest time, ms. They depend on the last renewal before the fault. */
 export type Range = readonly [number, number];
@@ -52,8 +52,8 @@ export function leaseEnds(
 }
 
 function longLeaseEnds(config: ClusterConfig, service: ServiceConfig): LeaseEnds {
-  const {witness, disks, quorum, timing} = config;
-  const leases = disks.map(({renewMs, ioMs, leaseMs}): Range => [
+  const {quorum, timing} = config;
+  const leases = storesOf(config).map(({renewMs, ioMs, leaseMs}): Range => [
     leaseMs - renewMs - ioMs,
     leaseMs,
   ]);
@@ -61,24 +61,20 @@ function longLeaseEnds(config: ClusterConfig, service: ServiceConfig): LeaseEnds
     leases.push([quorum.leaseMs - 2 * timing.beatMs - 3 * timing.delayMs, quorum.leaseMs]);
   }
   const reserveMs = stopReserveMs(service, leasesOf(config));
-  const leaseRange = (leadMs: number): Range => {
-    const all = witness === null ? leases : [...leases, witnessEndsMs(witness, leadMs)];
-    return [Math.min(...all.map(([ms]) => ms)), Math.max(...all.map(([, ms]) => ms))];
-  };
+  const lease = [
+    Math.min(...leases.map(([ms]) => ms)),
+    Math.max(...leases.map(([, ms]) => ms)),
+  ] as const;
   const promise = promiseEndsMs(config);
-  const later = (lease: Range, leaseMs: number, holdMs: number): Range => [
+  const later = (leaseMs: number, holdMs: number): Range => [
     Math.max(lease[0] + leaseMs, promise[0] + holdMs),
     Math.max(lease[1] + leaseMs, promise[1] + holdMs),
   ];
   const shortestMs = Math.min(...leasesOf(config).map(({leaseMs}) => leaseMs));
   const slackMs = quorum?.leaseMs == null ? promiseSlackMs(shortestMs, promiseMs(config)) : 0;
   return {
-    beginMs: later(leaseRange(0), -reserveMs, -promiseReserveMs(reserveMs, promiseMs(config))),
-    endMs: later(leaseRange(0), 0, 0),
-    deadlineMs: later(leaseRange(witnessLeadMs(reserveMs)), 0, slackMs),
+    beginMs: later(-reserveMs, -promiseReserveMs(reserveMs, promiseMs(config))),
+    endMs: later(0, 0),
+    deadlineMs: later(0, slackMs),
   };
-}
-
-function witnessEndsMs({ttlMs, renewMs, timeoutMs}: WitnessConfig, leadMs: number): Range {
-  return [ttlMs - renewMs - timeoutMs - leadMs, ttlMs - leadMs];
 }

@@ -12,7 +12,6 @@ import {
   beatsTolerated,
   diskDeadMsMin,
   feedSlackMs,
-  heldMs,
   leasesOf,
   renewalsTolerated,
   stopReserveMs,
@@ -22,6 +21,7 @@ import {
 import type {TimedConfig} from './inequalities.ts';
 import type {Place} from '../findings/place.ts';
 import type {DiskConfig, ServiceConfig} from '../types.ts';
+import {storesOf} from '../../lease/groups.ts';
 
 /**
  * The result of a rule for one link, disk, node or service. rules.ts adds the id, the formula and
@@ -154,7 +154,7 @@ function stoppedBy({disks, witness}: TimedConfig): readonly {
     return {...disk, enough: `lease = ${time(enoughMs)} in [${disk.id}]`};
   });
   if (witness === null) return onDisks;
-  const {id, timeoutMs: ioMs, renewMs, ttlMs: leaseMs} = witness;
+  const {id, ioMs, renewMs, leaseMs} = witness;
   // The renewal interval is a quarter of the TTL, and grows with it.
   const enough = `ttl = ${time(Math.ceil((8 * ioMs) / 1_000) * 1_000)} in [${id}]`;
   return [...onDisks, {id, ioMs, renewMs, leaseMs, enough}];
@@ -178,37 +178,30 @@ function slowestToStop({
 }
 
 /**
- * Rule I8: a node that has lost its lease on the witness, or its majority, must have stopped its
- * services before another node starts them. Returns a row for each of these two cases that is
- * configured. The row checks that the other nodes wait at least as long as the lease lasts, despite
- * clock errors. Rule I5 covers leases on disks.
+ * Rule I8: a node that has lost quorum must have stopped its services before another node starts
+ * them. The row checks that the other nodes wait at least as long as the lease lasts, despite clock
+ * errors. Rule I5 covers the leases on stores.
  */
-export function turnedDownRows({witness, quorum, timing, place}: TimedConfig): readonly Row[] {
+export function turnedDownRows({quorum, timing, place}: TimedConfig): readonly Row[] {
+  if (quorum?.leaseMs == null) return [];
+  const {waitMs, leaseMs} = quorum;
   const ratio = timing.clockErrorRatio;
-  const rowOf = (own: {subject: string; waitMs: number; leaseMs: number; place: Place}): Row => ({
-    subject: own.subject,
-    numbers: `${time(own.waitMs)} x ${1 - ratio} >= ${time(own.leaseMs)} x ${1 + ratio}`,
-    leftMs: own.waitMs * (1 - ratio),
-    rightMs: own.leaseMs * (1 + ratio),
-    remedy: 'ha computes both values. No action is needed.',
-    place: own.place,
-  });
-  const rows: Row[] = [];
-  if (witness !== null) {
-    const {id: subject, ttlMs: waitMs} = witness;
-    rows.push(rowOf({subject, waitMs, leaseMs: heldMs(waitMs, ratio), place: witness.place}));
-  }
-  if (quorum?.leaseMs != null) {
-    const {waitMs, leaseMs} = quorum;
-    rows.push(rowOf({subject: 'no_quorum', waitMs, leaseMs, place}));
-  }
-  return rows;
+  return [
+    {
+      subject: 'no_quorum',
+      numbers: `${time(waitMs)} x ${1 - ratio} >= ${time(leaseMs)} x ${1 + ratio}`,
+      leftMs: waitMs * (1 - ratio),
+      rightMs: leaseMs * (1 + ratio),
+      remedy: 'ha computes both values. No action is needed.',
+      place,
+    },
+  ];
 }
 
 /** I12: a lease on the witness must stay valid even if two requests in a row time out. */
 export function witnessRows({witness}: TimedConfig): readonly Row[] {
   if (witness === null) return [];
-  const {id: subject, ttlMs: leftMs, renewMs, timeoutMs, place} = witness;
+  const {id: subject, leaseMs: leftMs, renewMs, ioMs: timeoutMs, place} = witness;
   const rightMs = renewMs + 2 * timeoutMs;
   return [
     {
@@ -223,12 +216,13 @@ export function witnessRows({witness}: TimedConfig): readonly Row[] {
 }
 
 /**
- * Rule I5: before a takeover, a node must wait until the holder of the disk lease has stopped its
- * services or has been reset. Returns one row per disk. A node with a watchdog needs a longer wait,
- * so there is an additional row per disk for each such node.
+ * Rule I5: before a takeover, a node must wait until the holder of a lease has stopped its
+ * services or has been reset. Returns one row per store. A node with a watchdog needs a longer wait,
+ * so there is an additional row per store for each such node.
  */
 export function waitRows(config: TimedConfig): readonly Row[] {
-  const {disks, watchdogs, timing} = config;
+  const {watchdogs, timing} = config;
+  const disks = storesOf(config);
   const ratio = timing.clockErrorRatio;
   return [
     ...disks.map((disk) => waitRow({disk, ratio, watchdogMs: 0, waitMs: disk.waitMs})),

@@ -98,7 +98,7 @@ export const safetyRules: Readonly<Record<RuleId, SafetyRule>> = {
       'watchdog (without a watchdog, T is 0)',
     duty: 'must',
     rows: waitRows,
-    absent: noDisk,
+    absent: because('no shared disk or witness is configured'),
   },
   I6: {
     formula: 'T - T/3 >= S',
@@ -118,11 +118,10 @@ export const safetyRules: Readonly<Record<RuleId, SafetyRule>> = {
   },
   I8: {
     formula: 'W (1 - r) >= L (1 + r)',
-    protects:
-      'if a node loses its lease or quorum, it stops its services before another node starts them',
+    protects: 'if a node loses quorum, it stops its services before another node starts them',
     duty: 'must',
     rows: turnedDownRows,
-    absent: because('this cluster does not use leases from a witness or from a quorum of nodes'),
+    absent: because('this cluster does not use quorum as its lease'),
   },
   I9: {
     formula: 'T_fence >= sum of delay + timeout x tries',

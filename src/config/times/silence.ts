@@ -7,17 +7,11 @@
  *   fault, and each disk read takes the maximum time.
  */
 
-import type {
-  WitnessEvidence,
-  DiskEvidence,
-  JudgeInput,
-  LinkEvidence,
-  QuorumEvidence,
-} from '../../judge/types.ts';
-import {contenderWaitMs, markEveryMs, ownerEndsMs} from './inequalities.ts';
-import {promiseMs, watchedWaitMs} from './inequalities.ts';
-import type {WitnessConfig, ClusterConfig, DiskConfig, ServiceConfig} from '../types.ts';
+import type {DiskEvidence, JudgeInput, LinkEvidence, QuorumEvidence} from '../../judge/types.ts';
+import {contenderWaitMs, ownerEndsMs, promiseMs} from './inequalities.ts';
+import type {ClusterConfig, DiskConfig, ServiceConfig} from '../types.ts';
 import type {NodeName} from '../../base/common/ids.ts';
+import {storesOf} from '../../lease/groups.ts';
 
 export type Phase = 'early' | 'late';
 
@@ -47,15 +41,9 @@ export interface SignsOfLife {
    * majority with them.
    */
   readonly others?: true;
-  /** True if the node that runs the service still renews its lease on the witness. */
+  /** True if the node that runs the service still writes to its slot on the witness. */
   readonly witness: boolean;
 }
-
-/**
- * How long etcd may take to remove an expired lease, ms. It checks for expired leases twice a
- * second, and removes them one by one.
- */
-export const expiryMs = 1_000;
 
 /**
  * The worst-case time to get a fresh read of a node's slot on the heartbeat disk, ms: the read
@@ -91,44 +79,9 @@ export function againMs(disk: DiskConfig, phase: Phase): number {
   return phase === 'late' ? rereadMs(disk) : 0;
 }
 
-/**
- * Returns how many ms after the fault another node can mark the failed node as dead on the witness.
- * The failed node's lease must expire first. `early` gives the shortest time: the last renewal of
- * the lease was as long before the fault as possible. `late` gives the longest time: the renewal
- * was just before the fault.
- */
-export function markedMs({ttlMs, renewMs, timeoutMs}: WitnessConfig, phase: Phase): number {
-  if (phase === 'early') return ttlMs - renewMs - timeoutMs;
-  return ttlMs + expiryMs + markEveryMs(ttlMs) + 2 * timeoutMs;
-}
-
 /** When the takeover node knows that a short lease has ended. */
 function shortEndMs(config: ClusterConfig, phase: Phase): number {
   return heardMs(config, phase) + promiseMs(config);
-}
-
-function witnessAt(
-  silence: Silence,
-  signs: SignsOfLife,
-  {phase, ms}: {readonly phase: Phase; readonly ms: number},
-): WitnessEvidence | null {
-  const {config, watchdogMs} = silence;
-  const {witness} = config;
-  if (witness === null) return null;
-  const {clockErrorRatio} = config.timing;
-  const owner = {leaseMs: witness.ttlMs, watchdogMs, clockErrorRatio};
-  const agoMs =
-    ms - (silence.isShort === true ? shortEndMs(config, phase) : markedMs(witness, phase));
-  const isMarked = !signs.witness && agoMs >= 0;
-  return {
-    medium: witness.id,
-    fault: null,
-    member: {keeping: false},
-    present: !isMarked,
-    markedMs: isMarked ? agoMs : null,
-    stopMs: ownerEndsMs(owner, witness.ttlMs),
-    resetMs: watchdogMs === 0 ? 0 : watchedWaitMs(0, watchdogMs, clockErrorRatio),
-  };
 }
 
 /**
@@ -183,22 +136,25 @@ export function questionAt(
   },
 ): JudgeInput {
   const {config, service, owner, contender, watchdogMs} = silence;
-  const leaseMs = Math.max(0, ...config.disks.map((disk) => disk.leaseMs));
+  const leaseMs = Math.max(0, ...storesOf(config).map((disk) => disk.leaseMs));
   const numbers = {leaseMs, watchdogMs, clockErrorRatio: config.timing.clockErrorRatio};
   const hasEnded = silence.isShort === true && at.ms >= shortEndMs(config, at.phase);
-  const disks = config.disks.map((disk): DiskEvidence => {
+  const disks = storesOf(config).map((disk): DiskEvidence => {
+    const isWitness = disk === config.witness;
+    const isWritten = isWitness ? signs.witness : signs.disk;
     const lookMs = againMs(disk, at.phase);
     return {
       medium: disk.id,
       readAgeMs: lookMs,
       writeAgeMs: lookMs,
-      changeAgeMs: signs.disk ? lookMs : Math.max(0, at.ms - seenMs(disk, at.phase)),
+      changeAgeMs: isWritten ? lookMs : Math.max(0, at.ms - seenMs(disk, at.phase)),
       watchedMs: healthyMs,
       waitMs: contenderWaitMs(numbers, disk.waitMs),
       deadMs: disk.deadMs,
       stopMs: ownerEndsMs(numbers, disk.leaseMs),
       fault: null,
       ...(hasEnded && {isSilent: true}),
+      ...(isWitness && {isWitness}),
       watchdogMs,
     };
   });
@@ -214,7 +170,6 @@ export function questionAt(
       keepingMs: null,
       confirmedDead: null,
       fence: at.fence,
-      arbiter: witnessAt(silence, signs, at),
       quorum: quorumAt(silence, signs, at),
       heardThisLife: true,
       ...(hasEnded && {short: {onDisks: true, byMajority: true}}),

@@ -7,14 +7,15 @@ import {serviceName, type NodeName} from '../../base/common/ids.ts';
 import {proofNeeded as needs, proofRank, type ProofClass} from '../../base/common/proof.ts';
 import {searchMsMax} from './address-search.ts';
 import {fenceMsMax, turnSpan} from './fence-time.ts';
-import {isLeasedByMajority, markEveryMs, watchedWaitMs} from './inequalities.ts';
+import {isLeasedByMajority, watchedWaitMs} from './inequalities.ts';
 import {hasShortLease} from './short-lease.ts';
-import type {WitnessConfig, ClusterConfig, DiskConfig, ServiceClass} from '../types.ts';
-import {expiryMs, healthyMs, markedMs, questionAt, rereadMs} from './silence.ts';
+import type {ClusterConfig, DiskConfig, ServiceClass} from '../types.ts';
+import {healthyMs, questionAt, rereadMs} from './silence.ts';
 import {usualCallMs, usualFencingMs, usualLeaseMs, usualReadingMs} from './usual-time.ts';
-import {usualSilenceMs, type UsualFencing} from './usual-time.ts';
+import {usualLinkSilenceMs, usualSilenceMs, type UsualFencing} from './usual-time.ts';
 import {judge} from '../../judge/judge.ts';
-import type {JudgeInput, PeerEvidence} from '../../judge/types.ts';
+import type {DiskEvidence, JudgeInput, PeerEvidence} from '../../judge/types.ts';
+import {storesOf} from '../../lease/groups.ts';
 
 /**
  * How well a configuration protects data, judged by what it can prove about a silent node:
@@ -67,7 +68,7 @@ export interface Means {
   readonly isConnected: boolean;
   readonly badDiskCount: number;
   readonly hasWitness: boolean;
-  /** False if the other node has never had a lease on the witness. */
+  /** False if the other node has no slot on the witness. */
   readonly isMember: boolean;
   readonly hasFence: boolean;
 }
@@ -160,7 +161,7 @@ function usualOf(
   const fencing = {...usual, ...known, isShort};
   const timeOf = ({proof}: ProofSource): number => {
     if (proof === 'P4') return usualFencingMs(config, fencing);
-    if (isShort) return usualSilenceMs({...config, disks: []});
+    if (isShort) return usualLinkSilenceMs(config);
     const leaseMs = proofRank(proof) < proofRank('P2') ? 0 : usualLeaseMs(config, proof);
     return Math.max(usualSilenceMs(config), leaseMs);
   };
@@ -199,7 +200,7 @@ function sourcesOf(question: Question): readonly ProofSource[] {
     peer: {...unwatched.peer, ...change},
   });
   const judged = (evidence: JudgeInput) => ({evidence, proof: judge(evidence).proof});
-  const silence = judged(withPeer({disks: [], arbiter: null, quorum: null}));
+  const silence = judged(withPeer({disks: [], quorum: null}));
   const name = silence.proof === 'P1' ? 'carrier on our links' : 'silence';
   const sources: ProofSource[] = [{...silence, name, waits: () => []}];
   const lease = judged(isWatched ? longSilence(question, watchdogMsMax(config)) : unwatched);
@@ -224,17 +225,16 @@ function longSilence({config, nodes, unguarded, means}: Question, watchdogMs: nu
   const asked = questionAt(silence, noSigns, {phase: 'early', ms: healthyMs, fence: null});
   const {peer, own} = asked;
   const fault = 'it fails its test';
-  const disks = peer.disks.map((disk, at) => (at < means.badDiskCount ? {...disk, fault} : disk));
-  const witness = peer.arbiter && {
-    ...peer.arbiter,
-    ...(!means.hasWitness && {fault}),
-    ...(!means.isMember && {member: null}),
-  };
+  const disks = peer.disks.map((disk, at): DiskEvidence => {
+    const isBad = disk.isWitness === true ? !means.hasWitness : at < means.badDiskCount;
+    if (isBad) return {...disk, fault};
+    return disk.isWitness && !means.isMember ? {...disk, watchedMs: 0, lacksSlot: 'unused'} : disk;
+  });
   const ping = !means.isConnected && {pingReachable: false};
   return {
     ...asked,
     takeover: 'proven',
-    peer: {...peer, disks, arbiter: witness},
+    peer: {...peer, disks},
     own: {...own, ...ping},
   };
 }
@@ -282,8 +282,7 @@ function quorumWaits({config}: Question): readonly (readonly TakeoverPart[])[] {
 function fenceWaits({config, nodes}: Question): readonly (readonly TakeoverPart[])[] {
   const silenceMs = Math.max(
     ...config.links.map((link) => link.deadMs + config.timing.delayMs),
-    ...config.disks.map((disk) => disk.renewMs + disk.ioMs + disk.deadMs),
-    config.witness === null ? 0 : markedMs(config.witness, 'late'),
+    ...storesOf(config).map((disk) => disk.renewMs + disk.ioMs + disk.deadMs),
   );
   const turnMs = (node: NodeName): number =>
     Math.max(
@@ -309,39 +308,19 @@ export function waitOf(config: ClusterConfig, disk: DiskConfig): number {
 
 /**
  * Returns the steps that a takeover must wait for until the silent node's lease has expired: one
- * list per disk, and one for the witness, if there is one. The last step for a disk is to read it
+ * list per store. The last step is to read it
  * once more, in case the silent node renewed the lease since the previous read.
  */
 function leaseWaits({config}: Question): readonly (readonly TakeoverPart[])[] {
-  const onDisks = config.disks.map((disk) => {
+  return storesOf(config).map((disk) => {
+    const name = disk === config.witness ? 'the witness' : disk.id;
     const lookMs = disk.renewMs + disk.ioMs;
     return [
-      {what: `see the last heartbeat on ${disk.id}`, durationMs: lookMs},
+      {what: `see the last heartbeat on ${name}`, durationMs: lookMs},
       {what: "wait until the unreachable node's lease expires", durationMs: waitOf(config, disk)},
-      {what: `read ${disk.id} once more`, durationMs: rereadMs(disk)},
+      {what: `read ${name} once more`, durationMs: rereadMs(disk)},
     ];
   });
-  return config.witness === null ? onDisks : [...onDisks, witnessWaits(config, config.witness)];
-}
-
-/**
- * Returns the waits until the silent node's etcd lease is known to have expired. etcd may remove an
- * expired lease up to a second late, and a further query is needed to see that it is gone. Two
- * request timeouts are allowed for that query, because it may have to wait for an earlier request.
- */
-function witnessWaits(config: ClusterConfig, witness: WitnessConfig): readonly TakeoverPart[] {
-  const {ttlMs, timeoutMs} = witness;
-  const watchdogMs = watchdogMsMax(config);
-  const lease = [
-    {what: 'wait until the lease on the witness expires', durationMs: ttlMs + expiryMs},
-    {what: 'ask the witness once more', durationMs: markEveryMs(ttlMs) + 2 * timeoutMs},
-  ];
-  if (watchdogMs === 0) return lease;
-  const resetMs = watchedWaitMs(0, watchdogMs, config.timing.clockErrorRatio);
-  return [
-    ...lease,
-    {what: 'wait until the watchdog has reset the unreachable node', durationMs: resetMs},
-  ];
 }
 
 /**
@@ -357,7 +336,7 @@ function partsOf(question: Question, source: ProofSource): readonly TakeoverPart
     ...config.links.map((link) => [
       {what: `silence on ${link.id}`, durationMs: link.deadMs + timing.delayMs},
     ]),
-    ...config.disks.map((disk) => [
+    ...storesOf(config).map((disk) => [
       {what: `silence on ${disk.id}`, durationMs: disk.renewMs + disk.ioMs + disk.deadMs},
     ]),
     ...source.waits(question),

@@ -9,8 +9,8 @@ import type {ProofClass} from '../../base/common/proof.ts';
 import type {ClusterConfig, FenceConfig} from '../types.ts';
 import {probeCount, searchTimes} from './address-search.ts';
 import {biasMs, lateBeats, powerDeviceOf, promptMs, secondLookMs} from './fence-time.ts';
-import {leasesOf, markEveryMs, ownerEndsMs, watchedWaitMs} from './inequalities.ts';
-import {expiryMs} from './silence.ts';
+import {leasesOf, ownerEndsMs, watchedWaitMs} from './inequalities.ts';
+import {storesOf} from '../../lease/groups.ts';
 
 /** What is known of the fencing of `node` by `by`. */
 export interface UsualFencing {
@@ -30,36 +30,32 @@ export interface UsualFencing {
 /** A call of an agent that nobody has timed: the start of Python, and one answer. */
 export const usualCallMs = 250;
 
-export function usualSilenceMs({links, disks, timing}: ClusterConfig): number {
-  return Math.max(
-    ...links.map(({deadMs}) => deadMs - timing.beatMs / 2),
-    ...disks.map(({deadMs}) => deadMs),
-  );
+export function usualLinkSilenceMs({links, timing}: ClusterConfig): number {
+  return Math.max(...links.map(({deadMs}) => deadMs - timing.beatMs / 2));
 }
 
-function markMs({witness}: ClusterConfig): number {
-  if (witness === null) return 0;
-  return witness.ttlMs - witness.renewMs / 2 + expiryMs / 4 + markEveryMs(witness.ttlMs) / 2;
+export function usualSilenceMs(config: ClusterConfig): number {
+  return Math.max(usualLinkSilenceMs(config), ...storesOf(config).map(({deadMs}) => deadMs));
 }
 
 /** The other nodes report a silence this much later. */
 const reportMs = ({timing}: ClusterConfig): number => 1.5 * timing.beatMs;
 
 export function usualLeaseMs(config: ClusterConfig, proof: ProofClass): number {
-  const {disks, witness, quorum, watchdogs, timing} = config;
+  const {quorum, watchdogs, timing} = config;
+  const stores = storesOf(config);
   if (quorum?.leaseMs != null) return quorum.waitMs + reportMs(config);
   const watchdogMs = Math.max(0, ...[...watchdogs.values()].map((one) => one.timeoutMs));
   const watchedMs = (leaseMs: number): number =>
     proof === 'P3' ? watchedWaitMs(leaseMs, watchdogMs, timing.clockErrorRatio) : 0;
   // After the dead time of the links, the silent node still gets the time to stop its services.
-  const linksMs = usualSilenceMs({...config, disks: []});
-  const promisedMs = linksMs + (witness?.ttlMs ?? 0) / 2;
+  const linksMs = usualLinkSilenceMs(config);
   const {clockErrorRatio} = timing;
   const owner = {leaseMs: 0, watchdogMs: proof === 'P3' ? watchdogMs : 0, clockErrorRatio};
   return Math.max(
-    ...disks.map(({leaseMs}) => linksMs + ownerEndsMs(owner, leaseMs)),
-    ...disks.map(({waitMs, leaseMs}) => Math.max(waitMs, watchedMs(leaseMs))),
-    witness === null ? 0 : Math.max(markMs(config) + watchedMs(0), promisedMs),
+    ...stores.map(({leaseMs}) => linksMs + ownerEndsMs(owner, leaseMs)),
+    ...stores.map(({waitMs, leaseMs}) => Math.max(waitMs, watchedMs(leaseMs))),
+    0,
   );
 }
 
@@ -81,9 +77,9 @@ export function usualFencingMs(config: ClusterConfig, fencing: UsualFencing): nu
   const delayMs =
     (turns > 0 ? biasMs(config, node, timedMs) : 0) + (turns > 1 ? biasMs(config, by, timedMs) : 0);
   const left = fencing.isShort === true ? {...config, disks: [], witness: null} : config;
-  const silentMs = Math.max(usualSilenceMs(left), markMs(left));
+  const silentMs = usualSilenceMs(left);
   const leaseMs = Math.max(
-    ...left.disks.map((disk) => (turns > 0 ? disk.leaseMs : 0)),
+    ...storesOf(left).map((disk) => (turns > 0 ? disk.leaseMs : 0)),
     config.quorum?.leaseMs == null ? 0 : silentMs + reportMs(config),
   );
   const hasLease = leasesOf(config).length > 0;
@@ -106,6 +102,6 @@ export function usualReadingMs(
   const searchMs = searches ? probeCount * searchTimes(config).gapMs : 0;
   const linksMs = (lateBeats - 0.5) * config.timing.beatMs;
   // A slot is seen to change about when the fault comes.
-  const missedMs = Math.max(linksMs, ...config.disks.map(({renewMs}) => lateBeats * renewMs));
-  return Math.max(missedMs + callMs, linksMs + searchMs, markMs(config));
+  const missedMs = Math.max(linksMs, ...storesOf(config).map(({renewMs}) => lateBeats * renewMs));
+  return Math.max(missedMs + callMs, linksMs + searchMs);
 }

@@ -5,52 +5,46 @@
 
 import {createInterface} from 'node:readline';
 import {requestBlocks, requestRecord} from '../../base/common/lease-request.ts';
-import {awaited} from '../../base/common/work.ts';
 import {saveAddressesIn} from '../../base/host/remote-host.ts';
 import {hostRuntime} from '../../base/host/runtime.ts';
 import type {DiskConfig} from '../../config/types.ts';
 import {lineOf, machineMs as nowMs} from '../../guard/io/wire.ts';
 import {storeRequest, type LeaseRequestInstructions} from '../../guard/lease-request.ts';
 import {watchLeases, type WatchInstructions, type WatcherPorts} from '../../guard/lease-watcher.ts';
-import {DiskClient} from '../../heartbeat/io/disk-client.ts';
 import {unpack, type WithKeys} from './parcel.ts';
-import {witnessClient} from './witness-client.ts';
+import {openStore} from './open-store.ts';
+import type {StoreClient} from '../../heartbeat/io/disk-client.ts';
 
 type Order = WithKeys<WatchInstructions> | WithKeys<LeaseRequestInstructions>;
 
-function writeRequest({node}: Order, disk: DiskConfig, done: () => void): void {
-  const block = disk.slotBlock.get(node)! + disk.slotBlocks - requestBlocks;
-  const client: DiskClient = new DiskClient({
-    disk: {...disk, slotBlock: new Map([[node, block]]), slotBlocks: requestBlocks},
-    node,
-    nowMs,
-    onSlot: () => undefined,
-    onNote: () => undefined,
-    onState: ({action, fault}) => {
-      if (action !== 'write' || fault !== null) return;
-      client.close();
-      done();
-    },
-  });
-  client.write(requestRecord(` ${process.pid} ${Date.now()}`));
+function writeRequest(order: Order, store: DiskConfig, done: () => void): void {
+  const {node, config} = order;
+  const block = store.slotBlock.get(node)! + store.slotBlocks - requestBlocks;
+  const place = {...store, slotBlock: new Map([[node, block]]), slotBlocks: requestBlocks};
+  // The request has no time to find out which member of etcd is off, so it goes to all at once.
+  const paths =
+    store === config.witness
+      ? config.witness.endpoints.map((endpoint) => ({...place, endpoints: [endpoint]}))
+      : [place];
+  for (const disk of paths) {
+    const opened: Promise<StoreClient> = openStore(order, {
+      disk,
+      onSlot: () => undefined,
+      onState: ({action, fault}) => {
+        if (action !== 'write' || fault !== null) return;
+        void opened.then((client) => client.close());
+        done();
+      },
+    });
+    void opened.then((client) => client.write(requestRecord(` ${process.pid} ${Date.now()}`)));
+  }
 }
 
-async function serve(order: Order): Promise<void> {
+function serve(order: Order): void {
   saveAddressesIn(order.state);
-  // A request has no time to find out which member is off, so it goes to all at once.
-  const ask = await witnessClient(order, 'slots' in order ? 'in-turn' : 'at-once');
   const ports: WatcherPorts = {
     timers: {...hostRuntime, nowMs},
-    readDisk: (disk, listener) =>
-      new DiskClient({
-        ...listener,
-        disk,
-        node: order.node,
-        isWatcher: true,
-        nowMs,
-        onNote: () => undefined,
-      }),
-    ask: ask && ((question) => awaited(ask(question))),
+    readDisk: (disk, listener) => void openStore(order, {...listener, disk, isWatcher: true}),
     say: (message) => void process.stdout.write(lineOf(message)),
   };
   if ('slots' in order) watchLeases(order, ports);
@@ -59,5 +53,5 @@ async function serve(order: Order): Promise<void> {
 
 process.title = 'ha-lease-watch';
 createInterface({input: process.stdin})
-  .once('line', (line) => void serve(unpack(line) as Order))
+  .once('line', (line) => serve(unpack(line) as Order))
   .once('close', () => process.exit(0));

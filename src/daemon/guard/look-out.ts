@@ -1,4 +1,4 @@
-/** Feeds a `TakeoverLookout` from the other nodes' daemons, the shared disks and the witness. */
+/** Feeds a `TakeoverLookout` from the other nodes' daemons and from the stores. */
 
 import {setTimeout as sleep} from 'node:timers/promises';
 import type {NodeName, ServiceName} from '../../base/common/ids.ts';
@@ -6,17 +6,17 @@ import {saveAddressesIn} from '../../base/host/remote-host.ts';
 import {Deadline} from '../../base/os/deadline.ts';
 import {machineMs as nowMs} from '../../guard/io/wire.ts';
 import {TakeoverLookout, type LookoutInstructions} from '../../guard/takeover-lookout.ts';
-import {DiskClient} from '../../heartbeat/io/disk-client.ts';
 import {HmacAuthenticator} from '../../heartbeat/io/hmac-auth.ts';
 import type {DaemonView} from '../../operator/control/daemon-view.ts';
 import {PeerClient} from '../../operator/control/io/peer-client.ts';
 import {askPeer, dataOf} from '../peers/ask-peer.ts';
 import {unpack, type WithKeys} from './parcel.ts';
-import {witnessClient} from './witness-client.ts';
+import {openStore} from './open-store.ts';
+import {storesOf} from '../../lease/groups.ts';
 
 type Order = WithKeys<LookoutInstructions>;
 
-/** The pause between two questions to a peer or to the witness, and the time for an answer, ms. */
+/** The pause between two questions to a peer, and the time for an answer, ms. */
 const pauseMs = 1_000;
 const answerMs = 5_000;
 
@@ -27,17 +27,15 @@ export async function lookOut(
   taken: (service: ServiceName) => void,
 ): Promise<void> {
   const order = unpack(packed) as Order;
-  const {node, config, keys, peers} = order;
+  const {config, keys, peers} = order;
   const auth = new HmacAuthenticator(config.name, keys);
   const lookout = new TakeoverLookout(order, services, {auth, nowMs, taken});
   saveAddressesIn(order.state);
   await Promise.allSettled([
     ...[...peers.keys()].map((peer) => watchPeer(order, peer, lookout)),
-    watchWitness(order, lookout),
-    ...config.disks.map(async (disk) => {
-      const ignored = {onState: () => undefined, onNote: () => undefined};
+    ...storesOf(config).map((disk) => {
       const onSlot = (peer: NodeName, slot: Uint8Array): void => lookout.hearSlot(disk, peer, slot);
-      return new DiskClient({disk, node, isWatcher: true, nowMs, onSlot, ...ignored});
+      return openStore(order, {disk, isWatcher: true, onSlot, onState: () => undefined});
     }),
   ]);
 }
@@ -59,15 +57,5 @@ async function watchPeer(order: Order, peer: NodeName, lookout: TakeoverLookout)
     if (view === null) continue;
     const instances = new Map(view.services.map((one) => [one.name, one.instances]));
     lookout.hearPeer(peer, (name) => instances.get(name)?.find((one) => one.node === peer)?.state);
-  }
-}
-
-async function watchWitness(order: Order, lookout: TakeoverLookout): Promise<void> {
-  const ask = await witnessClient(order, 'in-turn');
-  if (ask === null) return;
-  for (; ; await sleep(pauseMs)) {
-    const {outcome} = await ask({kind: 'read'});
-    const own = outcome.ok ? outcome.rows.find(({node}) => node === order.node) : undefined;
-    if (own !== undefined && own.mark !== null) lookout.hearClaim();
   }
 }

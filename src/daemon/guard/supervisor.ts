@@ -13,7 +13,6 @@ import {guardHost} from '../../guard/io/last-steps.ts';
 import {dropNotes, readNotes} from '../../guard/io/notes.ts';
 import {DeadlinesFile} from '../../guard/io/saved-deadlines.ts';
 import {machineMs, type GuardSetup} from '../../guard/io/wire.ts';
-import {requestOf} from '../../guard/lease-request.ts';
 import {watchOf, type WatchInstructions} from '../../guard/lease-watcher.ts';
 import type {LookoutInstructions} from '../../guard/takeover-lookout.ts';
 import type {ClusterKey} from '../../base/host/key-file.ts';
@@ -75,7 +74,10 @@ export class GuardSupervisor {
         const {engine, slots} = options.lease();
         return packed(watchOf(engine, slots));
       },
-      request: () => requestOf(options.lease().engine),
+      request() {
+        const {node, config} = options.lease().engine;
+        return {node, config};
+      },
       packRequest: packed,
       lookout: () => this.#lookoutInstructions(packed),
       prepare: () => apart('preparing the removal of addresses', prepareRemoval),

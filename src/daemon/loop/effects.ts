@@ -6,7 +6,6 @@
  * from stopping.
  */
 
-import type {WitnessQuestion} from '../../arbitration/witness.ts';
 import type {ServiceConfig, WatchdogConfig} from '../../config/types.ts';
 import {apart, attempt, settled} from '../../base/host/faults.ts';
 import type {Effect, NoticeLevel, RunCommand} from '../../state/effects.ts';
@@ -54,7 +53,6 @@ export interface EffectPorts {
     /** Queries the power state of a node. The engine gets the result as the input `power`. */
     look(node: NodeName, attempt: number, level: number): void;
   };
-  readonly witness: {ask(id: number, question: WitnessQuestion): void};
   selfFence(method: WatchdogConfig['selfFence']): void;
   /**
    * Returns the last known configuration of the service. This configuration is needed to stop the
@@ -142,8 +140,6 @@ function carryOut(effect: OutwardEffect, ports: EffectPorts): void {
     case 'switch-on':
     case 'look-power':
       return callFencer(effect, ports);
-    case 'ask-witness':
-      return ports.witness.ask(effect.id, effect.question);
     case 'drain':
       return ports.drain();
     case 'confirm-saved':
@@ -235,7 +231,6 @@ function drop(effect: OutwardEffect, error: HaError, ports: EffectPorts): void {
     case 'fence-word':
     case 'switch-on':
     case 'look-power':
-    case 'ask-witness':
     case 'probe':
     case 'expect-start':
     case 'check-ready':
@@ -318,7 +313,6 @@ function failEffect(effect: OutwardEffect, why: string, ports: EffectPorts): voi
     case 'expect-start':
     case 'feed-watchdog':
     case 'guard':
-    case 'ask-witness':
     case 'abort-plan':
     case 'give-record':
     case 'notice':

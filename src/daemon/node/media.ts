@@ -1,24 +1,30 @@
 /**
- * The links and disks for this node's heartbeats. They are opened and closed as the configuration
+ * The links and stores for this node's heartbeats. They are opened and closed as the configuration
  * says.
  */
 
 import {performance} from 'node:perf_hooks';
 import {overlaps, ownLinks, type OwnLink} from '../../config/cluster/own-link.ts';
-import type {ClusterConfig, DiskConfig, LinkConfig} from '../../config/types.ts';
+import type {ClusterConfig, DiskConfig, LinkConfig, WitnessConfig} from '../../config/types.ts';
 import type {Input} from '../../state/inputs.ts';
 import {apart, attempt} from '../../base/host/faults.ts';
-import type {DiskClient} from '../../heartbeat/io/disk-client.ts';
+import type {DiskClientOptions, StoreClient} from '../../heartbeat/io/disk-client.ts';
 import {UdpLink} from '../../heartbeat/io/udp-link.ts';
 import type {DrillCommand} from '../../base/common/drill.ts';
 import type {DiskId, LinkId, NodeName} from '../../base/common/ids.ts';
 import {heartbeatIn, slotKey} from '../../guard/lease-watcher.ts';
 import {beginDrill, Outages} from './drills.ts';
 import type {Log} from '../log/log.ts';
-import {diskCode} from '../process/optional-code.ts';
+import {diskCode, etcdCode} from '../process/optional-code.ts';
+import {storesOf} from '../../lease/groups.ts';
+import {fitsSlot} from '../../heartbeat/slot.ts';
+import type {SealKey} from '../migration/witness-seal.ts';
+import type {OldWitnessEntry} from '../../arbitration/witness.ts';
 
 export interface MediaOptions {
   readonly node: NodeName;
+  /** The cluster keys, with which release 0.6 has signed its entries on the witness. */
+  readonly keys: () => readonly SealKey[];
   readonly give: (input: Input) => void;
   readonly log: Log;
 }
@@ -30,7 +36,8 @@ interface OpenLink {
 
 interface OpenDisk {
   readonly key: string;
-  readonly disk: DiskClient;
+  readonly config: DiskConfig;
+  readonly disk: StoreClient;
   /**
    * `handedMs` is when the latest write to the disk was requested. `endedMs` is also a time of
    * request: that of the last write that has finished. So a write is still running as long as
@@ -38,6 +45,11 @@ interface OpenDisk {
    */
   handedMs: number;
   endedMs: number;
+}
+
+/** What this node does with the results of its accesses to a store. */
+interface StoreUse extends Pick<DiskClientOptions, 'node' | 'nowMs' | 'onState'> {
+  readonly onSlot: (peer: NodeName, bytes: Uint8Array, oldEntry: OldWitnessEntry | null) => void;
 }
 
 /** How long the exiting daemon waits for its last heartbeat to reach the disks, ms. */
@@ -76,7 +88,9 @@ export class Media {
   apply(config: ClusterConfig): void {
     const {node} = this.#options;
     const links = config.links.filter((link) => link.ends.has(node));
-    const disks = config.disks.filter((disk) => disk.device.has(node) && disk.slotBlock.has(node));
+    const disks = storesOf(config).filter(
+      (disk) => disk.device.has(node) && disk.slotBlock.has(node),
+    );
     for (const [id, open] of this.#links) {
       if (links.some((link) => link.id === id && linkKey(link) === open.key)) continue;
       this.#links.delete(id);
@@ -85,7 +99,7 @@ export class Media {
     this.#inForce = ownLinks(config, node);
     this.openBeside(this.#wantedBeside);
     for (const [id, open] of this.#disks) {
-      if (disks.some((disk) => disk.id === id && diskKey(disk) === open.key)) continue;
+      if (disks.some((disk) => disk.id === id && diskKey(config, disk) === open.key)) continue;
       this.#disks.delete(id);
       apart(`closing the disk ${id}`, () => open.disk.close());
     }
@@ -105,7 +119,7 @@ export class Media {
         const state = {action: 'write', issuedMs: performance.now(), fault} as const;
         this.#options.give({type: 'disk-state', disk: disk.id, ...state});
       };
-      const open = (): void => void this.#disks.set(disk.id, this.#openDisk(disk));
+      const open = (): void => void this.#disks.set(disk.id, this.#openDisk(config, disk));
       attempt(`opening the disk ${disk.id}`, open, failed);
     }
   }
@@ -150,7 +164,7 @@ export class Media {
     const open = this.#disks.get(id);
     // If a reload has changed the size of the slots, one slot of the old size may still arrive. It
     // is dropped.
-    if (open === undefined || !open.disk.fits(bytes)) return;
+    if (open === undefined || !fitsSlot(open.config, bytes)) return;
     const issuedMs = performance.now();
     if (this.#outages.isMute(id)) {
       const state = {action: 'write', issuedMs, fault: drillFault} as const;
@@ -229,27 +243,47 @@ export class Media {
     return {key: linkKey(config), link};
   }
 
-  #openDisk(config: DiskConfig): OpenDisk {
+  #openDisk(cluster: ClusterConfig, config: DiskConfig): OpenDisk {
     const {give, node, log} = this.#options;
     const {id} = config;
-    const disk = new (diskCode.get().DiskClient)({
-      disk: config,
+    const use: StoreUse = {
       node,
       nowMs: () => performance.now(),
-      onSlot: (peer, bytes) => {
+      onSlot: (peer, bytes, oldEntry) => {
         if (this.#outages.isDeaf(id)) return;
         this.lastRead.set(slotKey(id, peer), heartbeatIn(bytes));
-        give({type: 'slot', disk: id, node: peer, bytes});
+        give({type: 'slot', disk: id, node: peer, bytes, ...(oldEntry && {oldEntry})});
       },
       onState: (state) => {
         if (state.action === 'write') open.endedMs = state.issuedMs;
         const fault = this.#outages.isDeaf(id) ? drillFault : state.fault;
         give({type: 'disk-state', disk: id, ...state, fault});
       },
-      onNote: (text) => log.warn(`${id}: ${text}`),
-    });
-    const open: OpenDisk = {key: diskKey(config), disk, handedMs: 0, endedMs: 0};
+    };
+    const disk =
+      config === cluster.witness
+        ? this.#openWitness(cluster.name, cluster.witness, use)
+        : new (diskCode.get().DiskClient)({
+            ...use,
+            disk: config,
+            onSlot: (peer, bytes) => use.onSlot(peer, bytes, null),
+            onNote: (text) => log.warn(`${id}: ${text}`),
+          });
+    const open: OpenDisk = {key: diskKey(cluster, config), config, disk, handedMs: 0, endedMs: 0};
     return open;
+  }
+
+  #openWitness(cluster: string, disk: WitnessConfig, use: StoreUse): StoreClient {
+    const {WitnessClient, OldWitnessEntries} = etcdCode.get();
+    const old = new OldWitnessEntries({...use, waitMs: disk.waitMs, keys: this.#options.keys});
+    const client: InstanceType<typeof WitnessClient> = new WitnessClient({
+      ...use,
+      disk,
+      cluster,
+      beforeRound: (etcd) => old.retire(etcd),
+      onSlot: (peer, bytes) => use.onSlot(peer, bytes, old.entryOf(client.etcd, peer)),
+    });
+    return client;
   }
 }
 
@@ -261,7 +295,8 @@ function linkKey(link: LinkConfig): string {
   return JSON.stringify({...link, ends: [...link.ends], place: null});
 }
 
-function diskKey(disk: DiskConfig): string {
-  const maps = {device: [...disk.device], slotBlock: [...disk.slotBlock]};
-  return JSON.stringify({...disk, ...maps, place: null});
+function diskKey({name}: ClusterConfig, disk: DiskConfig): string {
+  const listed = (_key: string, value: unknown): unknown =>
+    value instanceof Map ? [...value] : value;
+  return JSON.stringify([name, {...disk, place: null}], listed);
 }

@@ -20,10 +20,9 @@ import type {ClusterConfig} from '../../config/types.ts';
 import {proposalSteps, type ProposalReport} from '../../heartbeat/types.ts';
 import type {NodeName} from '../../base/common/ids.ts';
 import {hasStore} from '../../ownership/alone.ts';
-import {isReportOnDisks} from '../../ownership/deadline.ts';
+import {isReportStored} from '../../ownership/deadline.ts';
 import {isEndingOutdated} from '../../ownership/outdated-endings.ts';
 import {hasQuorum, isAnswering, isExcludedAsDead} from '../../ownership/quorum.ts';
-import {isMemberWritten} from '../lease/witness-member.ts';
 import type {Proposal} from '../../state/change.ts';
 import {isDown} from '../../state/reports.ts';
 import {isAlive, isOff, type PeerRuntime} from '../../state/peer.ts';
@@ -31,6 +30,7 @@ import type {ServiceRuntime} from '../../state/service.ts';
 import {reportOf, type Engine} from '../../state/state.ts';
 import type {Awaited} from '../../state/view.ts';
 import {isUnmet} from '../../ownership/skew.ts';
+import {hasStores, storesOf} from '../../lease/groups.ts';
 
 /** Returns the step that this node has reached. `hasPassedTrial` means that the new links work. */
 export function stepOf({hasPassedTrial, decidedMs, isReady}: Proposal): ProposalReport['step'] {
@@ -182,22 +182,22 @@ function whyDecisionUnstored(engine: Engine, proposal: Proposal): Awaited['why']
   const downPeers = [...peers.values()].filter((peer) => needNotAgree(engine, peer, proposal));
   // Nothing need be stored if all nodes take part, and the leases stay where they are.
   if (downPeers.length === 0 && leasesKey(config) === leasesKey(proposal.config)) return null;
-  const isStored =
-    isReportOnDisks(engine, proposal.decidedMs ?? Infinity) ||
-    (config.witness !== null && isMemberWritten(engine));
-  if (isStored) return null;
+  if (isReportStored(engine, proposal.decidedMs ?? Infinity)) return null;
   if (hasStore(engine)) return 'answer';
   // The write is impossible. That blocks the change only if a member that is down may return, and
   // could then take over on an expired lease or because this node lacks the quorum.
   const mayReturn = downPeers.some(
     (peer) => !isExcludedAsDead(engine, peer) && proposal.config.nodes.includes(peer.name),
   );
-  const hasLease = config.disks.length > 0 || config.witness !== null;
-  return mayReturn && (hasLease || hasQuorum(engine) === false) ? 'storage' : null;
+  return mayReturn && (hasStores(config) || hasQuorum(engine) === false) ? 'storage' : null;
 }
 
 /** Returns a string that is equal for configurations that store the leases in the same places. */
-function leasesKey({disks, witness}: ClusterConfig): string {
-  const slots = disks.map(({id, device, slotBlock}) => [id, [...device], [...slotBlock]]);
-  return JSON.stringify([slots, witness?.endpoints, witness?.prefix]);
+function leasesKey(config: ClusterConfig): string {
+  const slots = storesOf(config).map(({id, device, slotBlock}) => [
+    id,
+    [...device],
+    [...slotBlock],
+  ]);
+  return JSON.stringify(slots);
 }

@@ -21,7 +21,6 @@ import type {ResourceId} from '../../base/common/ids.ts';
 import {answer, cause, reply} from '../../state/emit.ts';
 import {TurnEvidence} from '../../ownership/evidence.ts';
 import {beginPause, restartObstacles} from './pause-poolers.ts';
-import {awaitsWitness, beginWaitForWitness} from './witness-wait.ts';
 import {busy, redirect} from './refusals.ts';
 import {sendEvent} from '../service/machine.ts';
 import {trackCommand} from '../service/commands-in-progress.ts';
@@ -101,12 +100,11 @@ function commandToAllowStart(
 /**
  * Handles `ha restart`, which stops the service and then starts it again on this node. If the
  * service has poolers, this is called a second time, with `isPaused`, once they have been paused.
- * It is also called again, with `hasWaited`, after a wait for the witness.
  */
 export function onRestart(
   engine: Engine,
   service: ServiceRuntime,
-  {force, isPaused, hasWaited}: PartCommand & {readonly isPaused?: true; readonly hasWaited?: true},
+  {force, isPaused}: PartCommand & {readonly isPaused?: true},
   asked: CommandSender,
 ): void {
   if (service.state !== 'STARTED') {
@@ -116,8 +114,6 @@ export function onRestart(
   }
   const {name} = service.config;
   const command = {verb: 'restart', service: name, force: force === true} as const;
-  const mayWait = (isPaused ?? hasWaited) !== true;
-  if (mayWait && beginWaitForWitness(engine, service, {...asked, command})) return;
   const obstacle =
     restartRefusal(engine, service) ??
     stopRefusal(service, force) ??
@@ -152,11 +148,7 @@ function restartRefusal(engine: Engine, service: ServiceRuntime): Answer | null 
   const obstacle = whyConstraintsBlockStart(engine, service);
   // Waiting for a probe result blocks a start only briefly. The result will have arrived by the
   // time the restart has stopped the service, so this is no reason to refuse the restart.
-  // A dry run cannot wait for the witness, as the real command does.
-  const passes =
-    passed.ok ||
-    passed.cause.reason === 'waiting-for-probe' ||
-    (engine.isDryRun && awaitsWitness(engine, service));
+  const passes = passed.ok || passed.cause.reason === 'waiting-for-probe';
   if (passes && obstacle === null) return null;
   const {cause: why, exit} = passed.ok ? {cause: obstacle!, exit: exitCodes.unsafe} : passed;
   return answer(

@@ -9,11 +9,8 @@
  */
 
 import {isExcludedAsDead} from '../../ownership/quorum.ts';
-import {isDown} from '../../state/reports.ts';
 import {isAlive} from '../../state/peer.ts';
 import type {Engine} from '../../state/state.ts';
-import {lateMs, releaseWitnessLease} from '../lease/witness.ts';
-import {isMemberWritten} from '../lease/witness-member.ts';
 import {guardExitWaitMs} from '../guard/guard-at-exit.ts';
 import {needsNoKeepNotice, peersUnawareOfKeep} from '../guard/takeover-risk.ts';
 import {watchdogDelaysExit} from '../guard/watchdog-at-exit.ts';
@@ -27,20 +24,16 @@ export interface LeaveWait {
   readonly limitMs: number;
 }
 
-/** How long a witness or a disk is waited for if the other nodes do not depend on it. */
+/** How long a store is waited for if the other nodes do not depend on it. */
 export const courtesyMs = 2_000;
 
 /**
  * Returns the conditions that are still unmet once no start or stop is running, including those
- * whose limit has passed. `isClean` is true if no service is left running. In that case, a shutdown
- * without `keep` also begins to release the lease on the witness.
+ * whose limit has passed.
  */
-export function unmetConditions(engine: Engine, isClean: boolean): readonly LeaveWait[] {
-  const isKept = engine.leaving === 'keeping';
+export function unmetConditions(engine: Engine): readonly LeaveWait[] {
   const waits = [watchdogWait(engine), guardWait(engine)];
-  const isSafe = waits.every((wait) => wait === null || hasEnded(engine, wait));
-  if (isKept) waits.push(keepEntryWait(engine));
-  else waits.push(isClean && isSafe ? releaseWait(engine) : null, restartedPeerWait(engine));
+  if (engine.leaving !== 'keeping') waits.push(restartedPeerWait(engine));
   return waits.filter((wait) => wait !== null);
 }
 
@@ -89,46 +82,6 @@ function guardWait(engine: Engine): LeaveWait | null {
     otherwise: `the guard ends ${[...deadlines.keys()].join(', ')} to prevent a split brain`,
     limitMs: guardExitWaitMs(engine),
   };
-}
-
-/**
- * With `keep`, our entry on the witness tells a peer that has missed our heartbeats that the
- * services keep running. A peer that has acknowledged them does not need the entry, because it
- * saves the announcement itself.
- */
-function keepEntryWait(engine: Engine): LeaveWait | null {
-  if (isMemberWritten(engine)) return null;
-  const isNeeded = !arePeersInformed(engine) && !engine.services.every(({state}) => isDown(state));
-  if (!isNeeded && engine.witness.fault !== null) return null;
-  return {
-    subject: 'the witness to record that the services keep running',
-    otherwise: isNeeded
-      ? 'a node that is unreachable now does not learn of the maintenance from the witness'
-      : 'the daemon exits without that record, which no other node needs',
-    limitMs: witnessWaitMs(engine, isNeeded),
-  };
-}
-
-/** After a clean stop, the lease is released, so that an unreachable peer need not wait for it. */
-function releaseWait(engine: Engine): LeaveWait | null {
-  if (releaseWitnessLease(engine)) return null;
-  const isNeeded = !arePeersInformed(engine);
-  return {
-    subject: "the witness to release this node's lease",
-    otherwise: isNeeded
-      ? 'a node that is unreachable now can take over only after the lease has expired'
-      : 'the lease expires by itself, which does not delay the other nodes',
-    limitMs: witnessWaitMs(engine, isNeeded),
-  };
-}
-
-/**
- * Returns how long to wait for a write to the witness, which may be sent only with the next
- * heartbeat. If a peer depends on the write, an earlier request may time out first.
- */
-function witnessWaitMs({config}: Engine, isNeeded: boolean): number {
-  const requestMs = (config.witness?.timeoutMs ?? 0) + lateMs;
-  return config.timing.beatMs + (isNeeded ? 2 * requestMs : courtesyMs);
 }
 
 /**

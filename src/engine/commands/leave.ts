@@ -8,7 +8,7 @@
  * and `gone` once that has ended. With `keep`, it is `keeping` throughout. `engine.pendingShutdown`
  * is the shutdown command that is waiting for its reply.
  *
- * The *witness* is the etcd server that stores the nodes' leases. The *guard* is the separate
+ * The *guard* is the separate
  * process that ends services when this node's lease expires.
  */
 
@@ -29,6 +29,7 @@ import {guardExitWarning} from '../guard/guard-at-exit.ts';
 import {watchdogExitWarning} from '../guard/watchdog-at-exit.ts';
 import type {ServiceRuntime} from '../../state/service.ts';
 import type {Command, CommandSender} from '../../state/commands.ts';
+import {storesOf} from '../../lease/groups.ts';
 
 /**
  * How many times the final heartbeat is sent, in case one gets lost. If none arrived, the other
@@ -129,7 +130,7 @@ export function continueLeave(engine: Engine): void {
   }
   const failed = engine.services.filter(isStillActive);
   const kept = engine.leaving === 'keeping';
-  const unmet = unmetConditions(engine, failed.length === 0);
+  const unmet = unmetConditions(engine);
   const wait = isOverdue ? undefined : unmet.find((one) => !hasEnded(engine, one));
   if (wait !== undefined)
     return explainWait(engine, wait, Math.min(overdueMs, idleSinceMs! + wait.limitMs));
@@ -182,20 +183,18 @@ export function countGoodbye(engine: Engine): void {
 }
 
 /**
- * Makes the daemon exit once the final heartbeats have been sent, and written to every working
- * heartbeat disk. A peer whose daemon starts later can learn of the clean shutdown only from the
- * disk.
+ * Makes the daemon exit once the final heartbeats have been sent, and written to every working store. A peer whose daemon starts later can learn of the clean shutdown only from there.
  */
 export function endLeave(engine: Engine): void {
   const {finalHeartbeats, config, media, nowMs} = engine;
   if (finalHeartbeats === null || finalHeartbeats.left > 0) return;
-  // A disk is waited for if it works, lacks the final heartbeat, and its write has not timed out.
+  // A store is waited for if it works, lacks the final heartbeat, and its write has not timed out.
   // The wait is short if every peer gets that heartbeat over the network.
   const waitMsMax = arePeersInformed(engine) ? courtesyMs : Infinity;
   const isAwaited = ({id, faults, writeSequence = 0}: MediumRuntime): boolean =>
     faults.write === null &&
     writeSequence < finalHeartbeats.sequence &&
-    config.disks.some(
+    storesOf(config).some(
       (disk) => disk.id === id && nowMs < finalHeartbeats.sinceMs + Math.min(disk.ioMs, waitMsMax),
     );
   if (media.some(isAwaited)) return;

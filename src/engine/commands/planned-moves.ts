@@ -187,8 +187,7 @@ function resumeCommand(
   const missing = answer(exitCodes.noSuch, `the service ${command.service} no longer exists`);
   if (service === undefined) reply(engine, asked.id, missing);
   else if (command.verb === 'switch') switchNow(engine, service, command, asked);
-  else
-    onRestart(engine, service, {...command, hasWaited: true, ...(isPaused && {isPaused})}, asked);
+  else onRestart(engine, service, {...command, ...(isPaused && {isPaused})}, asked);
 }
 
 /**

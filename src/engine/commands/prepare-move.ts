@@ -27,7 +27,6 @@ import {stayingOthers} from '../clones/instance-count.ts';
 import {isDataCopy} from '../../drivers/traits.ts';
 import {isPausing, pauseObstacles} from './pause-poolers.ts';
 import {beginPhase, type Move} from './preparations.ts';
-import {keepsWaitingForWitness} from './witness-wait.ts';
 
 /** The wait ends after this long without progress, and after `waitMsMax` in any case. */
 const stalledMsMax = 60_000;
@@ -150,7 +149,6 @@ export function isReconnecting({nowMs, viewSinceMs, config}: Engine, peer: PeerR
 /** Returns true while the move should keep waiting, and reports its progress to the operator. */
 function keepsWaiting(engine: Engine, move: Preparation): boolean {
   if (move.phase === 'databases') return isPausing(engine, move);
-  if (move.phase === 'witness') return keepsWaitingForWitness(engine, move);
   const {nowMs} = engine;
   let found: Wait | null = null;
   for (const service of servicesToMove(engine, move))

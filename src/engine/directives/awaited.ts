@@ -22,6 +22,7 @@ import {reportOf, type Engine} from '../../state/state.ts';
 import type {Answer, CommandSender} from '../../state/commands.ts';
 import {peersLackingDirectives} from './exchange.ts';
 import {stopDirectiveWaitMs} from './obey-service.ts';
+import {storesOf} from '../../lease/groups.ts';
 
 /**
  * Registers a command whose reply `done` is sent once the reachable nodes have its directive.
@@ -53,7 +54,7 @@ export function sendAwaitedReplies(engine: Engine): void {
  * just failed to be declared unreachable.
  */
 export function patienceMs({config}: Engine): number {
-  return 2 * Math.max(config.timing.deadMs, ...config.disks.map(({deadMs}) => deadMs));
+  return 2 * Math.max(config.timing.deadMs, ...storesOf(config).map(({deadMs}) => deadMs));
 }
 
 /** Returns the reply to a waiting command, or null if it must keep waiting. */

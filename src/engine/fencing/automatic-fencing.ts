@@ -39,7 +39,6 @@ import {isAlive, type PeerRuntime} from '../../state/peer.ts';
 import type {ServiceRuntime} from '../../state/service.ts';
 import {fencesOf, isInFenceCooldown} from '../../state/fences.ts';
 import {isFrozenPeer} from '../../ownership/directives-rule.ts';
-import {requestTakeoverClaim} from '../../ownership/witness.ts';
 import {isBooting, switchOn} from './switch-on.ts';
 import {
   isStartedOrStarting,
@@ -204,12 +203,6 @@ function whyFenceUnreachable(engine: Engine, {service, peer, reading}: FencingCa
   noteJudged(engine, peer, judged);
   const {decision, cause: found} = judged.verdict;
   if (!peer.wasEverConnected) return whyFenceNeverSeen(engine, {service, peer, found});
-  // If the verdict is to wait for the peer's lease on the witness (an etcd server), write a
-  // takeover claim there, a record that tells the peer not to resume. The witness accepts the claim
-  // as soon as that lease has expired, so this node learns of the expiry sooner than at its own
-  // next lease renewal.
-  if (found.reason === 'arbiter-wait' && isStartedOrStarting(service))
-    requestTakeoverClaim(engine, peer);
   // Go on only if the rules call for fencing, or if an earlier attempt has failed.
   if (decision !== 'fence' && found.reason !== 'fence-failed') return null;
   if (isStartedOrStarting(service))

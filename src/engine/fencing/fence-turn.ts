@@ -27,7 +27,6 @@ import {
 import {leasesOf} from '../../config/times/inequalities.ts';
 import type {ServiceClass} from '../../config/types.ts';
 import {mayFenceWithoutDelay} from '../../judge/leases.ts';
-import {requestTakeoverClaim} from '../../ownership/witness.ts';
 import {peerEvidence} from '../../ownership/evidence.ts';
 import {fencesOf} from '../../state/fences.ts';
 import {needsNoProof} from '../../state/instances.ts';
@@ -37,6 +36,7 @@ import type {Turns} from '../../state/peer-fencing.ts';
 import type {ServiceRuntime} from '../../state/service.ts';
 import {reportOf, type Engine} from '../../state/state.ts';
 import {longestCallsSinceHeartbeat, recoveryOf} from './call-times.ts';
+import {storesOf} from '../../lease/groups.ts';
 
 /**
  * How much a running service counts when the nodes compare what they run. A service's class says
@@ -50,10 +50,7 @@ const weights: Readonly<Record<ServiceClass, number>> = {
 };
 
 /**
- * Returns the fencing delay in ms for a wait of `turns`, based on what this node knows now. As a
- * side effect, it may write a takeover claim to the witness, the etcd server that stores the
- * leases. That claim announces a takeover from the peer. The witness accepts it once the peer's
- * lease has expired, which ends the delay early.
+ * Returns the fencing delay in ms for a wait of `turns`, based on what this node knows now.
  */
 export function fencingDelayMs(engine: Engine, peer: PeerRuntime, turns: Turns): number {
   const {config, node} = engine;
@@ -79,11 +76,10 @@ export function fencingDelayMs(engine: Engine, peer: PeerRuntime, turns: Turns):
   }
   if (turns > 0 && fencesOf(engine, peer.name)[0]?.delayMs != null) return delayMs();
   // At most one of the two nodes has `turns === 0`, so that node can fence without waiting for the
-  // peer's disk lease to expire.
-  const leaseMs = turns === 0 ? 0 : Math.max(0, ...config.disks.map((disk) => disk.leaseMs));
+  // peer's lease to expire.
+  const leaseMs = turns === 0 ? 0 : Math.max(0, ...storesOf(config).map((disk) => disk.leaseMs));
   if (mayFenceWithoutDelay(peerEvidence(engine, peer), {leaseMs, deadMs: config.timing.deadMs}))
     return 0;
-  requestTakeoverClaim(engine, peer);
   return Math.max(delayMs(), biasMs(config, peer.name));
 }
 

@@ -18,6 +18,7 @@ import {hasStore} from '../../ownership/alone.ts';
 import {isAlive} from '../../state/peer.ts';
 import type {Engine} from '../../state/state.ts';
 import {mustLearnOfKeep} from './takeover-risk.ts';
+import {storesOf} from '../../lease/groups.ts';
 
 /**
  * Returns how long the daemon delays its exit while the guard would end a service that is meant to
@@ -25,7 +26,7 @@ import {mustLearnOfKeep} from './takeover-risk.ts';
  * all.
  */
 export function guardExitWaitMs({config}: Engine): number {
-  const renewalsMs = config.disks.map(({renewMs, ioMs}) => 2 * renewMs + ioMs);
+  const renewalsMs = storesOf(config).map(({renewMs, ioMs}) => 2 * renewMs + ioMs);
   return Math.max(config.timing.deadMs, ...renewalsMs);
 }
 

@@ -25,6 +25,7 @@ import type {PeerRuntime} from '../../state/peer.ts';
 import type {ServiceRuntime} from '../../state/service.ts';
 import type {Engine} from '../../state/state.ts';
 import {isExcludedAsDead} from '../../ownership/quorum.ts';
+import {hasStores} from '../../lease/groups.ts';
 
 /** Returns true if resources may be up, even under a freeze. The state UNKNOWN does not count. */
 export function isActiveOrFrozenRunning({state}: ServiceRuntime): boolean {
@@ -109,8 +110,7 @@ export function needsNoKeepNotice(engine: Engine, peer: PeerRuntime): boolean {
  * witness, because the peer may return while this daemon is stopped.
  */
 export function mustLearnOfKeep(engine: Engine, peer: PeerRuntime): boolean {
-  const {disks, witness} = engine.config;
-  return !isExcludedAsDead(engine, peer) && (!peer.left || disks.length > 0 || witness !== null);
+  return !isExcludedAsDead(engine, peer) && (!peer.left || hasStores(engine.config));
 }
 
 /** Returns the peers that must learn of `ha daemon stop --keep`, and have not acknowledged it. */

@@ -27,12 +27,17 @@
 import type {ServiceDeadline} from '../../guard/types.ts';
 import type {ServiceName} from '../../base/common/ids.ts';
 import {confirmationsReplaceLease} from '../../ownership/alone.ts';
-import {addressesEndMs, deadlineOf, type BothLeases} from '../../ownership/deadline.ts';
+import {
+  addressesEndMs,
+  deadlineOf,
+  type BothLeases,
+  isReportStored,
+} from '../../ownership/deadline.ts';
 import {isDown} from '../../state/reports.ts';
 import type {ServiceRuntime} from '../../state/service.ts';
 import {markDirty, type Engine} from '../../state/state.ts';
 import {recoveredEndMs} from '../guard/recovered.ts';
-import {allPeersRespectFreeze, isAnnouncementKnown, isAnnouncementStored} from './spared.ts';
+import {allPeersRespectFreeze, isAnnouncementKnown} from './spared.ts';
 import {mayRunAndBeTakenOver, peersUnawareOfKeep} from '../guard/takeover-risk.ts';
 import {suspendMsOf, willSuspend, noteWhetherUnguarded} from '../guard/guard-abilities.ts';
 
@@ -206,8 +211,7 @@ function needsDeadline(engine: Engine, service: ServiceRuntime): boolean {
   // heartbeat disks or the witness.
   const isShutdownKnown =
     announcedFreezeOrKeep?.isKeep === true &&
-    (peersUnawareOfKeep(engine).length === 0 ||
-      isAnnouncementStored(engine, announcedFreezeOrKeep.atMs));
+    (peersUnawareOfKeep(engine).length === 0 || isReportStored(engine, announcedFreezeOrKeep.atMs));
   if (isShutdownKnown) return false;
   // A service in an unknown state keeps its deadline. If it has none, it gets one if it may be
   // running and a takeover is allowed.

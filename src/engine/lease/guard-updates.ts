@@ -37,6 +37,7 @@ import type {Engine} from '../../state/state.ts';
 import {noteAnnouncedFreezeOrKeep} from './spared.ts';
 import {whyGuardCannotReset} from '../guard/guard-abilities.ts';
 import {refreshDeadline} from './guard-deadline.ts';
+import {storesOf} from '../../lease/groups.ts';
 
 /** One entry of an update: a deadline, and the services to which it applies. */
 type SharedDeadline = ServiceDeadline & {readonly services: ServiceName[]};
@@ -142,7 +143,7 @@ function longLeaseFallbackOf(engine: Engine): LeaseRequestTimes | null {
     atMs: ownLease.guardAsksMs,
     diskMs: Math.max(0, diskMs),
     arbiterMs: Math.max(0, witnessMs),
-    addressesMs: guard.beatMs + addressHoldMs(config),
+    addressesMs: guard.beatMs + addressHoldMs(config, storesOf(config)),
   };
 }
 

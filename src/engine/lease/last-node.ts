@@ -3,8 +3,7 @@
  * (docs/reference/rules.md). The extended lease lets that node's services survive an outage of the
  * heartbeat disk or of the witness, or a pause of the machine.
  *
- * The node announces the extended lease in its slot on the disk and in its entry on the witness,
- * both of which another node must read before it takes over. So safety does not depend on whether
+ * The node announces the extended lease in its slots, which another node must read before it takes over. So safety does not depend on whether
  * the other nodes are really off. This node relies on the extension only after a write has
  * announced it, and stops relying on it before it announces the ordinary lease again.
  *
@@ -14,13 +13,12 @@
  * A node that shuts down has a part in this too. It saves how far the other nodes' slots had
  * advanced (`rememberSlots`), so that a restored disk cannot hide an extended lease from it later.
  *
- * `engine.lastLease` is set while the extension is announced, and holds when it expires on each
- * disk and in the witness.
+ * `engine.lastLease` is set while the extension is announced, and holds when it expires on each store.
  */
 
 import {formatDuration} from '../../base/common/duration.ts';
 import type {DiskId} from '../../base/common/ids.ts';
-import {extraLeaseMs, heldMs} from '../../config/times/inequalities.ts';
+import {extraLeaseMs} from '../../config/times/inequalities.ts';
 import {isLeased} from '../../ownership/needs-lease.ts';
 import {NodeLease} from '../../ownership/node-lease.ts';
 import {remember} from '../../ownership/epoch.ts';
@@ -28,6 +26,7 @@ import {isDown} from '../../state/reports.ts';
 import {cause, notice, record} from '../../state/emit.ts';
 import {isAlive, type PeerRuntime} from '../../state/peer.ts';
 import type {Engine} from '../../state/state.ts';
+import {hasStores, storesOf} from '../../lease/groups.ts';
 
 /**
  * Begins or ends the extended lease. The engine calls this in each step, before anything reads this
@@ -45,11 +44,9 @@ export function updateLastNodeLease(engine: Engine): void {
       endLastLease(engine);
     return;
   }
-  if (engine.lastLease !== null || (config.witness === null && config.disks.length === 0)) return;
-  engine.lastLease = {sequence: engine.sequence + 1, disksMs: new Map(), witnessMs: -Infinity};
-  // Without heartbeat disks the disk lease is 0, and the witness's lease is logged instead.
-  const leaseMs = announcedLeaseMs(engine) || config.witness!.ttlMs + witnessExtraMs(engine);
-  const detail = `this node's lease now lasts ${formatDuration(leaseMs)}`;
+  if (engine.lastLease !== null || !hasStores(config)) return;
+  engine.lastLease = {sequence: engine.sequence + 1, disksMs: new Map()};
+  const detail = `this node's lease now lasts ${formatDuration(announcedLeaseMs(engine))}`;
   notify(engine, `all other nodes have shut down, so ${detail}`);
 }
 
@@ -72,7 +69,7 @@ function notify(engine: Engine, detail: string): void {
 
 /** Returns true if all peers have shut down and a service that needs a lease runs here. */
 function needsExtendedLease(engine: Engine): boolean {
-  for (const peer of engine.peers.values()) if (!hasShutDown(engine, peer)) return false;
+  for (const peer of engine.peers.values()) if (!hasShutDown(peer)) return false;
   if (engine.leaving === 'stopping' || engine.leaving === 'gone') return false;
   return engine.services.some(
     (one) => (one.state === 'STARTED' || one.state === 'STARTING') && isLeased(engine, one),
@@ -81,42 +78,27 @@ function needsExtendedLease(engine: Engine): boolean {
 
 /**
  * Returns true if the peer's last known action was a clean shutdown. Unlike the proof for a
- * takeover, this may rest on an old shutdown message in a disk slot or in the witness.
+ * takeover, this may rest on an old shutdown message in a slot.
  */
-function hasShutDown(engine: Engine, peer: PeerRuntime): boolean {
+function hasShutDown(peer: PeerRuntime): boolean {
   if (isAlive(peer)) return false;
   // The peer's announcement (`leaving`) counts only if it comes from its newest run of the daemon
   // (incarnation), and if that daemon did not leave its services running with `--keep`.
   const isLastReport = peer.incarnation >= peer.latestIncarnation && peer.keepingUntilMs === null;
-  return (peer.leaving && isLastReport) || hasLeftWitness(engine, peer);
-}
-
-/** Returns true if the peer's newest daemon has recorded its clean shutdown in the witness. */
-function hasLeftWitness({witness}: Engine, {name, latestIncarnation}: PeerRuntime): boolean {
-  const member = witness.rows.get(name)?.member;
-  return member?.left === true && member.life >= latestIncarnation;
+  return peer.leaving && isLastReport;
 }
 
 /**
- * Returns the duration of the disk lease that our heartbeats announce. Peers of every release wait
+ * Returns the duration of the lease that our heartbeats announce. Peers of every release wait
  * for the announced duration before they take over (rule I5 in docs/reference/rules.md).
  */
 export function announcedLeaseMs({config, lastLease}: Engine): number {
-  const leaseMs = config.disks.reduce((most, disk) => Math.max(most, disk.leaseMs), 0);
+  const leaseMs = storesOf(config).reduce((most, disk) => Math.max(most, disk.leaseMs), 0);
   return lastLease === null ? leaseMs : leaseMs + extraLeaseMs(leaseMs);
 }
 
 /**
- * Returns how many additional ms our witness entry asks a peer to wait after its takeover claim.
- * That claim is the entry which a peer writes to the witness, once our ordinary lease has expired,
- * to announce that it will take over.
- */
-export function witnessExtraMs({config, lastLease}: Engine): number {
-  return lastLease === null ? 0 : extraLeaseMs(config.witness?.ttlMs ?? 0);
-}
-
-/**
- * Renews the extended lease on a disk after a successful write of our slot, the area to which this
+ * Renews the extended lease on a store after a successful write of our slot, the area to which this
  * node writes its heartbeats. `sequence` is the number of the heartbeat that was written.
  */
 export function noteSlotWritten(
@@ -127,23 +109,11 @@ export function noteSlotWritten(
   const {disk, issuedMs, sequence = 0} = write;
   // A heartbeat before `lastLease.sequence` did not announce the extension yet.
   if (lastLease === null || sequence < lastLease.sequence) return;
-  const {leaseMs = 0} = config.disks.find(({id}) => id === disk) ?? {};
+  const {leaseMs = 0} = storesOf(config).find(({id}) => id === disk) ?? {};
   // Ignore a write that took too long, because it may have reached the disk after another node had
   // finished waiting for our lease.
   if (nowMs >= Math.max(issuedMs + leaseMs / 2, lastLease.disksMs.get(disk) ?? 0)) return;
   lastLease.disksMs.set(disk, issuedMs + announcedLeaseMs(engine));
-}
-
-/**
- * Renews the extended lease after the witness has granted or renewed the ordinary one. The
- * extension counts from the end of the ordinary lease, because no peer can write a takeover claim
- * before that.
- */
-export function noteLeaseHeld(engine: Engine): void {
-  const {lastLease, witness, config, node} = engine;
-  if (lastLease === null) return;
-  const extraMs = witness.rows.get(node)?.member?.extraMs ?? 0;
-  lastLease.witnessMs = witness.lease.untilMs + heldMs(extraMs, config.timing.clockErrorRatio);
 }
 
 /**
@@ -156,7 +126,7 @@ export function noteLeaseHeld(engine: Engine): void {
  */
 export function rememberSlots(engine: Engine): void {
   const {facts, config, peerView} = engine;
-  if (config.disks.length === 0) return;
+  if (!hasStores(config)) return;
   const peers = facts.peers.map((known) => {
     const {node, incarnation} = known;
     if (!engine.peers.has(node) || peerView.incarnationOf(node).incarnation !== incarnation)

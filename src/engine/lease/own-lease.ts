@@ -9,8 +9,8 @@
  *    given the short deadline before any peer is told.
  * 3. At any sign of trouble (`whyLong`), or if the guard would be unable to suspend (pause) one of
  *    the services, the node requests the long lease. It sends the request in its heartbeats, and
- *    writes it to the heartbeat disks and to the witness, an etcd server.
- * 4. Each peer, disk and witness grants the long lease once it has the request. Until then it is
+ *    writes it to its slots on the stores.
+ * 4. Each peer and store grants the long lease once it has the request. Until then it is
  *    listed in `unaware` (lease-request.ts).
  *
  * For example, node1 loses its network. node2's acknowledgement becomes overdue, so node1 writes
@@ -24,20 +24,19 @@
 
 import {guardAsksMs, hasShortLease, overdueMs} from '../../config/times/short-lease.ts';
 import type {Frame} from '../../heartbeat/types.ts';
-import {holdsWitnessLease} from '../../ownership/witness.ts';
 import {isLeased} from '../../ownership/needs-lease.ts';
 import {isDown} from '../../state/reports.ts';
 import type {OwnLease} from '../../state/own-leases.ts';
 import type {ServiceRuntime} from '../../state/service.ts';
 import {sendBeatAtOnce, type Engine} from '../../state/state.ts';
 import {willSuspend} from '../guard/guard-abilities.ts';
-import {isStoredShort, revisionOf} from './lease-request.ts';
 import {announcedWatchdogMs} from '../guard/watchdog.ts';
+import {storesOf} from '../../lease/groups.ts';
 
 /** Returns the initial state, in which this node has the long lease. */
 export function createOwnLease(): OwnLease {
   const never = {shortMs: 0, askedMs: -Infinity, overdueMs: -Infinity, guardAsksMs: 0};
-  const unwritten = {askedSequence: 1, clearedSequence: 0, revision: 0, nextWriteMs: 0};
+  const unwritten = {askedSequence: 1, clearedSequence: 0};
   return {isShort: false, why: '', unaware: new Set(), ...never, ...unwritten};
 }
 
@@ -103,23 +102,17 @@ function whyLong(engine: Engine): string | null {
 }
 
 /**
- * Returns a problem with a heartbeat disk or the witness that requires the long lease, or null. If
+ * Returns a problem with a store that requires the long lease, or null. If
  * they do not work, this node could not request the long lease later, when it needs it.
  */
-function storeTrouble(engine: Engine): string | null {
-  const {media, config, witness, ownLease} = engine;
+function storeTrouble({media, config}: Engine): string | null {
   for (const {id, kind, fault, writeMs, isAsked} of media) {
-    if (kind === 'disk' && (fault !== null || writeMs === null)) return `${id} is slow or fails`;
-    // `isAsked` means that the guard has written a request for the long lease to this disk.
+    const name = id === config.witness?.id ? 'the witness' : id;
+    if (kind === 'disk' && (fault !== null || writeMs === null)) return `${name} is slow or fails`;
+    // `isAsked` means that the guard has written a request for the long lease to this store.
     if (isAsked === true) return 'its guard has asked';
   }
-  if (config.witness === null) return null;
-  if (!holdsWitnessLease(engine) || (witness.fault ?? witness.write.fault) !== null)
-    return 'the witness is slow or fails';
-  // If our entry on the witness has changed and no longer says "short", the guard has written it.
-  const isAsked =
-    ownLease.isShort && !isStoredShort(engine) && revisionOf(engine) !== ownLease.revision;
-  return isAsked ? 'its guard has asked' : null;
+  return null;
 }
 
 /**
@@ -155,17 +148,15 @@ function mayShorten({ownLease, media, peers, leasesLeft, lastLease, nowMs}: Engi
 }
 
 /**
- * Switches to the short lease. Every peer, disk and witness is added to `unaware`, the set of those
+ * Switches to the short lease. Every peer and store is added to `unaware`, the set of those
  * that will grant the long lease only after they have received a new request.
  */
 function switchToShortLease(engine: Engine): void {
   const {ownLease, config, peers, nowMs} = engine;
-  const {disks, witness} = config;
-  const media = [...disks, ...(witness === null ? [] : [witness])].map(({id}) => id);
-  for (const id of [...peers.keys(), ...media]) ownLease.unaware.add(id);
+  const stores = storesOf(config).map(({id}) => id);
+  for (const id of [...peers.keys(), ...stores]) ownLease.unaware.add(id);
   ownLease.isShort = true;
-  ownLease.shortMs = ownLease.nextWriteMs = nowMs;
-  ownLease.revision = revisionOf(engine);
+  ownLease.shortMs = nowMs;
   engine.guard.needsFullUpdate = engine.announce = true;
 }
 
@@ -173,7 +164,7 @@ function switchToShortLease(engine: Engine): void {
 function requestLongLease(engine: Engine): void {
   const {ownLease, nowMs} = engine;
   ownLease.isShort = false;
-  ownLease.askedMs = ownLease.nextWriteMs = nowMs;
+  ownLease.askedMs = nowMs;
   ownLease.askedSequence = engine.sequence + 1;
   // Force a heartbeat in this step. Ordinary changes may be batched and sent later, but `askedMs`
   // and `askedSequence` must describe the first heartbeat that carries the request.

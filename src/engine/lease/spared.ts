@@ -8,7 +8,7 @@
  * know of them. The *guard* is the process that ends services when the lease expires.
  */
 
-import {isReportOnDisks} from '../../ownership/deadline.ts';
+import {isReportStored} from '../../ownership/deadline.ts';
 import {isExcludedAsDead} from '../../ownership/quorum.ts';
 import {hasReceivedStates, isDown} from '../../state/reports.ts';
 import {persistChanged} from '../../state/emit.ts';
@@ -16,7 +16,6 @@ import {isTooOld} from '../../state/peer-release.ts';
 import type {PeerRuntime} from '../../state/peer.ts';
 import type {ServiceRuntime} from '../../state/service.ts';
 import type {Engine} from '../../state/state.ts';
-import {isMemberWritten} from './witness-member.ts';
 
 /**
  * Notes when our heartbeats began to say that this node is frozen, or is shutting down with
@@ -64,8 +63,7 @@ export function allPeersRespectFreeze({peers}: Engine): boolean {
 
 /**
  * Returns true if the service's other nodes know what we first announced in heartbeat number
- * `sequence`, at the time `atMs`. It is also enough that the announcement is on the heartbeat disks
- * or in the witness, because a node must read those before it takes over.
+ * `sequence`, at the time `atMs`. It is also enough that the announcement is on the stores, because a node must read those before it takes over.
  */
 export function isAnnouncementKnown(
   engine: Engine,
@@ -76,20 +74,10 @@ export function isAnnouncementKnown(
   const knows = (peer: PeerRuntime): boolean => knowsAnnouncement(engine, peer, sequence);
   // `isPartial` means that our heartbeats have no room for all services, so a write may have
   // omitted this one.
-  return others.every(knows) || (!engine.isPartial && isAnnouncementStored(engine, atMs));
+  return others.every(knows) || (!engine.isPartial && isReportStored(engine, atMs));
 }
 
 /** Returns true if the peer has received heartbeat number `sequence`, or is excluded as dead. */
 export function knowsAnnouncement(engine: Engine, peer: PeerRuntime, sequence: number): boolean {
   return hasReceivedStates(engine, peer, sequence) || isExcludedAsDead(engine, peer);
-}
-
-/**
- * Returns true if the heartbeat disks or the witness have stored what we have announced since
- * `sinceMs`.
- */
-export function isAnnouncementStored(engine: Engine, sinceMs: number): boolean {
-  return (
-    isReportOnDisks(engine, sinceMs) || (engine.config.witness !== null && isMemberWritten(engine))
-  );
 }

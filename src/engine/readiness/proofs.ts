@@ -29,14 +29,15 @@ import {isOff, type PeerRuntime} from '../../state/peer.ts';
 import type {ServiceRuntime} from '../../state/service.ts';
 import {heardAgeMs, markDirty, type Engine} from '../../state/state.ts';
 import {isBlind} from '../../config/times/fence-seen.ts';
-import {holdsWitnessLease} from '../../ownership/witness.ts';
-import {disqualifiedFor, distrustOf} from '../../ownership/store-trust.ts';
-import {slotDoubt} from '../../ownership/slot-trust.ts';
+import {disqualifiedFor} from '../../ownership/store-trust.ts';
+import {hasSlot, slotDoubt} from '../../ownership/slot-trust.ts';
 import {sectionOf} from '../fencing/fence-test.ts';
 import {pingText} from '../placement/ping.ts';
 import {fencesOf} from '../../state/fences.ts';
 import {pingReachable} from '../../state/ping.ts';
 import {effectiveCheckResult} from './checks.ts';
+import {witnessState} from '../stores/witness-state.ts';
+import {ignoresWitnessSlots} from '../../state/peer-release.ts';
 
 const passes = ({word}: AgedCheck): boolean => word === 'ready' || word === 'n/a';
 
@@ -262,21 +263,21 @@ function fenceCheck({nowMs}: Engine, {name, fence}: PeerRuntime, device: FenceCo
  * is still valid.
  */
 export function witnessChecks(engine: Engine): readonly AgedCheck[] {
-  const {witness, config, nowMs} = engine;
-  if (config.witness === null) return [];
-  const {fault, answeredMs, bornMs, write} = witness;
-  const {id: about, ttlMs} = config.witness;
-  const found = {about, remedy: 'ha witness check', ageMs: nowMs - (answeredMs ?? bornMs)};
-  if (fault !== null && (fault.kind !== 'unreachable' || found.ageMs > ttlMs / 2)) {
-    return [{...found, word: 'not-ready', detail: `the witness cannot be used: ${fault.detail}`}];
+  const state = witnessState(engine);
+  if (state === null) return [];
+  const {fault, writeFault, isLasting, leftMs, answeredAgeMs} = state;
+  const found = {about: engine.config.witness!.id, ageMs: answeredAgeMs ?? 0};
+  const failed = {...found, remedy: 'ha witness check'};
+  if (isLasting) {
+    const detail =
+      fault === null
+        ? `the witness takes no writes: ${writeFault}`
+        : `the witness cannot be used: ${fault}`;
+    return [{...failed, word: 'not-ready', detail}];
   }
-  if (!holdsWitnessLease(engine))
-    return [{...found, word: 'unknown', detail: 'it has no lease on the witness yet'}];
-  const ageMs = nowMs - write.atMs;
-  if (write.fault === null)
-    return [{about, word: 'ready', detail: 'the witness takes writes', ageMs}];
-  const word = write.fault.isRefused ? 'not-ready' : 'unknown';
-  return [{...found, word, detail: `the witness takes no writes: ${write.fault.detail}`, ageMs}];
+  return leftMs === null
+    ? [{...failed, word: 'unknown', detail: 'it has no lease on the witness yet'}]
+    : [{...found, word: 'ready', detail: 'the witness takes writes'}];
 }
 
 /**
@@ -284,17 +285,21 @@ export function witnessChecks(engine: Engine): readonly AgedCheck[] {
  * example, a lease that the peer never had cannot expire.
  */
 function peerWitnessLeaseChecks(engine: Engine, peer: PeerRuntime): readonly AgedCheck[] {
-  const {witness, config, nowMs} = engine;
-  if (config.witness === null) return [];
-  const {id} = config.witness;
-  const found = {about: id, ageMs: nowMs - (witness.answeredMs ?? nowMs)};
-  if (witness.rows.get(peer.name)?.member === null) {
+  const state = witnessState(engine);
+  // `witnessChecks` reports a witness that this node cannot use at all.
+  if (state === null || state.fault !== null || state.leftMs === null) return [];
+  const {config, peerView, nowMs} = engine;
+  const {id} = config.witness!;
+  const found = {about: id, ageMs: state.answeredAgeMs ?? 0};
+  if (ignoresWitnessSlots(config, peer)) {
+    const detail = `${peer.name} runs release 0.6, so the witness proves nothing until it is upgraded`;
+    return [{...found, word: 'not-ready', detail}];
+  }
+  if (!hasSlot(engine, peer, id)) {
     const detail = `${peer.name} has not had a lease on the witness yet`;
     return [{...found, word: 'unknown', detail}];
   }
-  // `witnessChecks` reports a witness that this node cannot use at all.
-  const doubt =
-    witness.fault === null && holdsWitnessLease(engine) ? distrustOf(engine, id, peer) : null;
+  const doubt = peerView.health(peer.name, id, nowMs).fault ?? slotDoubt(engine, peer, id);
   if (doubt === null) return [];
   const word = disqualifiedFor(engine, id, peer) === null ? 'unknown' : 'not-ready';
   return [{...found, word, detail: `the witness proves nothing: ${doubt}`}];

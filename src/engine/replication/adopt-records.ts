@@ -47,10 +47,9 @@ import {persistChanged} from '../../state/emit.ts';
 import type {PeerRuntime} from '../../state/peer.ts';
 import type {ServiceRuntime} from '../../state/service.ts';
 import {markDirty, type Engine} from '../../state/state.ts';
-import {adoptPositions, hearPositions} from './confirmed-positions.ts';
+import {hearPositions} from './confirmed-positions.ts';
 import {runs, otherNodes, updateReplicaReport, fromWire} from './replica-reports.ts';
 import {hearStorePromise} from './store-promises.ts';
-import {settleAllDoubts} from './stored-records.ts';
 
 /**
  * Processes the replication part of a peer's report on a service. Call this for each report, BEFORE
@@ -152,7 +151,7 @@ function confirmRecord(engine: Engine, service: ServiceRuntime, record: Replicat
  * Adopts `record` if it is newer than ours. `isLive` means that it came directly from the running
  * primary.
  */
-function adoptIfNewer(
+export function adoptIfNewer(
   engine: Engine,
   service: ServiceRuntime,
   record: ReplicationRecord,
@@ -236,36 +235,13 @@ export function singleNodeSyncSets(nodes: readonly NodeName[]): ReturnType<typeo
 }
 
 /**
- * Adopts newer records and confirmed positions from the nodes' entries on the witness. Call this
- * after each of its responses.
- */
-export function adoptWitnessRecords(engine: Engine): void {
-  for (const {node, member} of engine.witness.rows.values()) {
-    for (const [name, {record}] of Object.entries(member?.copies ?? {})) {
-      const service = engine.byName.get(name as never) ?? engine.byOldName.get(name as never);
-      if (service === undefined || service.replication.sent === null) continue;
-      if (record !== undefined) adoptIfNewer(engine, service, record, {});
-      const positions = member!.confirmed?.[name];
-      if (record && positions) adoptPositions(engine, service, record, (rid) => positions[rid]);
-      const hasNoHeartbeatYet = engine.peers.get(node)?.incarnation === 0;
-      // For a peer from which no heartbeat has arrived yet, the entry stands in for its report.
-      const word = {record: record ?? null, isUnsure: false, follows: false};
-      if (hasNoHeartbeatYet) service.replication.heard.set(node, word);
-    }
-  }
-  settleAllDoubts(engine);
-}
-
-/**
  * Raises a doubt about each other node of a replicated service if this node has lost its lease.
  * Without a lease, another node may take the service over without this node learning of it.
  */
 export function doubtRecordsIfLeaseLost(engine: Engine, nodeLease: NodeLease): void {
-  // `markedUs` is set if a peer has recorded in the witness that it takes over from this node.
-  const isTakeoverRecorded = engine.witness.markedUs !== null;
   for (const service of engine.services) {
     if (service.replication.sent === null || !nodeLease.appliesTo(service)) continue;
-    if (!isTakeoverRecorded && engine.nowMs < nodeLease.mustBeStoppedMs(service)) continue;
+    if (engine.nowMs < nodeLease.mustBeStoppedMs(service)) continue;
     service.replica.lapse(otherNodes(engine, service), engine.nowMs);
     markDirty(engine, service);
   }

@@ -37,7 +37,7 @@ import {persistChanged} from '../../state/emit.ts';
 import type {PeerRuntime} from '../../state/peer.ts';
 import type {ServiceRuntime} from '../../state/service.ts';
 import {reportOf, type Engine} from '../../state/state.ts';
-import {hasReadDisksSince} from '../../ownership/takeover-claim.ts';
+import {hasReadStoresSince} from '../../ownership/takeover-claim.ts';
 import {isMajority} from '../../lease/majority.ts';
 import {isNodeDown} from './status.ts';
 
@@ -54,12 +54,12 @@ export function dropHarmlessSyncSets(engine: Engine, service: ServiceRuntime): v
     const {epoch, version} = replication.heard.get(name)?.record ?? {};
     return epoch === record.epoch && version === record.version;
   };
-  // The new record is written once it is on the heartbeat disks and the witness (an etcd server),
+  // The new record is written once it is on the stores,
   // where a peer can read it after this node has failed. If a majority of the nodes grants the
   // leases, it counts as written once a majority, including this node, announces it.
   const isWritten = isLeasedByMajority(engine.config)
     ? isMajority(peers.filter(announcesRecord).length + 1, peers.length + 1)
-    : replication.sent?.stored === 'yes' && hasReadDisksSince(engine, replication.sent.sequence);
+    : replication.sent?.stored === 'yes' && hasReadStoresSince(engine, replication.sent.sequence);
   // It counts as stored only while this node holds its lease, because a delayed write may have
   // reached the disk or witness after a takeover.
   const isStored = isWritten && !new NodeLease(engine).mustBeginStop(service);
@@ -99,9 +99,7 @@ export function dropHarmlessSyncSets(engine: Engine, service: ServiceRuntime): v
  * new one was written. This node's lease does not rule that out, because a machine that was paused
  * may not know yet that its lease has expired, and never finds out if its clock stood still.
  *
- * The peer writes its announcement to the disks before it reads the record, and this node reads the
- * disks after it has written the record, so at least one of them sees the other. On the witness, a
- * takeover claim makes the write of the record fail.
+ * The peer writes its announcement to the stores before it reads the record, and this node reads the stores after it has written the record, so at least one of them sees the other.
  */
 function isTakingOver(service: ServiceRuntime, peer: PeerRuntime): boolean {
   const state = reportOf(service, peer)?.state;

@@ -20,7 +20,6 @@ import {
 } from '../../base/common/replication-record.ts';
 import type {NodeName} from '../../base/common/ids.ts';
 import type {ServiceRuntime} from '../../state/service.ts';
-import type {Engine} from '../../state/state.ts';
 import {schemeOf} from './status.ts';
 
 /**
@@ -28,12 +27,11 @@ import {schemeOf} from './status.ts';
  * written. `reported` is the synchronous set that the drivers guarantee.
  */
 export function quorumWithoutGaps(
-  engine: Engine,
   service: ServiceRuntime,
   {record, reported}: {readonly record: ReplicationRecord; readonly reported: SyncSet},
 ): SyncSet {
   if (schemeOf(service)!.kind !== 'awaited' || isSameSyncSet(reported, record)) return reported;
-  const informed = reported.copies.filter((node) => knowsRecord(engine, service, node, record));
+  const informed = reported.copies.filter((node) => knowsRecord(service, node, record));
   if (informed.length === reported.copies.length) return reported;
   // Each replica that is left out may be one of those that have acknowledged a write.
   const acks = reported.acks - (reported.copies.length - informed.length);
@@ -50,17 +48,12 @@ export function quorumWithoutGaps(
   return syncSet;
 }
 
-/** Returns true if the node repeats `record` in its heartbeats or in its entry on the witness. */
+/** Returns true if the node repeats `record` in its heartbeats. */
 function knowsRecord(
-  engine: Engine,
-  {replication, config}: ServiceRuntime,
+  {replication}: ServiceRuntime,
   node: NodeName,
   record: ReplicationRecord,
 ): boolean {
-  const report = replication.heard.get(node);
-
-  const stored = engine.witness.rows.get(node)?.member?.copies?.[config.name];
-  return [report?.record, stored?.record].some(
-    (one) => one?.epoch === record.epoch && one.version === record.version,
-  );
+  const repeated = replication.heard.get(node)?.record;
+  return repeated?.epoch === record.epoch && repeated.version === record.version;
 }

@@ -51,7 +51,7 @@ import {persistChanged} from '../../state/emit.ts';
 import type {ServiceRuntime} from '../../state/service.ts';
 import type {Engine} from '../../state/state.ts';
 import {singleNodeSyncSets} from './adopt-records.ts';
-import {noteStored, requestStoreRead} from './stored-records.ts';
+import {noteStored} from './stored-records.ts';
 import {otherNodes, runs, updateReplicaReport} from './replica-reports.ts';
 import {schemeOf} from './status.ts';
 import {quorumOfFeed, intersectSyncSets} from './sync-set.ts';
@@ -148,7 +148,7 @@ function announceRecord(engine: Engine, service: ServiceRuntime): void {
   announceService(engine, service);
   const isStorageUrgent =
     service.state === 'START_READY' || service.replica.record?.writer === engine.node;
-  if (isStorageUrgent) requestStoreRead(engine);
+  if (isStorageUrgent) engine.readsAgain = true;
 }
 
 /**
@@ -190,9 +190,7 @@ function updateRecord(engine: Engine, service: ServiceRuntime, scheme: Replicati
   );
   // Version 0 marks a record that was restored after a failed start.
   const isFirstOwnRecord = isNewStart || record.version === 0;
-  const syncSet = isFirstOwnRecord
-    ? reported
-    : quorumWithoutGaps(engine, service, {record, reported});
+  const syncSet = isFirstOwnRecord ? reported : quorumWithoutGaps(service, {record, reported});
   if (isFirstOwnRecord || !isSameSyncSet(syncSet, record)) {
     // A peer that has not seen the new record could still be promoted under the replaced one, so
     // remember the replaced set. If it is unknown, assume the worst case, in which each replica may

@@ -89,7 +89,7 @@ function storePromiseOf(
   engine: Engine,
   service: ServiceRuntime,
 ): Pick<ReplicaReport, 'storesFirst' | 'reliesOnStore'> {
-  const promises = canStoreRecord(engine) && hasRoomOnStores(engine, service);
+  const promises = canStoreRecord(engine) && hasRoomOnStores(engine);
   return {
     ...(promises && {storesFirst: true}),
     ...(service.replication.storePromise.mayBeSaved && {reliesOnStore: true}),

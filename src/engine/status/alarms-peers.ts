@@ -13,8 +13,7 @@ import {alarmOf, type Alarm} from '../../base/common/problem-codes.ts';
 import {healthOf, isToBlame} from './link-losses.ts';
 import {turnedAwayText} from '../../ownership/listening.ts';
 import {isExcludedAsDead} from '../../ownership/quorum.ts';
-import {isOff, type PeerRuntime} from '../../state/peer.ts';
-import {isTooOldOnWitness} from '../../ownership/skew.ts';
+import type {PeerRuntime} from '../../state/peer.ts';
 import {isTooOld} from '../../state/peer-release.ts';
 import type {Engine} from '../../state/state.ts';
 import {disqualifiedFor} from '../../ownership/store-trust.ts';
@@ -45,8 +44,7 @@ export function addPeerAlarms(
   const mayHaveOtherConfig = alive
     ? !agreesOnFiles(engine, peer)
     : peer.state === 'silent' && peer.isSkewed;
-  const isOldOnWitness = isTooOldOnWitness(engine, peer) && !isOff(peer);
-  if (isOldOnWitness || (mayHaveOtherConfig && isTooOld(peer))) {
+  if (mayHaveOtherConfig && isTooOld(peer)) {
     current.set(`skew/${peer.name}`, alarmOf('CONFIG_SKEW', tooOldText(peer.name), []));
   } else if (mayHaveOtherConfig) {
     const how =
@@ -98,14 +96,14 @@ function addLinkAlarm(current: Map<string, Alarm>, engine: Engine, peer: PeerRun
   if (!seen.some((one) => isToBlame(peer, one, seen))) return;
   // A `held-down` link has been flapping, but works at the moment.
   const good = seen.filter(({state}) => state === 'up' || state === 'held-down').length;
-  if (engine.media.length > 1 && good === 1) {
-    const text = `only one of ${engine.media.length} heartbeat links to ${peer.name} still works`;
+  if (seen.length > 1 && good === 1) {
+    const text = `only one of ${seen.length} heartbeat links to ${peer.name} still works`;
     current.set(`jeopardy/${peer.name}`, {
       ...alarmOf('JEOPARDY', text, ['ha hb']),
       node: peer.name,
     });
   } else {
-    const text = `${good} of ${engine.media.length} heartbeat links to ${peer.name} work properly`;
+    const text = `${good} of ${seen.length} heartbeat links to ${peer.name} work properly`;
     current.set(`degraded/${peer.name}`, {
       ...alarmOf('DEGRADED', text, ['ha hb']),
       node: peer.name,

@@ -6,11 +6,16 @@
 
 import type {LinkHealth} from '../../heartbeat/link-track.ts';
 import type {PeerRuntime} from '../../state/peer.ts';
-import {heardAgeMs, type Engine} from '../../state/state.ts';
+import {heardAgeMs, type Engine, type MediumRuntime} from '../../state/state.ts';
+
+/** Returns the links and heartbeat disks. The status describes the witness separately. */
+export function listedMedia({media, config}: Engine): readonly MediumRuntime[] {
+  return media.filter(({id}) => id !== config.witness?.id);
+}
 
 /** Returns the health of each link and heartbeat disk with respect to one peer. */
-export function healthOf({media, peerView, nowMs}: Engine, {name}: PeerRuntime): LinkHealth[] {
-  return media.map(({id}) => peerView.health(name, id, nowMs));
+export function healthOf(engine: Engine, {name}: PeerRuntime): LinkHealth[] {
+  return listedMedia(engine).map(({id}) => engine.peerView.health(name, id, engine.nowMs));
 }
 
 /**

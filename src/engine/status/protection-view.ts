@@ -11,11 +11,12 @@
 import {guardKeepRisk} from '../guard/guard-at-exit.ts';
 import {whyGuardCannotReset} from '../guard/guard-abilities.ts';
 import {watchdogKeepRisk} from '../guard/watchdog-at-exit.ts';
-import type {Engine} from '../../state/state.ts';
+import {mediumOf, type Engine} from '../../state/state.ts';
 import type {EngineView} from '../../state/view.ts';
 import type {WatchdogView, WitnessView} from '../../state/view-protection.ts';
-import type {WitnessRow} from '../../arbitration/witness.ts';
-import {holdsWitnessLease} from '../../ownership/witness.ts';
+import {witnessState} from '../stores/witness-state.ts';
+import type {PeerRuntime} from '../../state/peer.ts';
+import type {WitnessConfig} from '../../config/types.ts';
 
 /** Returns the state of the guard process and its last report, unless the guard is off. */
 export function guardView(engine: Engine): Pick<EngineView, 'guard'> {
@@ -45,30 +46,41 @@ export function watchdogView(engine: Engine): WatchdogView {
 
 /** Returns the state of the witness as plain data, or null if none is configured. */
 export function witnessView(engine: Engine): WitnessView | null {
-  const {witness, config, nowMs} = engine;
-  if (config.witness === null) return null;
-  const {fault, answeredMs, lease, revision} = witness;
-  const holds = holdsWitnessLease(engine);
+  const {config, peers} = engine;
+  const state = witnessState(engine);
+  if (config.witness === null || state === null) return null;
+  const {fault, writeFault, leftMs, answeredAgeMs} = state;
+  const {id, leaseMs} = config.witness;
+  const {witness, writeMs} = mediumOf(engine, id);
+  const own = leftMs === null ? (writeMs === null ? 'never-seen' : 'none') : 'held';
   return {
-    id: config.witness.id,
-    state: fault !== null ? 'failed' : holds ? 'held' : 'none',
-    detail: fault === null ? '' : `${fault.kind}: ${fault.detail}`,
-    ...(witness.write.fault !== null && {writeFault: witness.write.fault.detail}),
-    leftMs: holds ? lease.untilMs - nowMs : null,
-    ttlMs: config.witness.ttlMs,
-    answeredAgeMs: answeredMs === null ? null : nowMs - answeredMs,
-    revision,
-    nodes: config.nodes.map((node) => ({node, lease: leaseOf(witness.rows.get(node))})),
+    id,
+    state: fault === null ? (leftMs === null ? 'none' : 'held') : 'failed',
+    detail: fault ?? '',
+    ...(writeFault !== null && {writeFault}),
+    leftMs,
+    ttlMs: leaseMs,
+    answeredAgeMs,
+    revision: witness?.revision ?? 0,
+    nodes: config.nodes.map((node) => {
+      const peer = peers.get(node);
+      return {node, lease: peer === undefined ? own : leaseOf(engine, peer, config.witness!)};
+    }),
   };
 }
 
-/**
- * Returns the state of a node's lease from its entries on the witness. `present` exists while it
- * holds a lease, and `member` once it has ever joined. `mark` is written by another node that is
- * taking over, and keeps this one from getting a new lease too early.
- */
-function leaseOf(row: WitnessRow | undefined): WitnessView['nodes'][number]['lease'] {
-  if (row === undefined || (row.present === null && row.member === null)) return 'never-seen';
-  if (row.present !== null) return 'held';
-  return row.mark === null ? 'none' : 'marked-out';
+/** Returns what the last read of the witness has shown of the peer's lease. */
+function leaseOf(
+  engine: Engine,
+  peer: PeerRuntime,
+  {id, leaseMs}: WitnessConfig,
+): WitnessView['nodes'][number]['lease'] {
+  const {lastMs, watchedMs, isGivenUp} = engine.peerView.health(peer.name, id, engine.nowMs);
+  if (peer.oldWitnessEntry !== null) return peer.oldWitnessEntry.holdsLease ? 'held' : 'none';
+  if (watchedMs === 0) return 'never-seen';
+  // A slot that has not been seen to change may have been written just before the first read.
+  const changedMs = lastMs ?? engine.nowMs - watchedMs;
+  const isExpired = (mediumOf(engine, id).readMs ?? 0) - changedMs > leaseMs;
+  if (!isExpired && isGivenUp !== true && !peer.left) return 'held';
+  return !peer.left && peer.passedMs >= changedMs ? 'marked-out' : 'none';
 }

@@ -11,7 +11,6 @@ import {lastOwner} from '../../ownership/epoch.ts';
 import {NodeLease} from '../../ownership/node-lease.ts';
 import {isEndingOutdated} from '../../ownership/outdated-endings.ts';
 import {TurnEvidence} from '../../ownership/evidence.ts';
-import {outlivesPeerLease} from '../../ownership/witness.ts';
 import {lastStateOn} from '../../ownership/peers-stopped.ts';
 import type {PeerRuntime} from '../../state/peer.ts';
 import type {ServiceRuntime} from '../../state/service.ts';
@@ -52,8 +51,6 @@ export function isOut(engine: Engine, service: ServiceRuntime, peer: PeerRuntime
   // outlive the lease, so it requires at least a watchdog reset (P3).
   const needed = lastState === 'STOP_FAILED' ? 'P3' : 'P2';
   if (proof !== 'P4' && !endsWithLease(engine, service)) return false;
-  // The witness may know of a freeze that no heartbeat has reported.
-  if (proof !== 'P4' && outlivesPeerLease(engine, peer.name, name)) return false;
   return permitsTakeover && proofRank(proof) >= proofRank(needed);
 }
 

@@ -19,6 +19,7 @@ import {workOf} from './work-view.ts';
 import {nodeView, mediumView} from './node-view.ts';
 import {guardView, watchdogView, witnessView} from './protection-view.ts';
 import {serviceView, directiveViews} from './service-view.ts';
+import {listedMedia} from './link-losses.ts';
 
 /** Returns the status of the cluster as this node sees it. */
 export function buildView(engine: Engine, about?: ServiceName): EngineView {
@@ -38,7 +39,7 @@ export function buildView(engine: Engine, about?: ServiceName): EngineView {
       (node) => fencesFailedStops(engine) && fencesOf(engine, node).length > 0,
     ),
     nodes: engine.config.nodes.map((name) => nodeView(engine, name)),
-    media: engine.media.map((medium) => mediumView(engine, medium)),
+    media: listedMedia(engine).map((medium) => mediumView(engine, medium)),
     services: asked.map((service) => ({
       ...serviceView(engine, service, about !== undefined),
       ...forecastView(engine, service, forecasts.get(service)),

@@ -1,5 +1,5 @@
 /**
- * Verifies a heartbeat disk or bucket on each read and write. Two checks decide whether such a
+ * Verifies a heartbeat disk, a bucket or the witness on each read and write. Two checks decide whether such a
  * *store* can be trusted with leases: history.ts detects that it was replaced or restored, and
  * receipts.ts detects that the nodes do not see the same data in it.
  *

@@ -13,7 +13,7 @@
  * reports its last write over the network, and this node checks that it can read that write
  * (receipts.ts). `verified` lists the peers with which the store has passed that test.
  *
- * The *witness* is an etcd server, and a *slot* is the area of a disk to which one node writes.
+ * A *slot* is the area of a store to which one node writes.
  * `StoreTrust` holds what this node knows about one store, and its field `seen` has the newest
  * version that was read from each writer.
  */
@@ -22,8 +22,10 @@ import {cause, notice, record} from '../../state/emit.ts';
 import {isOlderVersion, type StoreTrust, type Version} from '../../state/store-trust.ts';
 import {isOff, type PeerRuntime} from '../../state/peer.ts';
 import type {Engine} from '../../state/state.ts';
-import {isAnswering} from '../../ownership/quorum.ts';
 import {saveTrust} from './saved-trust.ts';
+import {proofNeeded, proofRank} from '../../base/common/proof.ts';
+import {isDown} from '../../state/reports.ts';
+import type {ServiceRuntime} from '../../state/service.ts';
 
 /**
  * Stores the identifier that the store reports, and marks the store as replaced if it had another
@@ -51,12 +53,7 @@ export function noteVersion(
 ): void {
   const seen = trust.seen.get(writer);
   if (seen !== undefined && isOlderVersion(version, seen)) {
-    // The witness's versions have the incarnation 0. A disk slot's incarnation is the start number
-    // of the daemon that wrote it.
-    const why =
-      seen.incarnation === 0
-        ? `an etcd revision has gone back from ${seen.sequence} to ${version.sequence}`
-        : `the slot of ${writer} is older than one that this node had already read`;
+    const why = `the slot of ${writer} is older than one that this node had already read`;
     // A lower incarnation can also come from a reinstalled or cloned node. That breaks the history,
     // but must not cost this node its lease.
     const isOtherDaemon = version.incarnation > 0 && version.incarnation < seen.incarnation;
@@ -91,21 +88,37 @@ export function acceptIfShared(engine: Engine, trust: StoreTrust): void {
 /**
  * Returns true if the peer is known to use this store. Normally a receipt test shows that
  * (receipts.ts). Without a working network link, the only evidence is that the peer's slot changes.
- *
- * A witness can be tested only by nodes that hold leases on it. So it is enough there that the peer
- * has found it replaced too. That peer no longer uses the original, and takes nothing over until
- * the new witness has passed the test.
  */
-export function isSharedWith(engine: Engine, trust: StoreTrust, peer: PeerRuntime): boolean {
-  const {name} = peer;
-  const hasNoticed = isAnswering(peer) && trust.peers.get(name)?.reported?.isReplaced === true;
-  if (hasNoticed && trust.id === engine.config.witness?.id) return true;
+function isSharedWith(engine: Engine, trust: StoreTrust, {name}: PeerRuntime): boolean {
   const slot = engine.peerView.tracksOf(name).find(({medium: store}) => store.id === trust.id);
   return trust.verified.has(name) || (slot !== undefined && slot.lastMs > trust.brokenMs);
 }
 
+/**
+ * Accepts a witness that was rebuilt or restored. An operator does this with `ha daemon reload`.
+ *
+ * Reloads also happen for other reasons, such as `ha apply`, so a reload is no assurance that the
+ * peers have stopped using the original. It therefore has no effect here if the new lease could
+ * keep a service running that a peer is about to take over.
+ */
+export function acceptWitness(engine: Engine): void {
+  if (engine.config.witness === null) return;
+  const trust = engine.trust.get(engine.config.witness.id)!;
+  const mayUseOriginal = (peer: PeerRuntime): boolean =>
+    !peer.left && !isOff(peer) && !isSharedWith(engine, trust, peer);
+  const isAtRisk =
+    engine.services.some(runsExclusively) && [...engine.peers.values()].some(mayUseOriginal);
+  if (!isAtRisk) acceptReplacedStore(engine, trust);
+}
+
+/** Returns true if the service may be running here, and must never run on two nodes. */
+function runsExclusively({config, state, lease}: ServiceRuntime): boolean {
+  const needsProof = proofRank(proofNeeded[config.serviceClass]) >= proofRank('P2');
+  return needsProof && !isDown(state) && lease.suspension === null;
+}
+
 /** Lets a replaced store grant leases again. Its history stays broken. */
-export function acceptReplacedStore(engine: Engine, trust: StoreTrust): void {
+function acceptReplacedStore(engine: Engine, trust: StoreTrust): void {
   if (trust.replaced === null) return;
   trust.replaced = null;
   saveTrust(engine);
@@ -124,8 +137,7 @@ export function breakHistory(engine: Engine, trust: StoreTrust, why: string): vo
   trust.seen.clear();
   trust.verified.clear();
   // Discard what was observed about each peer on the old store, such as an awaited receipt.
-  for (const onMedium of trust.peers.values())
-    onMedium.awaited = onMedium.missedAt = onMedium.leaseless = null;
+  for (const onMedium of trust.peers.values()) onMedium.awaited = onMedium.missedAt = null;
   if (hadHistory) {
     const detail = `${trust.id} is treated as new, because ${why}`;
     const broken = cause('medium-replaced', detail);

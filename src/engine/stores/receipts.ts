@@ -2,8 +2,7 @@
  * Verifies that all nodes see the same data in a *store* of leases, that is, in a heartbeat disk, a
  * bucket or the witness.
  *
- * Heartbeats on the network links carry a *receipt*, which gives the position (a sequence number or
- * etcd revision) of the sender's last confirmed write. A read that starts after the receipt has
+ * Heartbeats on the network links carry a *receipt*, which gives the position (the sequence number) of the sender's last confirmed write. A read that starts after the receipt has
  * arrived must return that write or a newer one. To catch even a short replication lag, a node
  * regularly runs a *test*: it sends the receipt as soon as the write is confirmed, and its peers
  * read at once. A peer that has not verified the store yet asks for a test without delay, by
@@ -30,7 +29,7 @@ import {needsTest} from '../../ownership/store-trust.ts';
 import {cause, notice, record} from '../../state/emit.ts';
 import type {StoreTrust, Version} from '../../state/store-trust.ts';
 import {isAlive, type PeerRuntime} from '../../state/peer.ts';
-import {sendBeatAtOnce, type Engine} from '../../state/state.ts';
+import {mediumOf, sendBeatAtOnce, type Engine} from '../../state/state.ts';
 import {peerStateOnStore, saveTrust} from './saved-trust.ts';
 
 /** A test costs a heartbeat and a read, so a verified store is tested at most this often. */
@@ -104,7 +103,8 @@ export function hearReceipts(
     const hasChanged = (receipt?.isDisqualified ?? false) !== (before?.isDisqualified ?? false);
     if (hasChanged || isOnLink) onMedium.reported = receipt;
     if (!isOnLink) continue;
-    if (receipt?.wantsTest === true && before?.wantsTest !== true) accessNow(engine, trust);
+    if (receipt?.wantsTest === true && before?.wantsTest !== true)
+      mediumOf(engine, trust.id).nextWriteMs = engine.nowMs;
     awaitReceipt(engine, trust, {peer, frame, receipt});
   }
 }
@@ -129,23 +129,8 @@ function awaitReceipt(
   const earlier = onMedium.awaited?.receipt;
   const isRepeated = earlier?.isTest === true && earlier.position === receipt.position;
   if (earlier !== undefined && (!receipt.isTest || isRepeated)) return;
-  // The peer must have sent the receipt after the newest of our heartbeats that it acknowledges.
-  const sentAfterMs = engine.peerView.echoSentMs(peer.name) ?? -Infinity;
-  onMedium.awaited = {receipt, incarnation: frame.incarnation, heardMs: engine.nowMs, sentAfterMs};
-  if (receipt.isTest) readNow(engine, trust);
-}
-
-/** Writes to a disk, or accesses the witness, at once, because a peer has asked for a test. */
-function accessNow(engine: Engine, trust: StoreTrust): void {
-  const disk = engine.media.find(({id}) => id === trust.id);
-  if (disk === undefined) readNow(engine, trust);
-  else disk.nextWriteMs = engine.nowMs;
-}
-
-/** Reads the disk, or queries the witness, without waiting for the next regular access. */
-function readNow({config, witness, out, nowMs}: Engine, {id}: StoreTrust): void {
-  if (id !== config.witness?.id) out.push({type: 'read-slots', disk: id as DiskId});
-  else if (witness.fault === null && witness.lease.id !== null) witness.nextMs = nowMs;
+  onMedium.awaited = {receipt, incarnation: frame.incarnation, heardMs: engine.nowMs};
+  if (receipt.isTest) engine.out.push({type: 'read-slots', disk: trust.id as DiskId});
 }
 
 /** One read of a peer's entry. `issuedMs` is when the read began. */

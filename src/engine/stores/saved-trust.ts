@@ -3,19 +3,20 @@
  * (a heartbeat disk, a bucket or the witness). The saved data lets the next daemon detect a store
  * that was replaced or restored in the meantime (history.ts).
  *
- * Each node writes its own entry on a store, which on a disk is called its *slot*. An entry's
+ * Each node writes its own *slot* on a store. A slot's
  * *version* grows with each write. `seen` holds the newest version that this node has read from
  * each writer, so an older one reveals a restore. `brokenMs` is when such a loss of data was last
  * found. `verified` lists the peers whose writes this node has been shown to see (receipts.ts).
  */
 
-import {hashName} from '../../base/common/hash.ts';
 import type {NodeName} from '../../base/common/ids.ts';
 import {remember} from '../../ownership/epoch.ts';
 import {isOlderVersion, noVersion} from '../../state/store-trust.ts';
 import type {StoreFacts, StoreTrust, PeerOnStore} from '../../state/store-trust.ts';
 import {isAlive} from '../../state/peer.ts';
-import type {Engine} from '../../state/state.ts';
+import {mediumOf, type Engine} from '../../state/state.ts';
+import {storesOf} from '../../lease/groups.ts';
+import {mediumHash} from '../../heartbeat/medium-hash.ts';
 
 /**
  * How often the versions of running nodes' slots are saved. They change at every lease renewal, so
@@ -30,16 +31,13 @@ const saveEveryMs = 300_000;
  */
 export function adoptStores(engine: Engine): void {
   const {config, node, trust, facts, nowMs} = engine;
-  const wanted = new Map<string, string>();
-  for (const {id, device} of config.disks) wanted.set(id, device.get(node) ?? '');
-  if (config.witness !== null) {
-    const {id, endpoints, prefix} = config.witness;
-    wanted.set(id, [...endpoints.toSorted(), prefix].join(' '));
-  }
+  const wanted = new Map<string, string>(
+    storesOf(config).map(({id, device}) => [id, device.get(node) ?? '']),
+  );
   for (const [id, known] of trust) {
     if (wanted.get(id) !== known.location) trust.delete(id);
     // Discard the peers' unchecked reports of their last write (receipts), because they may refer
-    // to a disk or an etcd that was used before the reload.
+    // to a store that was used before the reload.
     for (const onMedium of known.peers.values()) onMedium.awaited = null;
     forgetRemovedNodes(engine, known);
   }
@@ -66,7 +64,7 @@ function trustFrom(facts: StoreFacts, isFirstUse: boolean, nowMs: number): Store
   const {id, location, identity = null, disqualified = null, replaced = null} = facts;
   return {
     id,
-    hash: hashName(id),
+    hash: mediumHash(id),
     location,
     identity,
     isFirstUse,
@@ -87,7 +85,7 @@ function trustFrom(facts: StoreFacts, isFirstUse: boolean, nowMs: number): Store
 export function peerStateOnStore({peers}: StoreTrust, node: NodeName): PeerOnStore {
   const known = peers.get(node);
   if (known !== undefined) return known;
-  const unchecked = {hasPassed: false, missedAt: null, leaseless: null};
+  const unchecked = {hasPassed: false, missedAt: null};
   const created = {reported: null, awaited: null, shown: null, ...unchecked};
   peers.set(node, created);
   return created;
@@ -124,11 +122,11 @@ export function saveTrustIfDue(engine: Engine): void {
  * version is saved as soon as its writer or the store fails, because it is then the last one seen.
  */
 function isSaveDue(engine: Engine, trust: StoreTrust): boolean {
-  const {facts, peers, media, witness, nowMs} = engine;
+  const {facts, peers, nowMs} = engine;
   const saved = facts.media?.find(({id}) => id === trust.id);
   if (saved === undefined) return trust.seen.size > 0;
   if (saved.isBroken === true && !doesBreakMatter(engine, trust)) return true;
-  const {fault} = media.find(({id}) => id === trust.id) ?? witness;
+  const {fault} = mediumOf(engine, trust.id);
   // If the interval is over or the store has failed, a newer version from any writer needs a save.
   // Otherwise only one from an unreachable peer does.
   const coversAllWriters = nowMs >= trust.nextSaveMs || fault !== null;

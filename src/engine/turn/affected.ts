@@ -49,8 +49,6 @@ export function markForInput(engine: Engine, input: Input): void {
       return markForAcknowledgements(engine);
     case 'disk-state':
       return markWhere(engine, awaitsDisk);
-    case 'witness-answer':
-      return input.answer.outcome.ok ? markWhere(engine, awaitsWitness) : undefined;
     case 'local-time':
     case 'patching':
       return markWhere(engine, ({failback}) => failback.status !== null);
@@ -200,20 +198,14 @@ function awaitsRecord({replication, waiting}: ServiceRuntime): boolean {
   return replication.sent?.stored === 'no' || waiting?.reason === 'copy-unheard';
 }
 
-/** True if a read or write of a heartbeat disk may let the service start or resume. */
+/** True if a read or write of a store may let the service start or resume. */
 function awaitsDisk(service: ServiceRuntime): boolean {
   const reason = service.waiting?.reason;
   if (reason === 'disk-wait' || reason === 'disk-unreadable' || reason === 'fencing') return true;
+  if (reason?.startsWith('arbiter-') === true) return true;
   if (reason === 'no-right' || service.state === 'START_READY') return true;
   if (service.lease.suspension !== null) return true;
   return awaitsRecord(service);
-}
-
-/** True if the service waits for a lease, a proof or a record that the witness may provide. */
-function awaitsWitness(service: ServiceRuntime): boolean {
-  const reason = service.waiting?.reason ?? '';
-  if (reason.startsWith('arbiter-') || reason === 'no-right') return true;
-  return reason === 'disk-wait' || reason === 'proof-too-weak' || awaitsRecord(service);
 }
 
 function markWhere(engine: Engine, isAffected: (service: ServiceRuntime) => boolean): void {

@@ -65,7 +65,6 @@ import {updateOwnBid} from '../readiness/bid.ts';
 import {isBarredOn} from '../placement/ready-nodes.ts';
 import {noteWhyUnreachableStays} from '../placement/client-reach.ts';
 import {nextCheckMs} from '../service/check-times.ts';
-import {requestStoreRead} from '../replication/stored-records.ts';
 import {maintainReplicationRecord} from '../replication/record.ts';
 import {dropFormerPrimary} from '../replication/switchover.ts';
 
@@ -246,12 +245,12 @@ function reviewStopped(engine: Engine, service: ServiceRuntime, reading: TurnEvi
   // the next time.
   if (refusal.cause.reason === 'peer-runs-it') service.deferredMs = null;
   const untilMs = refusal.waitMs === null ? null : engine.nowMs + refusal.waitMs;
-  // Read the disks at once when the timed wait for a peer's lease has ended. Also read the disks
-  // and the witness when the start begins to wait for a peer's stored replication record.
+  // Read the stores at once when the timed wait for a peer's lease has ended. Also read them when the start begins to wait for a peer's stored replication record.
   const hasTimedWaitEnded = untilMs === null && service.waitUntilMs !== null;
-  if (hasTimedWaitEnded && refusal.cause.reason === 'disk-wait') engine.readsAgain = true;
+  const awaitsRead = ['disk-wait', 'arbiter-wait'].includes(refusal.cause.reason);
+  if (hasTimedWaitEnded && awaitsRead) engine.readsAgain = true;
   if (refusal.cause.reason === 'copy-unheard' && service.waiting?.reason !== 'copy-unheard')
-    requestStoreRead(engine);
+    engine.readsAgain = true;
   setWaitReason(service, refusal.cause, untilMs);
 }
 

@@ -1,5 +1,5 @@
 /**
- * Handles the result of a read or write of a heartbeat disk or bucket. A successful write renews
+ * Handles the result of a read or write of a store. A successful write renews
  * this node's lease, and a successful read may show that a peer's lease has expired.
  *
  * With `lease = short`, a healthy node has a *short lease*, which expires within the dead time (the
@@ -9,7 +9,7 @@
 
 import {noteSlotsRead} from '../../ownership/slot-trust.ts';
 import {cause, notice, record} from '../../state/emit.ts';
-import type {Engine} from '../../state/state.ts';
+import type {Engine, MediumRuntime} from '../../state/state.ts';
 import type {DiskAccess} from '../../state/store-trust.ts';
 import {checkDiskAccess} from '../stores/disk-access.ts';
 import {expirePeerOnDisks} from '../lease/check-for-request.ts';
@@ -18,12 +18,12 @@ import {noteSlotWritten} from '../lease/last-node.ts';
 import {refreshPeer} from './peer-state.ts';
 
 /**
- * Stores the result of one read or write of a heartbeat disk, and logs when the disk fails or
- * recovers.
+ * Stores the result of one read or write of a store, and logs when the store fails or recovers.
  */
 export function onDiskState(engine: Engine, input: DiskAccess): void {
   const medium = engine.media.find((entry) => entry.id === input.disk);
   if (medium === undefined) return;
+  if (input.witness !== undefined) medium.witness = input.witness;
   const accessFault = checkDiskAccess(engine, input);
   if (accessFault === null) {
     // Store when the disk access began, not when it ended, because a lease counts from the
@@ -51,8 +51,20 @@ export function onDiskState(engine: Engine, input: DiskAccess): void {
   if (medium.fault === fault) return;
   if (fault === null) medium.watchedSinceMs = engine.nowMs;
   medium.fault = fault;
-  const why = cause('disk-unreadable', `${input.disk}: ${fault ?? 'working again'}`);
-  record(engine, {kind: 'link', service: null, cause: why, data: {disk: input.disk, fault}});
+  logFaultChange(engine, medium);
+}
+
+/** Records and logs that a store has failed, or works again. */
+function logFaultChange(engine: Engine, {id, fault, witness}: MediumRuntime): void {
+  const detail = fault ?? 'working again';
+  const isWitness = id === engine.config.witness?.id;
+  const why = isWitness
+    ? cause(fault === null ? 'arbiter-back' : 'arbiter-lost', `the witness: ${detail}`)
+    : cause('disk-unreadable', `${id}: ${detail}`);
+  const data = isWitness
+    ? {arbiter: id, holds: fault === null, revision: witness?.revision ?? 0}
+    : {disk: id, fault};
+  record(engine, {kind: 'link', service: null, cause: why, data});
   notice(engine, fault === null ? 'info' : 'warning', null, why);
 }
 

@@ -1,7 +1,7 @@
 /**
  * Decides which heartbeats (*frames*) this node sends, and when. It sends one per interval on every
  * link, and three in quick succession after a change. It also decides when this node writes its
- * *slot*, its own area on each heartbeat disk, which renews its lease.
+ * *slot*, its own area on each store, which renews its lease.
  *
  * A heartbeat carries this node's report on each service. If there is no room for all services,
  * those that have changed come first, and `isPartial` is set.
@@ -47,8 +47,8 @@ import {proposalReport} from '../change/change.ts';
 import {hashName} from '../../base/common/hash.ts';
 import {nextPiece, notePieceSent, parcelDue} from '../directives/exchange.ts';
 import {disqualifiedStores, takeReceipts} from '../stores/receipts.ts';
-import {refreshWitnessReceipt} from '../stores/witness-access.ts';
 import {heldReport} from '../inventory/hold-reports.ts';
+import {storesOf} from '../../lease/groups.ts';
 
 /**
  * After a change, the heartbeat is repeated at these offsets (in ms). If the first packet is lost,
@@ -183,9 +183,8 @@ function sendOnLinks(engine: Engine, isFullReport: boolean): void {
   const stateRounds = isFullReport ? Math.min(fullFramesMax, fullReportFrames) : 1;
   const due = engine.config.links.length === 0 ? null : parcelDue(engine);
   const parcel = due?.isUrgent === true ? due.parcel : null;
-  // A receipt identifies our last write to a disk or to the witness (an etcd server), so that the
+  // A receipt identifies our last write to a store, so that the
   // peers can check that they read the same data.
-  refreshWitnessReceipt(engine);
   const receipts = takeReceipts(engine);
   for (let round = 1; round <= stateRounds + fullFramesMax; round += 1) {
     const directives = directivesReport(
@@ -236,7 +235,7 @@ function directivesReport({standing}: Engine, piece: DirectivesPiece | null): Di
 }
 
 /**
- * Writes our slot on each shared disk whose next write is due by `untilMs`.
+ * Writes our slot on each store whose next write is due by `untilMs`.
  *
  * Normally, a service state is marked as sent only by a network heartbeat. In a cluster without
  * network links, writing the state to a disk marks it as sent.
@@ -245,7 +244,7 @@ function writeSlots(engine: Engine, untilMs: number): void {
   const hasNoLinks = engine.config.links.length === 0;
   for (const medium of engine.media) {
     if (medium.kind !== 'disk' || untilMs < medium.nextWriteMs) continue;
-    const disk = engine.config.disks.find((entry) => entry.id === medium.id);
+    const disk = storesOf(engine.config).find((entry) => entry.id === medium.id);
     if (disk === undefined) continue;
     medium.nextWriteMs = engine.nowMs + disk.renewMs;
     // With `lease = short`, the end of the slot is reserved (see `padToEraseGuardRequest`).
@@ -337,6 +336,7 @@ function nextFrame(
     load: engine.load,
     heard: engine.peerView.heardList(engine.nowMs),
     reports,
+    ...(config.witness !== null && {usesWitnessSlots: true}),
     ...guardFlags(engine),
     ...leaseFlags(engine),
     ...proposalReport(engine),

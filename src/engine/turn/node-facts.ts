@@ -8,14 +8,16 @@
  */
 
 import type {DiskConfig} from '../../config/types.ts';
-import {renewsLease} from '../../ownership/witness.ts';
 import {TurnEvidence} from '../../ownership/evidence.ts';
 import type {StoreTrust} from '../../state/store-trust.ts';
 import {isAlive, type PeerRuntime} from '../../state/peer.ts';
 import {pingReachable} from '../../state/ping.ts';
 import {hasDirectivesOf} from '../../state/standing.ts';
 import type {Engine} from '../../state/state.ts';
-import {isAnnouncementStored, knowsAnnouncement} from '../lease/spared.ts';
+import {knowsAnnouncement} from '../lease/spared.ts';
+import {isReportStored} from '../../ownership/deadline.ts';
+import {storesOf} from '../../lease/groups.ts';
+import {ignoresWitnessSlots} from '../../state/peer-release.ts';
 
 /** Returns true if a node-wide fact differs from what it was at the previous call. */
 export function haveNodeFactsChanged(engine: Engine): boolean {
@@ -47,7 +49,7 @@ export function noteFirstVerdicts(engine: Engine): void {
 }
 
 function compareOwnFacts(facts: Comparison, engine: Engine): void {
-  const {facts: saved, witness, watchdog} = engine;
+  const {facts: saved, watchdog} = engine;
   const {proposal} = engine.change;
   // The configuration, and what operators have requested for the node or the cluster.
   facts.add(engine.config).add(engine.leaving).add(engine.pendingShutdown);
@@ -59,11 +61,9 @@ function compareOwnFacts(facts: Comparison, engine: Engine): void {
   facts.add(engine.stall.graceEndsMs).add(pingReachable(engine));
   facts.add(watchdog.state).add(watchdog.detail);
   // This node's leases.
-  facts.add(witness.lease.isHeld(engine.nowMs)).add(engine.lastLease === null);
-  facts.add(engine.ownLease.unaware.size).add(witness.fault?.kind);
-  facts.add(witness.write.fault === null);
+  facts.add(engine.lastLease === null).add(engine.ownLease.unaware.size);
   for (const medium of engine.media) facts.add(medium.fault);
-  for (const disk of engine.config.disks) facts.add(hasAnsweredLately(engine, disk));
+  for (const disk of storesOf(engine.config)) facts.add(hasAnsweredLately(engine, disk));
   // What this node remembers about the others.
   facts.add(saved.confirmed).add(saved.stillSlots).add(saved.holds);
   facts.add(saved.supersededBy).add(saved.refusedBy);
@@ -73,7 +73,7 @@ function compareOwnFacts(facts: Comparison, engine: Engine): void {
 function compareFreezeKnowledge(facts: Comparison, engine: Engine): void {
   const announced = engine.guard.announcedFreezeOrKeep;
   if (announced === null || announced.isKeep) return;
-  facts.add(!engine.isPartial && isAnnouncementStored(engine, announced.atMs));
+  facts.add(!engine.isPartial && isReportStored(engine, announced.atMs));
   for (const peer of engine.peers.values()) {
     facts.add(knowsAnnouncement(engine, peer, announced.sequence));
   }
@@ -103,7 +103,7 @@ function comparePeerFacts(facts: Comparison, engine: Engine, peer: PeerRuntime):
   facts.add(peer.left).add(peer.confirmedDead).add(peer.checkedMs);
   facts.add(fence.state).add(fence.attempt).add(fence.sinceMs);
   facts.add(fence.autoAtMs).add(fence.lied).add(fence.recheck?.isRecalled);
-  facts.add(engine.witness.lease.markOf(name, engine.nowMs));
+  facts.add(ignoresWitnessSlots(engine.config, peer));
 }
 
 /**
@@ -114,7 +114,6 @@ function comparePeerFacts(facts: Comparison, engine: Engine, peer: PeerRuntime):
 function compareVerdicts(facts: Comparison, engine: Engine, peer: PeerRuntime): void {
   const [service] = engine.services;
   if (service === undefined) return;
-  facts.add(renewsLease(engine, peer.name));
   const evidence = new TurnEvidence(engine);
   for (const serviceClass of ['exclusive', 'data'] as const) {
     const {decision, cause} = evidence.judgePeer(peer, service.config.name, serviceClass).verdict;

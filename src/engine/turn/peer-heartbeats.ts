@@ -21,14 +21,12 @@
  * When node2's heartbeat 16 later arrives over a slower link, step 4 ignores it.
  *
  * A heartbeat is *current* if it acknowledges a heartbeat of this daemon, which proves that it was
- * sent after this daemon started. A *takeover claim* is something else: the record by which this
- * node announces a takeover on the *witness*, the etcd server that stores the nodes' leases.
+ * sent after this daemon started.
  */
 
 import type {Frame, Heard} from '../../heartbeat/types.ts';
-import type {DiskId, LinkId, NodeName} from '../../base/common/ids.ts';
+import type {DiskId, LinkId} from '../../base/common/ids.ts';
 import {mayHoldRequest} from '../../base/common/lease-request.ts';
-import {discardTakeoverClaim} from '../lease/witness.ts';
 import {forgetReports} from '../../state/reports.ts';
 import {cause, record} from '../../state/emit.ts';
 import {checkFenceAgainstHeartbeat} from '../fencing/false-off.ts';
@@ -58,6 +56,11 @@ import {
 } from './received-frame.ts';
 import {applyNodeFlags, applyServiceReports} from './peer-reports.ts';
 import {refreshPeer} from './peer-state.ts';
+import {storesOf} from '../../lease/groups.ts';
+import type {Input} from '../../state/inputs.ts';
+import type {OldWitnessEntry} from '../../arbitration/witness.ts';
+import {noteVersion} from '../stores/history.ts';
+import {adoptOldEntry} from '../replication/old-witness-entry.ts';
 
 /** Handles a packet that has arrived on a network link. */
 export function onPacket(
@@ -81,8 +84,7 @@ export function onPacket(
   if (result.fresh) noteSignOfLife(engine, peer, {frame: result.frame, pathMs: delayMs + stallMs});
   const received = {frame: result.frame, heard: acknowledgedSequence(engine, result.frame)};
   // The peer is alive, so its slots should keep changing too, unless it reports failed disks.
-  if (result.fresh && isCurrentFrame(received))
-    expectSlots(engine, peer, result.frame.flags.diskless);
+  if (result.fresh && isCurrentFrame(received)) expectSlots(engine, peer, result.frame);
   applyFrame(engine, peer, received);
   // Receipts give the peer's last writes to the disks and the witness, which our reads must show.
   if (isNewest(peer, result.frame))
@@ -97,13 +99,13 @@ export function onPacket(
   refreshPeer(engine, peer);
 }
 
-/** Handles a peer's slot that was just read from a heartbeat disk. */
-export function onSlot(
-  engine: Engine,
-  slot: {readonly disk: DiskId; readonly node: NodeName; readonly bytes: Uint8Array},
-): void {
+/** Handles a peer's slot that was just read from a store. */
+export function onSlot(engine: Engine, slot: Omit<Input & {readonly type: 'slot'}, 'type'>): void {
   const peer = engine.peers.get(slot.node);
   if (!isConfigured(engine, slot.disk) || peer === undefined) return;
+  const {oldEntry = null} = slot;
+  if (slot.disk === engine.config.witness?.id) peer.oldWitnessEntry = oldEntry;
+  if (oldEntry !== null) return onOldWitnessEntry(engine, peer, oldEntry);
   const options = {draining: engine.stall.isDraining, ...outSince(engine, peer)};
   const result = engine.peerView.receiveSlot(slot, slot.bytes, engine.nowMs, options);
   refreshDuplicate(engine);
@@ -125,6 +127,20 @@ export function onSlot(
   for (const frame of result.frames) applyFrame(engine, peer, {frame, heard});
   if (isNewest(peer, liveness)) hearReceipts(engine, peer, {frame: liveness, isOnLink: false});
   refreshPeer(engine, peer);
+}
+
+/**
+ * Handles the entry of a peer that runs release 0.6. Any slot of that peer on the witness is
+ * outdated. The entry's revision stands in for the slot's version, so that a restore is noticed.
+ */
+function onOldWitnessEntry(engine: Engine, peer: PeerRuntime, entry: OldWitnessEntry): void {
+  const trust = engine.trust.get(engine.config.witness!.id)!;
+  // After a downgrade, the slot's last version must not make the entry look old.
+  if ((trust.seen.get(peer.name)?.incarnation ?? 0) > 0) trust.seen.delete(peer.name);
+  const version = {incarnation: 0, sequence: entry.revision};
+  noteVersion(engine, trust, {writer: peer.name, version});
+  noteIncarnation(engine, peer, entry.incarnation);
+  adoptOldEntry(engine, peer, entry);
 }
 
 /** Notes whether another machine uses this node's name. */
@@ -150,7 +166,6 @@ function noteSignOfLife(
   sign: {readonly frame: Frame; readonly pathMs: number},
 ): void {
   noteHeartbeat(engine, peer);
-  discardTakeoverClaim(engine, peer.name);
   checkFenceAgainstHeartbeat(engine, peer, sign.pathMs);
   noteAcknowledgement(engine, peer, sign.frame);
   noteThirdNodeReports(engine, peer, sign.frame.heard);
@@ -160,7 +175,7 @@ function noteSignOfLife(
  * Returns the maximum delay until this node sees what a peer has written to the shared disk, in ms.
  */
 function slotDelayMs(engine: Engine, disk: DiskId): number {
-  const found = engine.config.disks.find((one) => one.id === disk);
+  const found = storesOf(engine.config).find((one) => one.id === disk);
   const {delayMs, stallMs} = engine.config.timing;
   // A disk adds the interval between two writes of the slot, and the time for a write and a read.
   return delayMs + stallMs + (found === undefined ? 0 : found.renewMs + 2 * found.ioMs);

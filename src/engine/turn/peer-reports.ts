@@ -66,6 +66,7 @@ export function applyNodeFlags(engine: Engine, peer: PeerRuntime, received: Rece
   peer.watchdogMs = frame.watchdogMs;
   peer.guard = frame.guard ?? null;
   peer.lease = frame.lease ?? null;
+  peer.usesWitnessSlots = frame.usesWitnessSlots === true;
   // `guarded` lists the services that the peer's guard can stop, if it cannot stop all of them.
   if (peer.guard !== 'partial') peer.guarded.clear();
   // A freeze changes whether a service would keep running on the peer after the peer's lease has

@@ -74,7 +74,8 @@ function nodeStateOf(engine: Engine, peer: PeerRuntime): NodeState {
     const fresh = track.isFresh(nowMs);
     anyFresh ||= fresh;
     if (fresh && track.isProven(nowMs)) peer.proven = true;
-    if (!track.isUp(nowMs)) allUp = false;
+    // The witness has an alarm of its own, and its faults do not make a peer `degraded`.
+    if (!track.isUp(nowMs) && track.medium.id !== engine.config.witness?.id) allUp = false;
     const watchedMs = nowMs - engine.media[index]!.watchedSinceMs;
     if (watchedMs < track.medium.deadMs && !track.isGivenUp) allSilent = false;
   }

@@ -11,19 +11,26 @@ import {collectingFlag} from '../../base/host/collect-garbage.ts';
 import {leanFlags, programUrl, startHelper, type Helper} from '../../base/host/start-helper.ts';
 import {assert} from '../../base/common/assert.ts';
 import type {NodeName} from '../../base/common/ids.ts';
-import {requestBytes} from '../../base/common/lease-request.ts';
 import {recordBytes} from '../layout.ts';
 import {RoundQueue, type AccessResult} from '../store/round-queue.ts';
 import {machineTimers, monotonicMs, packSlot, unpackSlot} from './disk-messages.ts';
 import type {DiskCommand, DiskReport, DiskTask, SlotRange} from './disk-messages.ts';
+import {fitsSlot} from '../slot.ts';
+import type {DiskAccess} from '../../state/store-trust.ts';
 
-/** The result of a disk access, for the engine's input `disk-state`. */
-export interface DiskState extends AccessResult {
-  /**
-   * The medium's own identifier, such as a WWID or a bucket's URL. It is absent if the medium has
-   * none, and if the access has failed, unless `isRolledBack` is set.
-   */
-  readonly identity?: string;
+/**
+ * The result of an access, for the engine's input `disk-state`. It has no `identity` if the access
+ * has failed, unless `isRolledBack` is set.
+ */
+export type DiskState = Omit<DiskAccess, 'disk'>;
+
+/** One node's access to its slot on a store, and to those of its peers. */
+export interface StoreClient {
+  /** The process that accesses the store, if that is not the caller. */
+  readonly pid: number | null;
+  write(bytes: Uint8Array): void;
+  read(): void;
+  close(): void;
 }
 
 export interface DiskClientOptions {
@@ -68,7 +75,7 @@ const restartMsMax = 10_000;
  */
 const lineCharsMax = 1_000_000;
 
-export class DiskClient {
+export class DiskClient implements StoreClient {
   readonly #options: DiskClientOptions;
   readonly #task: DiskTask;
   readonly #queue: RoundQueue;
@@ -102,17 +109,12 @@ export class DiskClient {
     return this.#helper?.pid ?? null;
   }
 
-  /** True if that is a whole slot, or all of it but the place of the guard's request. */
-  fits({length}: Uint8Array): boolean {
-    return [length, length + requestBytes].includes(this.#task.own.lengthBytes);
-  }
-
   /**
    * Writes this node's slot. If a disk access is still running, the write is queued until that
    * access has ended. Only one write is queued: a newer call replaces the data of an older one.
    */
   write(bytes: Uint8Array): void {
-    assert(this.fits(bytes), 'a slot has the wrong length');
+    assert(fitsSlot(this.#options.disk, bytes), 'a slot has the wrong length');
     this.#queue.write(bytes);
   }
 

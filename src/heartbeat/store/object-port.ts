@@ -1,6 +1,6 @@
 /**
- * What the bucket logic needs from an object store and from its process. The I/O process implements
- * this port with HTTP requests, and the simulator with a store in memory.
+ * What the slots of a bucket or of the witness need from their store. This port is implemented with
+ * requests to S3, with requests to etcd, and in the simulator with a store in memory.
  */
 
 import type {Timers, Work} from '../../base/common/work.ts';
@@ -71,6 +71,8 @@ export class BusyFault extends StoreFault {
 export interface ObjectPort {
   /** The monotonic clock, on which the deadline of a write is measured, and its timers. */
   readonly timers: Timers;
+  /** The preconditions that the store is known to obey. Without this, they are tested. */
+  readonly matching?: Matching;
   /** Returns null if there is no such object. */
   get(name: string, withinMs: number): Work<Stored | null>;
   put(name: string, text: string, how: Writing): Work<Written>;

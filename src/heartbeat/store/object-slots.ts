@@ -1,4 +1,4 @@
-/** The slots of a heartbeat disk as objects of a bucket (docs/internals/wire-format.md). */
+/** The slots of a bucket or of the witness, as objects (docs/internals/wire-format.md). */
 
 import {isRequest, requestBytes, requestRecord} from '../../base/common/lease-request.ts';
 import type {Timers, Work} from '../../base/common/work.ts';
@@ -57,6 +57,7 @@ export class ObjectSlots implements SlotStore {
   /** Tests the store, unless it has already passed the test or this process writes no slot. */
   *prepare(): Work<void> {
     if (this.#seat.isWatcher === true) return;
+    this.#matching ??= this.#port.matching ?? null;
     this.#matching ??= yield* tryStore(this.#port, this.#seat.node, this.#objects.withinMs);
   }
 

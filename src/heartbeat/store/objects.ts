@@ -1,4 +1,4 @@
-/** Reads and replaces the objects of a bucket, with preconditions, deadlines and retries. */
+/** Reads and replaces the objects of a store, with preconditions, deadlines and retries. */
 
 import type {Timers, Work} from '../../base/common/work.ts';
 import {retried, type Patience} from './pace.ts';

@@ -32,6 +32,8 @@ export interface QueuePorts {
   readonly timers: Pick<Timers, 'nowMs' | 'later'>;
   readonly ioMs: number;
   readonly renewMs: number;
+  /** Limits the rounds to `burst` at once, and then to one in `everyMs`. Without it, none waits. */
+  readonly rate?: {readonly burst: number; readonly everyMs: number};
   /** Makes the I/O process begin a round. `write` is null if the round only reads. */
   begin(write: Uint8Array | null): void;
   onSlot(node: string, bytes: Uint8Array, issuedMs: number): void;
@@ -45,7 +47,7 @@ interface Round {
   actions: readonly DiskAction[];
 }
 
-type Timer = 'read' | 'stuck' | 'deferred';
+type Timer = 'read' | 'stuck' | 'deferred' | 'paced';
 
 export class RoundQueue {
   readonly #ports: QueuePorts;
@@ -55,6 +57,8 @@ export class RoundQueue {
   #isReadDue = true;
   #isReady = false;
   #isClosed = false;
+  /** When the rounds so far will have been paid for at the limited rate. */
+  #paidMs = -Infinity;
 
   constructor(ports: QueuePorts) {
     this.#ports = ports;
@@ -128,7 +132,10 @@ export class RoundQueue {
   #next(): void {
     if (this.#round !== null || !this.#isReady || this.#isClosed) return;
     if (this.#pending === null && !this.#isReadDue) return;
-    const {timers, renewMs} = this.#ports;
+    const {timers, renewMs, rate: {burst, everyMs} = {burst: 1, everyMs: 0}} = this.#ports;
+    const pauseMs = this.#paidMs - (burst - 1) * everyMs - timers.nowMs();
+    if (pauseMs > 0) return this.#set('paced', Math.ceil(pauseMs), () => this.#next());
+    this.#paidMs = Math.max(this.#paidMs, timers.nowMs()) + everyMs;
     const round = this.#pending ?? {write: null, issuedMs: timers.nowMs(), actions: ['read']};
     [this.#round, this.#pending, this.#isReadDue] = [round, null, false];
     this.#watch(round);

@@ -1,6 +1,6 @@
 /**
- * One round of an I/O process: it writes this node's slot, and then reads that slot back while it
- * reads the slots of its peers. The same code serves shared disks and buckets.
+ * One round on a store: it writes this node's slot, and then reads that slot back while it
+ * reads the slots of its peers. The same code serves shared disks, buckets and the witness.
  *
  * A write counts only after it has been read back, because a store may acknowledge a write that it
  * has not stored. For the same reason the peers' slots count only if the read of this node's own

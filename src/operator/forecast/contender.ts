@@ -9,13 +9,14 @@ import {hasAddress, searchMsMax} from '../../config/times/address-search.ts';
 import {judge} from '../../judge/judge.ts';
 import type {Verdict} from '../../judge/types.ts';
 import {seenOffMs, shotOf} from './fencing.ts';
-import {againMs, heardMs, markedMs, questionAt, seenMs} from '../../config/times/silence.ts';
+import {againMs, heardMs, questionAt, seenMs} from '../../config/times/silence.ts';
 import type {Phase, Silence} from '../../config/times/silence.ts';
 import {staysShort} from './owner.ts';
 import type {Ground, Moment, Signs, Span} from './types.ts';
 import {reasons} from '../../base/common/reasons.ts';
 import {mainNodes} from '../../config/times/sites.ts';
 import {holdOf} from '../../config/times/guard-hold.ts';
+import {storesOf} from '../../lease/groups.ts';
 
 /** A takeover verdict, and the time after the fault at which it is reached. */
 interface Look {
@@ -167,14 +168,8 @@ function instantsOf(ground: Ground, signs: Signs, phase: Phase): readonly number
   const {config} = ground;
   const silent = signs.links ? [] : config.links.map(({deadMs}) => heardMs(config, phase) + deadMs);
   const {peer} = questionAt(silenceOf(ground, signs, phase), signs, {phase, ms: 0, fence: null});
-  const {arbiter: witness} = peer;
-  if (config.witness !== null && witness !== null) {
-    const markMs = markedMs(config.witness, phase);
-    silent.push(...silent.map((ms) => ms + witness.stopMs));
-    if (!signs.witness) silent.push(markMs, markMs + witness.resetMs);
-  }
-  if (signs.disk) return silent;
-  const changed = config.disks.flatMap((disk, index) => {
+  const changed = storesOf(config).flatMap((disk, index) => {
+    if (disk === config.witness ? signs.witness : signs.disk) return [];
     const {waitMs, deadMs, stopMs} = peer.disks[index]!;
     const changeMs = seenMs(disk, phase);
     const ends = [changeMs + deadMs, changeMs + waitMs, ...silent.map((ms) => ms + stopMs)];

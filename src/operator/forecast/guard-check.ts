@@ -116,7 +116,7 @@ function leaseKeys({disks, witness, quorum}: ClusterConfig, leaseMs: number): re
     ...disks
       .filter((disk) => isShort(disk.leaseMs))
       .map(({id}) => `lease = ${time(leaseMs)} in [${id}]`),
-    ...(isShort(witness?.ttlMs) ? [`ttl = ${time(leaseMs)} in [${witness!.id}]`] : []),
+    ...(isShort(witness?.leaseMs) ? [`ttl = ${time(leaseMs)} in [${witness!.id}]`] : []),
     ...(isShort(quorum?.leaseMs) ? [`dead = ${time(leaseMs / 2)} in [cluster]`] : []),
   ];
 }

@@ -17,6 +17,7 @@ import {
 import {leaseEnds, type LeaseEnds} from '../../config/times/lease-ends.ts';
 import {lastSteps} from './guard-words.ts';
 import type {Ground, Moment, Signs, Span} from './types.ts';
+import {storesOf} from '../../lease/groups.ts';
 
 /**
  * `off`: the node has no power. `unattended`: its daemon is dead or hangs, and only the guard
@@ -125,7 +126,7 @@ function unplugged(
   const {config, service} = ground;
   const areAddresses = leasedResources(service).map(({type}) => type.split('.')[0] === 'ip');
   if (!areAddresses.includes(true)) return {moments: before, runsOn: true};
-  const holdMs = addressHoldMs(config);
+  const holdMs = addressHoldMs(config, storesOf(config));
   const text = `its guard removes the addresses of ${service.name}`;
   const removed = moment(ground, [holdMs - config.timing.beatMs, holdMs], text);
   return {moments: [...before, removed], runsOn: areAddresses.includes(false)};

@@ -10,7 +10,13 @@ import {wait, type Work} from '../../base/common/work.ts';
 import type {DiskConfig} from '../../config/types.ts';
 import {recordBytes} from '../../heartbeat/layout.ts';
 import {StoreFault, BusyFault} from '../../heartbeat/store/object-port.ts';
-import type {ObjectPort, Stored, Writing, Written} from '../../heartbeat/store/object-port.ts';
+import type {
+  Matching,
+  ObjectPort,
+  Stored,
+  Writing,
+  Written,
+} from '../../heartbeat/store/object-port.ts';
 import {ObjectSlots} from '../../heartbeat/store/object-slots.ts';
 import {SharedDisk, type DiskUser, type OpenDisk} from './disk.ts';
 
@@ -23,6 +29,8 @@ const apology: Stored = {text: 'Back soon.\n', tag: '"apology"'};
 
 export class SimBucket extends SharedDisk<Stored> {
   acceptsLateWrites = false;
+  /** The preconditions that the nodes need not test. */
+  protected readonly matching?: Matching;
   #count = 0;
 
   static of(kind: BucketKind, ...args: [DiskConfig, VirtualClock, Chance]): SimBucket {
@@ -34,6 +42,7 @@ export class SimBucket extends SharedDisk<Stored> {
     const writtenMs = new Map<string, number | null>();
     const port: ObjectPort = {
       timers: process,
+      ...(this.matching && {matching: this.matching}),
       get: (name, withinMs) =>
         this.#request(user, withinMs, (answer) => {
           if (this.faults.modeOf(node) === 'gateway') return answer(apology);
@@ -55,7 +64,8 @@ export class SimBucket extends SharedDisk<Stored> {
         if (!(error instanceof StoreFault)) throw error;
       }
     }
-    return {medium, writtenMs, ...(role !== 'request' && {prepare})};
+    const needsTrial = role !== 'request' && this.matching === undefined;
+    return {medium, writtenMs, ...(needsTrial && {prepare})};
   }
 
   /** A bucket has no identifier but its URL, so a replacement always has the same one. */
@@ -71,6 +81,16 @@ export class SimBucket extends SharedDisk<Stored> {
   forClone(): SharedDisk {
     this.faults.isDamaged = true;
     return this;
+  }
+
+  /** Returns true if the next response to this node is lost. */
+  protected isLost(_node: NodeName): boolean {
+    return false;
+  }
+
+  /** Returns after how long the client gives up a request that was permitted `withinMs`. */
+  protected deadlineMs(withinMs: number): number {
+    return withinMs;
   }
 
   *#put(user: DiskUser, {name, text}: {name: string; text: string}, how: Writing): Work<Written> {
@@ -103,12 +123,12 @@ export class SimBucket extends SharedDisk<Stored> {
   ): Work<Answer> {
     let cancel: (() => void) | undefined;
     const result = yield* wait<Answer | StoreFault>((answer) => {
-      cancel = process.later(withinMs, () =>
+      cancel = process.later(this.deadlineMs(withinMs), () =>
         answer(new StoreFault('the store does not answer in time', true)),
       );
       this.access(node, (hasFailed) => {
         if (hasFailed) answer(new StoreFault('the store is not reached (ECONNREFUSED)'));
-        else if (process.isPowered) serve(answer);
+        else if (process.isPowered) serve(this.isLost(node) ? () => undefined : answer);
       });
     });
     cancel?.();

@@ -69,10 +69,10 @@ export function applyToEtcd(
 ): void {
   if (action.verb === 'etcd') {
     for (const node of nodes) {
-      if (action.node === '*' || action.node === node) etcd?.setMode(node, action.mode);
+      if (action.node === '*' || action.node === node) etcd?.setConnection(node, action.mode);
     }
   } else if (action.state === 'new-leader') etcd?.changeLeader();
-  else if (action.state === 'empty') etcd?.rollBack();
+  else if (action.state === 'empty') etcd?.replace(false, null);
   else etcd?.setMajority(action.state === 'majority');
 }
 

@@ -28,6 +28,7 @@ import {behaviourOf, type ClusterShape} from './shape.ts';
 import {skewed, type SkewKind} from './skew.ts';
 import type {OwnLink} from '../../config/cluster/own-link.ts';
 import {admit, type Admission} from '../../engine/index.ts';
+import {storesOf} from '../../lease/groups.ts';
 
 /** What a node needs from the cluster around it. */
 export interface NodePorts {
@@ -113,7 +114,7 @@ export class SimNode {
     this.guards = new Guards({
       clock,
       machine: this.machine,
-      media: {disks: ports.disks, etcd: ports.etcd},
+      stores: storesOf<SharedDisk>({disks: ports.disks, witness: ports.etcd}),
       dateMs: () => wallOffsetMs + clock.nowMs() + this.machine.dateOffMs,
       acted: (news) => ports.observer().onGuard(name, news, clock.nowMs()),
       reset: () => this.#reset(),

@@ -12,7 +12,6 @@ const routine: ReadonlySet<Effect['type']> = new Set([
   'guard',
   'probe',
   'check-ready',
-  'ask-witness',
   'feed-watchdog',
 ]);
 

@@ -16,7 +16,6 @@ const unordered: ReadonlySet<Input['type']> = new Set<Input['type']>([
   'fence-ready',
   'fence-result',
   'power',
-  'witness-answer',
   'pinged',
   'load',
 ]);

@@ -39,6 +39,7 @@ import {arrange, everyTrigger, natureOf, type ResourcesShape} from './shape-reso
 import type {WatchdogKind} from './watchdog.ts';
 import {clusterKeys, clusterSettings} from '../../config/options/cluster-keys.ts';
 import {resourcesWith} from './copies/kinds.ts';
+import {witnessConfig} from '../../config/cluster/arbitrator.ts';
 
 /** A service: the real duration of its scripts, and its configured time limits. */
 export interface ServiceShape extends ResourcesShape {
@@ -246,7 +247,7 @@ export function configOf(shape: ClusterShape): ClusterConfig {
     arrays: [],
     watchdogs: watchdogsOf(shape, nodes),
     pings: shape.ping === true ? pingsOf(nodes, timing) : new Map(),
-    witness: shape.etcd === true ? witnessOf(shape, nodes) : null,
+    witness: shape.etcd === true ? witnessOf(shape, nodes, timing) : null,
     neverReset: shape.reset === 'no' ? nodes : undefined,
     digest: digestText(JSON.stringify(shape)),
   });
@@ -314,20 +315,15 @@ function watchdogsOf(
   return new Map(nodes.map((node) => [node, watchdog]));
 }
 
-function witnessOf(shape: ClusterShape, nodes: readonly NodeName[]): WitnessConfig {
+function witnessOf(shape: ClusterShape, nodes: readonly NodeName[], timing: Timing): WitnessConfig {
   const {ttlMs} = profiles[shape.profile];
   const files = {ca: null, cert: null, key: null, user: null, password: null};
-  return {
-    id: 'arbitrator#1',
-    kind: 'etcd',
-    endpoints: [],
-    prefix: '',
-    ttlMs,
-    renewMs: ttlMs / 4,
-    timeoutMs: ttlMs / 8,
-    files: new Map(nodes.map((node) => [node, files])),
-    place,
-  };
+  const access = {id: diskId('arbitrator#1'), endpoints: [], prefix: '', place};
+  return witnessConfig(
+    {...access, files: new Map(nodes.map((node) => [node, files]))},
+    {ttlMs, timeoutMs: null},
+    timing.clockErrorRatio,
+  );
 }
 
 function linkOf(number: number, nodes: readonly NodeName[], timing: Timing): LinkConfig {

@@ -1,6 +1,5 @@
 /** Carries out the decisions of the engine in a simulated daemon, and returns their results. */
 
-import type {WitnessQuestion} from '../../arbitration/witness.ts';
 import type {ServiceConfig} from '../../config/types.ts';
 import type {ServiceName} from '../../base/common/ids.ts';
 import type {Input} from '../../state/inputs.ts';
@@ -15,6 +14,7 @@ import type {Life} from './life.ts';
 import {LocalServices, type Helpers} from './local-services.ts';
 import type {Roughness} from './rough.ts';
 import {Helper} from './disk-helper.ts';
+import {storesOf} from '../../lease/groups.ts';
 
 /** The duration of a call to the watchdog's driver, ms. */
 const deviceMs = 5;
@@ -36,7 +36,7 @@ export class SimShell {
   readonly #rough: Roughness;
   readonly #supervisor: Helpers['supervisor'];
   readonly #fencer: SimFencer;
-  readonly #helpers: readonly Helper[];
+  readonly #helpers: ReadonlyMap<string, Helper>;
 
   constructor(process: ShellProcess, ports: DaemonPorts, own: Helpers) {
     this.#process = process;
@@ -45,12 +45,13 @@ export class SimShell {
     this.#supervisor = own.supervisor;
     this.runner = new LocalServices(process, ports, own);
     this.#fencer = this.#createFencer();
-    this.#helpers = ports.disks.map((disk) => this.#createHelper(disk));
+    const stores = storesOf<SharedDisk>({disks: ports.disks, witness: ports.etcd});
+    this.#helpers = new Map(stores.map((store) => [store.config.id, this.#createHelper(store)]));
   }
 
   /** Call this when the process has ended. */
   close(): void {
-    for (const helper of this.#helpers) helper.close();
+    for (const helper of this.#helpers.values()) helper.close();
     this.#supervisor.close();
   }
 
@@ -66,9 +67,9 @@ export class SimShell {
       case 'use-config':
         return this.#ports.useConfig(effect.digest);
       case 'write-slot':
-        return this.#helperOf(effect.disk)?.write(effect.bytes);
+        return this.#helpers.get(effect.disk)?.write(effect.bytes);
       case 'read-slots':
-        return this.#helperOf(effect.disk)?.read();
+        return this.#helpers.get(effect.disk)?.read();
       case 'probe':
         return this.#probe(effect);
       case 'check-ready':
@@ -98,8 +99,6 @@ export class SimShell {
       case 'switch-on':
       case 'look-power':
         return this.#callDevice(effect);
-      case 'ask-witness':
-        return this.#askEtcd(effect.id, effect.question);
       case 'self-fence':
         return this.#ports.onFence();
       case 'drain':
@@ -125,10 +124,6 @@ export class SimShell {
     }
   }
 
-  #helperOf(disk: string): Helper | undefined {
-    return this.#helpers[this.#ports.disks.findIndex(({config}) => config.id === disk)];
-  }
-
   #checkReady(effect: OutwardEffect & {type: 'check-ready'}): void {
     const service = this.#process.service(effect.service);
     if (service !== undefined) this.runner.checkReady({...effect, service});
@@ -144,13 +139,6 @@ export class SimShell {
   }
 
   /** Sends a request to etcd. If the response arrives while the daemon is paused, it is queued. */
-  #askEtcd(id: number, question: WitnessQuestion): void {
-    const {etcd, machine} = this.#ports;
-    etcd?.ask(machine.node, {id, question, issuedMs: this.#process.nowMs()}, (answer) => {
-      this.#process.event(() => this.#process.give({type: 'witness-answer', answer}));
-    });
-  }
-
   /**
    * Arms, feeds or releases the watchdog. As in the real daemon, a feed request is ignored once its
    * deadline (`untilMs`) has passed.
@@ -219,7 +207,6 @@ export class SimShell {
       case 'fence-word':
       case 'switch-on':
       case 'look-power':
-      case 'ask-witness':
       case 'probe':
       case 'expect-start':
       case 'check-ready':

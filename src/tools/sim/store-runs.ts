@@ -62,16 +62,14 @@ function timed(fromMs: number, steps: Steps): {actions: TimedAction[]; atMs: num
 }
 
 /**
- * What the manual tells the operator to do after the repair. A witness that has lost data is used
- * again after a reload. The I/O process distrusts a medium for five minutes after a stale read, and
+ * What the manual tells the operator to do after the repair. A node distrusts a medium for five minutes after a stale read, and
  * a store without preconditions for a minute after a timeout. Most runs restart the daemons to save
  * that time.
  */
 function aftercare({chance, shape, nodes, medium}: Setting, faults: readonly TimedAction[]): Steps {
-  const reloads = nodes.map((node): Action => ({verb: 'daemon-reload', node}));
-  if (medium === 'etcd') return reloads;
   // A repeated write that replaces a newer one looks like a stale read.
-  const modes = shape.bucket === 'conditional' ? ['stale'] : ['stale', 'duplicate'];
+  const isConditional = medium === 'etcd' || shape.bucket === 'conditional';
+  const modes = isConditional ? ['stale'] : ['stale', 'duplicate'];
   const wasStale = faults.some(
     ({action}) => action.verb === 'medium' && modes.includes(action.mode),
   );
@@ -158,13 +156,9 @@ function requestFault(setting: Setting, node: string): Action {
   return fault(setting, node, mode, ms);
 }
 
-/**
- * The node gets a replica that lags. The witness is written so rarely that a lag is observable only
- * if it outlasts the first heartbeats of a new daemon.
- */
+/** The node gets a replica that lags. */
 function lag(setting: Setting, node: string): Action {
-  const lagsMs = setting.medium === 'etcd' ? [8_000] : [200, 200, 1_500, 8_000];
-  return fault(setting, node, 'lag', setting.chance.pick(lagsMs));
+  return fault(setting, node, 'lag', setting.chance.pick([200, 200, 1_500, 8_000]));
 }
 
 /** Something else that happens during a partition, or nothing. */
@@ -223,13 +217,11 @@ function partition(setting: Setting): Steps {
 
 /** The medium is replicated between two sites, and the line between the sites fails. */
 function twoSites(setting: Setting): Steps {
-  const {chance, nodes, medium} = setting;
+  const {chance, nodes} = setting;
   const remote = chance.pick([owner, owner, chance.pick(nodes)]);
-  // The witness holds no heartbeats, so its lag shows only when a new daemon writes its entries.
-  const news = medium === 'etcd' ? restartDaemon(chance.pick(nodes)) : [];
   const beginning = chance.percent(50)
     ? [lag(setting, remote), ...morning(setting)]
-    : [...morning(setting), lag(setting, remote), ...news, morningMs];
+    : [...morning(setting), lag(setting, remote), morningMs];
   // Neither a restart nor a replication that has caught up makes the medium trustworthy again.
   const meanwhile = chance.pick<Steps>([
     [],

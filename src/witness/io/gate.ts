@@ -47,7 +47,7 @@ interface Lease {
 
 const callMs = 10_000;
 /** etcd keeps each old value until it is compacted. This is done after so many bytes of writes. */
-const historyBytesMax = 500_000;
+const historyBytesMax = 4_000_000;
 const noFiles = {ca: null, cert: null, key: null, user: null, password: null};
 
 /** An error in the form that etcd gives them. */

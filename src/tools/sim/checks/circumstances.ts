@@ -24,7 +24,7 @@ export interface Sight {
   readonly isHeard: boolean;
   /** True if one of the two machines is a clone, or that machine has had a clone. */
   readonly isCloned: boolean;
-  /** True if it was heard after it was confirmed dead, or is seen to renew a lease in etcd. */
+  /** True if it was heard after it was confirmed dead. */
   readonly contradicts: boolean;
   /** True if that node was running when an operator last confirmed it dead. */
   readonly isWronglyConfirmed: boolean;
@@ -49,8 +49,6 @@ interface Knowledge {
   confirmedMs: number;
   /** When a confirmation was typed that has no answer yet. It may start a service before that. */
   confirmingMs: number;
-  /** When etcd last showed its lease. -Infinity if the newest answer showed none. */
-  leasedMs: number;
   /** Since when it has been heard without a gap, while both had working copies of a disk. */
   comparedSinceMs: number;
   isCopyEvident: boolean;
@@ -69,7 +67,6 @@ export class Circumstances implements Observer {
     heardMs: -Infinity,
     confirmedMs: Infinity,
     confirmingMs: -Infinity,
-    leasedMs: -Infinity,
     comparedSinceMs: Infinity,
     isCopyEvident: false,
   }));
@@ -177,13 +174,6 @@ export class Circumstances implements Observer {
     }
   }
 
-  onTurn({node, input, atMs}: Turn): void {
-    if (input.type !== 'witness-answer' || !input.answer.outcome.ok) return;
-    for (const row of input.answer.outcome.rows) {
-      this.#known.of(node, row.node).leasedMs = row.present === null ? -Infinity : atMs;
-    }
-  }
-
   onDecision(turn: Turn): void {
     this.#noteStarts(turn, false);
   }
@@ -246,13 +236,10 @@ export class Circumstances implements Observer {
     const readMs = ledger[hasCopy ? 'latestMs' : 'heardMs'](own.node, other.node);
     const slotMs = own.isClone || other.isClone ? -Infinity : readMs;
     const heardMs = Math.max(known.heardMs, slotMs);
-    const renews =
-      world.daemon(other.node)?.paused === false &&
-      nowMs - known.leasedMs < (mine.config.witness?.renewMs ?? 0);
     return {
       isHeard: nowMs - heardMs < mine.config.timing.deadMs,
       isCloned,
-      contradicts: heardMs > Math.max(known.confirmedMs, known.confirmingMs) || renews,
+      contradicts: heardMs > Math.max(known.confirmedMs, known.confirmingMs),
       isWronglyConfirmed: [...this.#confirmed.values(), ...this.#confirming.values()].some(
         ({over, isWrong}) => over === other.node && isWrong,
       ),

@@ -21,6 +21,7 @@ import type {Ledger} from './ledger.ts';
 import {flexService, isExcused, repair, startsService} from './rule.ts';
 import type {Excuse, Report} from './rule.ts';
 import type {RuleId} from './rule-id.ts';
+import {storesOf} from '../../../lease/groups.ts';
 
 /** A tolerance in ms. It allows for a heartbeat in transit, and for an engine that runs late. */
 const slackMs = 100;
@@ -255,8 +256,9 @@ export class Grants implements Observer {
     const {service, other, proof} = passed;
     // Use the dead times configured on the starting node, because configurations may differ between
     // nodes.
-    const {links, disks, lease} = world.daemon(start.node)?.engine.config ?? world.config;
-    const media = [...links, ...disks];
+    const inForce = world.daemon(start.node)?.engine.config ?? world.config;
+    const {links, lease} = inForce;
+    const media = [...links, ...storesOf(inForce)];
     const silentMs =
       start.atMs - this.#ledger[lease === 'short' ? 'latestMs' : 'heardMs'](start.node, other);
     if (proof === undefined) {

@@ -30,20 +30,7 @@ const toldBeats = 4;
 /** The time in which the guard learns of a stop that has succeeded, ms. */
 const learnMs = 3_000;
 
-export const doubtfulLease: readonly Excuse<AtNode>[] = [
-  storageFaulty,
-  oldFiles,
-  cloned,
-  {
-    when:
-      'etcd is the only place that stores leases, it holds a takeover claim against the node, ' +
-      "and not all other nodes are able to acknowledge the node's heartbeats.",
-    covers: ({ledger, node}) =>
-      ledger.world.disks.length === 0 &&
-      ledger.world.etcd?.isClaimed(node) === true &&
-      ledger.world.nodes.some((other) => other !== node && ledger.contactMs(node, other) === 0),
-  },
-];
+export const doubtfulLease: readonly Excuse<AtNode>[] = [storageFaulty, oldFiles, cloned];
 
 export const completed: readonly Excuse<{readonly isBegun: boolean}>[] = [
   {

@@ -38,8 +38,6 @@ export interface Hiccup {
   readonly verbs: ReadonlySet<Action['verb']>;
   /** True if a peer has begun to fence the owner. */
   readonly isFenced: boolean;
-  /** True if etcd had a takeover claim against the owner when its service was stopped. */
-  readonly isClaimed: boolean;
   readonly suffered: ReadonlySet<Harm>;
   /** The services for which its guard or its daemon has reset the owner. */
   readonly resetFor: ReadonlySet<ServiceName>;
@@ -118,9 +116,8 @@ function isAbsenceForgotten({world, service, owner, left, restarted}: Hiccup): b
 /** The suspension can not be resumed. It is given up once the silent node is proven out. */
 const isInDoubt = (hiccup: Hiccup): boolean => isAbsenceForgotten(hiccup) && reachesReserve(hiccup);
 
-function isPeerUnvouched({world, owner, restarted, verbs}: Hiccup): boolean {
-  const hasWitness = world.etcd !== null && !verbs.has('etcd') && !verbs.has('etcd-members');
-  return !hasWitness && [...restarted].some((node) => node !== owner);
+function isPeerUnvouched({owner, restarted}: Hiccup): boolean {
+  return [...restarted].some((node) => node !== owner);
 }
 
 type OutageExcuse = Excuse<Hiccup> & {readonly costs: Harm};
@@ -161,8 +158,7 @@ const ownExcuses: readonly OutageExcuse[] = [
   {
     when:
       "A peer's daemon restarts while the service is suspended, so that [its " +
-      'report](#the-end-of-a-suspension) might come from a restored state directory, and there ' +
-      'is no witness that has worked throughout.',
+      'report](#the-end-of-a-suspension) might come from a restored state directory.',
     costs: 'restart',
     covers: (hiccup) => mayBeSuspended(hiccup) && isPeerUnvouched(hiccup),
   },
@@ -191,11 +187,6 @@ const ownExcuses: readonly OutageExcuse[] = [
     when: 'A node was unreachable for so long that a peer has begun to fence it.',
     costs: 'reset',
     covers: ({isFenced}) => isFenced,
-  },
-  {
-    when: 'A peer has already written a takeover claim to the witness.',
-    costs: 'restart',
-    covers: ({isClaimed}) => isClaimed,
   },
   {
     when:

@@ -79,7 +79,6 @@ const bootMs = 10_000;
 interface Episode extends Hiccup {
   faultMs: number;
   isFenced: boolean;
-  isClaimed: boolean;
   readonly verbs: Set<Action['verb']>;
   readonly restarted: Set<NodeName>;
   readonly suffered: Set<Harm>;
@@ -180,7 +179,6 @@ export class Outage implements Observer {
     if (node === episode.owner) {
       if (isKept) return;
       episode.suffered.add('restart');
-      episode.isClaimed ||= this.#ledger.world.etcd?.isClaimed(node) === true;
     } else if (machine.isActive(service)) {
       // A takeover that began during the fault may reach its first script just after it.
       const isInTime = atMs < this.#wholeSinceMs + resumeMs(this.#ledger.world.config);
@@ -214,7 +212,6 @@ export class Outage implements Observer {
         restarted: new Set(),
         faultMs: 0,
         isFenced: false,
-        isClaimed: false,
         verbs: new Set(),
         suffered: new Set(),
         resetFor: new Set(),

@@ -51,7 +51,9 @@ export class RestoredStores implements Observer {
 
   onHeard(heard: Heard): void {
     for (const wait of this.#waits) {
-      if (wait.node !== heard.to || !this.#showsUse(wait, heard)) continue;
+      // A peer shows its use of a store by writing to it.
+      const isWrite = heard.medium === wait.medium && heard.sentMs > wait.restoredMs;
+      if (wait.node !== heard.to || !isWrite) continue;
       const firstMs = wait.firstSeenMs.get(heard.from) ?? heard.atMs;
       wait.firstSeenMs.set(heard.from, firstMs);
       const leasesMs = leasesOf(this.#world.config).map(({leaseMs}) => leaseMs);
@@ -78,14 +80,6 @@ export class RestoredStores implements Observer {
     if (action.verb !== 'rollback') return [];
     if (action.disk === 'etcd') return witnessIds;
     return disks.map(({id}) => id).filter((id) => action.disk === '*' || id === action.disk);
-  }
-
-  /** A peer shows its use of a disk by writing to it, and reports its use of the witness. */
-  #showsUse({medium, restoredMs}: Wait, heard: Heard): boolean {
-    const {etcd, config} = this.#world;
-    if (heard.sentMs <= restoredMs) return false;
-    if (etcd === null || medium !== config.witness?.id) return heard.medium === medium;
-    return etcd.serves(heard.from) && etcd.serves(heard.to);
   }
 
   /**

@@ -23,7 +23,6 @@ import {sharedSize, type SharedMemory} from '../../../guard/renewals.ts';
 import {serveStops, type StopInstructions} from '../../../guard/stop-helper.ts';
 import type {GuardConnection} from '../../../guard/supervisor-ports.ts';
 import type {GuardConnectionListener} from '../../../guard/supervisor.ts';
-import type {SimEtcd} from '../witness.ts';
 import type {SharedDisk} from '../disk.ts';
 import type {Life} from '../life.ts';
 import type {Machine} from '../machine.ts';
@@ -34,7 +33,7 @@ import type {SimProcess} from './process.ts';
 /** What a guard needs from its machine. */
 export interface GuardMachine {
   readonly machine: Machine;
-  readonly media: {readonly disks: readonly SharedDisk[]; readonly etcd: SimEtcd | null};
+  readonly stores: readonly SharedDisk[];
   spawn(): SimProcess;
   hostOf(life: Life): GuardHost;
 }
@@ -166,7 +165,7 @@ function startStopHelper(
 
 function watch(
   order: WatchInstructions | LeaseRequestInstructions,
-  {media: {disks, etcd}}: GuardMachine,
+  {stores: disks}: GuardMachine,
   {life, say}: {readonly life: SimProcess; readonly say: (message: FromLeaseWatcher) => void},
 ): void {
   const {node, config} = order;
@@ -177,13 +176,6 @@ function watch(
       const disk = disks.find((one) => one.config.id === id)!;
       watchDisk(disk, {node, peers, process: life}, listener);
     },
-    ask:
-      etcd &&
-      ((question) =>
-        wait((resume) => {
-          const asked = {id: 0, question, issuedMs: life.nowMs()};
-          etcd.ask(node, asked, (answer) => life.event(() => resume(answer)));
-        })),
     say,
   };
   if ('slots' in order) return watchLeases(order, ports);

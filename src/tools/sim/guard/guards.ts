@@ -17,7 +17,7 @@ import {SimProcess} from './process.ts';
 export const guardFaults = ['kill', 'pause', 'resume', 'broken', 'ok'] as const;
 export type GuardFault = (typeof guardFaults)[number];
 
-export interface GuardsPorts extends Pick<GuardMachine, 'machine' | 'media'> {
+export interface GuardsPorts extends Pick<GuardMachine, 'machine' | 'stores'> {
   readonly clock: VirtualClock;
   /** Called for all that a guard does. */
   acted(news: GuardNews): void;
@@ -31,7 +31,7 @@ const stepMs = 1e-3;
 
 export class Guards implements GuardMachine {
   readonly machine: Machine;
-  readonly media: GuardMachine['media'];
+  readonly stores: GuardMachine['stores'];
   readonly #ports: GuardsPorts;
   readonly #notes: GuardReport[] = [];
   #processes: SimProcess[] = [];
@@ -43,7 +43,7 @@ export class Guards implements GuardMachine {
   constructor(ports: GuardsPorts) {
     this.#ports = ports;
     this.machine = ports.machine;
-    this.media = ports.media;
+    this.stores = ports.stores;
   }
 
   /** Also those that are paused. There are two while one is being replaced. */

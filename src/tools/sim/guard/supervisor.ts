@@ -11,7 +11,6 @@ import {
   watchOf,
   type WatchInstructions,
 } from '../../../guard/lease-watcher.ts';
-import {requestOf} from '../../../guard/lease-request.ts';
 import {Supervisor} from '../../../guard/supervisor.ts';
 import type {SupervisorPorts} from '../../../guard/supervisor-ports.ts';
 import type {Life} from '../life.ts';
@@ -48,7 +47,7 @@ export class SimSupervisor extends Supervisor {
         ),
       pack: (order) => order,
       watch: () => this.#watchOrder(),
-      request: () => requestOf(ports.engine()),
+      request: () => ({node: ports.engine().node, config: ports.engine().config}),
       packRequest: (order) => order,
       prepare: () => undefined,
       start: (done) => {

@@ -1,12 +1,18 @@
 /**
- * Signs the entries of this cluster in the witness. A signed entry contains the id of the cluster
- * key, the signature and the text. The signature covers the name of the entry and the text. If two
- * clusters use the same prefix by mistake, they notice the wrong signatures, and do not end each
- * other's leases.
+ * Signs and verifies the entries that release 0.6 keeps on the witness. A signed entry contains the
+ * id of the cluster key, the signature and the text. The signature covers the name of the entry and
+ * the text.
  */
 
 import {createHmac, timingSafeEqual} from 'node:crypto';
-import type {Seal} from '../etcd-wire.ts';
+
+/** `key` is the name of the entry in etcd. */
+export interface Seal {
+  /** Returns the text with its signature. */
+  readonly close: (key: string, text: string) => string;
+  /** Returns the text of a signed value, or null if the signature is wrong. */
+  readonly open: (key: string, value: string) => string | null;
+}
 
 export interface SealKey {
   readonly id: number;
