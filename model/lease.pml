@@ -1,6 +1,7 @@
 /*
  * The short lease on a disk: a holder with its daemon and its guard, and a survivor. Searched in
- * full by test/search; docs/internals/safety-evidence.md says what is left out.
+ * full by test/search; docs/internals/safety-evidence.md says what is left out. A bucket and the
+ * witness follow the same rules as the disk.
  *
  * Every step may be put off for ever, which stands for any stall, cut, slow disk or crash. Only the
  * guard's deadline is certain. Times of the holder count down on its clock, which may lose a tick.

@@ -2,7 +2,7 @@
  * Two nodes, one service of class exclusive (or data, with -DWATCHDOG), links that may fail one way,
  * and a shared disk with a lease: who runs it, and when? Searched in full by test/search; what is
  * left out, and why, is in docs/internals/safety-evidence.md. The rules are those of src/arbitration and
- * src/ownership, and carry their names.
+ * src/ownership, and carry their names. A bucket and the witness follow the same rules as the disk.
  *
  * Time is a tick, in which every healthy node takes exactly one turn, in either order. So two
  * clocks never differ by more than a tick, which is what MARGIN is for. Ages are ticks since

@@ -5,7 +5,8 @@
  *
  * The watcher repeatedly tells the guard until when no other node can take over on an expired
  * lease, and the guard postpones its deadlines to that time. If another node shows a sign of life,
- * or if the watcher cannot read, it reports nothing, so the deadlines stay. A takeover needs every group of stores, so a result from any group is enough here.
+ * or if the watcher cannot read, it reports nothing, so the deadlines stay. A takeover needs every
+ * group of stores, so a result from any group is enough here.
  */
 
 import type {DiskId, NodeName} from '../base/common/ids.ts';

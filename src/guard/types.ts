@@ -6,9 +6,9 @@
  * With `lease = short`, a healthy node has a short lease, which expires within the heartbeat
  * timeout, so that a takeover after a crash need not wait any longer than that. A node that is
  * alive but in trouble, for example because a peer's acknowledgement is overdue, requests the long
- * lease in order to keep its services. The daemon writes that request into its heartbeats, to the
- * shared disks and to the witness (etcd). If the daemon has exited or is late, the guard writes it
- * to the disks and the witness instead (lease-request.ts).
+ * lease in order to keep its services. The daemon writes that request into its heartbeats, and so
+ * to its slots on the shared disks and the witness. If the daemon has exited or is late, the guard
+ * writes it to those slots instead (lease-request.ts).
  *
  * A *proof* is the evidence about a failed node on which a takeover is based, for example that its
  * lease has expired or that it was fenced. A service's *class* says which proof a takeover needs. A

@@ -259,12 +259,9 @@ export interface Frame {
 
 /** The sender's last confirmed access to one medium, which the receiver compares with its reads. */
 export interface Receipt {
-  /** hashName of the medium's section. */
+  /** The result of `mediumHash` for the store. */
   readonly medium: number;
-  /**
-   * For a disk or bucket, the sequence number of the heartbeat in the sender's slot. For the
-   * witness, the etcd revision. 0 if the sender's last access has failed.
-   */
+  /** The sequence number of the heartbeat in the sender's slot. 0 if its last access has failed. */
   readonly position: number;
   /** True if the access was confirmed just now. The receiver then reads the medium at once. */
   readonly isTest: boolean;

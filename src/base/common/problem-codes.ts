@@ -24,7 +24,7 @@ interface Meaning {
    * What shows that it is over.
    * - `seen`: every node can tell at any time.
    * - `run`: it also ends with the run of the service on its node.
-   * - `arbiter`, `peer`: nothing does while the arbiter, or every other node, is away.
+   * - `arbiter`, `peer`: it cannot end while the witness, or every other node, is unreachable.
    */
   readonly ends?: 'seen' | 'run' | 'arbiter' | 'peer';
 }

@@ -22,7 +22,7 @@ export const reasons = {
     'a node sends heartbeats although its fence device reported it as off, so the device is ' +
     'not trusted',
   'fence-unsure': 'the other node is alive, but its fence device does not report it as on',
-  'arbiter-granted': 'the witness confirmed that the lease has expired, which permits the takeover',
+  'arbiter-granted': 'the lease on the witness has expired, which permits the takeover',
   'operator-confirmed-dead': 'an operator confirmed that the other node is dead',
   'outside-sees-us':
     "the other node is unreachable, and this node's own links or ping targets work",
@@ -70,7 +70,7 @@ export const reasons = {
   'arbiter-unreachable':
     'the witness does not answer or cannot be trusted, so no lease can be checked or renewed',
   'arbiter-no-member':
-    'the other node never had a lease on this witness, so its missing lease proves nothing',
+    'the other node has no slot on this witness, so the witness proves nothing about it',
   'arbiter-back': 'this node can reach the witness again, and holds a lease there',
   'arbiter-at-risk': 'the witness works, but reports a problem of its own',
   'last-node': 'this node has an extended lease while all other nodes are shut down',

@@ -220,9 +220,9 @@ export async function remove(invocation: Invocation): Promise<number> {
 }
 
 /**
- * Rebuilds a witness from a backup of witness.json. The backup has no etcd data, so all leases are
- * lost. A running daemon notices that etcd was rebuilt, and refuses to use it until its peers have
- * noticed that too. So this command tells the operator what to do if a node is down.
+ * Rebuilds a witness from a backup of witness.json. The backup has no etcd data, so all slots are
+ * lost. A running daemon notices that etcd was rebuilt, and holds no lease there until it has seen
+ * its peers write to it. So this command tells the operator what to do if a node is down.
  */
 export async function restore(invocation: Invocation): Promise<number> {
   const {world, command, operands, paths} = invocation;

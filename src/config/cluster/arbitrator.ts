@@ -1,5 +1,6 @@
 /**
- * `[arbitrator#1]` of cluster.conf: an external etcd cluster. It is a store like a heartbeat disk, in which each node renews its lease. All nodes must use the same etcd, so there is only one such
+ * `[arbitrator#1]` of cluster.conf: an external etcd cluster. It is a store like a heartbeat disk,
+ * in which each node renews its lease. All nodes must use the same etcd, so there is only one such
  * section.
  */
 

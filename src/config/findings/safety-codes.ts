@@ -49,7 +49,8 @@ export const safetyCodes = {
     'Increase "ttl" or reduce "timeout" in [arbitrator#1].',
   ),
   HA_CONF_ARBITER_PLAIN: warning(
-    "The connection to the witness is not encrypted. An attacker could revoke a node's lease.",
+    "The connection to the witness is not encrypted. An attacker could make a node's lease " +
+      'appear to have expired.',
     'Use https:// endpoints with ca_file, cert_file and key_file, or reach the witness over a ' +
       'separate network.',
   ),

@@ -138,7 +138,8 @@ export function extraLeaseMs(leaseMs: number): number {
 }
 
 /**
- * For how many ms after sending a renewal a node treats a lease as valid. This is slightly less than its length, to allow for clock error.
+ * For how many ms after sending a renewal a node treats a lease as valid. This is slightly less
+ * than its length, to allow for clock error.
  */
 export function heldMs(ttlMs: number, clockErrorRatio: number): number {
   return Math.floor(ttlMs * (1 - 2 * clockErrorRatio));

@@ -217,8 +217,8 @@ export function witnessRows({witness}: TimedConfig): readonly Row[] {
 
 /**
  * Rule I5: before a takeover, a node must wait until the holder of a lease has stopped its
- * services or has been reset. Returns one row per store. A node with a watchdog needs a longer wait,
- * so there is an additional row per store for each such node.
+ * services or has been reset. Returns one row per store. A node with a watchdog needs a longer
+ * wait, so there is an additional row per store for each such node.
  */
 export function waitRows(config: TimedConfig): readonly Row[] {
   const {watchdogs, timing} = config;

@@ -308,8 +308,8 @@ export function waitOf(config: ClusterConfig, disk: DiskConfig): number {
 
 /**
  * Returns the steps that a takeover must wait for until the silent node's lease has expired: one
- * list per store. The last step is to read it
- * once more, in case the silent node renewed the lease since the previous read.
+ * list per store. The last step is to read the store once more, in case the silent node has renewed
+ * the lease since the previous read.
  */
 function leaseWaits({config}: Question): readonly (readonly TakeoverPart[])[] {
   return storesOf(config).map((disk) => {

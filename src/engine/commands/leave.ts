@@ -8,8 +8,7 @@
  * and `gone` once that has ended. With `keep`, it is `keeping` throughout. `engine.pendingShutdown`
  * is the shutdown command that is waiting for its reply.
  *
- * The *guard* is the separate
- * process that ends services when this node's lease expires.
+ * The *guard* is the separate process that ends services when this node's lease expires.
  */
 
 import {longestChildrenWaitMs} from '../../config/service/order.ts';
@@ -183,7 +182,8 @@ export function countGoodbye(engine: Engine): void {
 }
 
 /**
- * Makes the daemon exit once the final heartbeats have been sent, and written to every working store. A peer whose daemon starts later can learn of the clean shutdown only from there.
+ * Makes the daemon exit once the final heartbeats have been sent, and written to every working
+ * store. A peer whose daemon starts later can learn of the clean shutdown only from there.
  */
 export function endLeave(engine: Engine): void {
   const {finalHeartbeats, config, media, nowMs} = engine;

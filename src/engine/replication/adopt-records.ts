@@ -1,6 +1,6 @@
 /**
- * Keeps this node's replication records up to date from what the other nodes report, in heartbeats,
- * on the heartbeat disks and in the witness, an etcd server.
+ * Keeps this node's replication records up to date from what the other nodes report in their
+ * heartbeats, on the network or in their slots on the stores.
  *
  * Each replicated service has a replication record. It names the last primary (`writer`) and the
  * replicas (`copies`) that have its confirmed writes, and so decides which replica may be promoted.

@@ -4,9 +4,9 @@
  * them. A position travels with the replication record:
  * 1. The primary's driver reports it in a probe, and the primary adds the epoch of its record.
  * 2. Each node sends the newest position that it knows in its regular heartbeats, and so in its
- *    slots on the heartbeat disks. stored-positions.ts also writes it to the witness.
- * 3. A node adopts a position from the same heartbeat or witness entry as the record. It therefore
- *    knows the position as soon as that report has ended its doubts about the record.
+ *    slots on the stores.
+ * 3. A node adopts a position from the same heartbeat as the record. It therefore knows the
+ *    position as soon as that report has ended its doubts about the record.
  *
  * For example, the whole machine of the primary node1 is restored from a snapshot. Its daemon must
  * hear from node2, or read what node2 has stored, before it may promote anything. That report has a

@@ -99,7 +99,8 @@ export function dropHarmlessSyncSets(engine: Engine, service: ServiceRuntime): v
  * new one was written. This node's lease does not rule that out, because a machine that was paused
  * may not know yet that its lease has expired, and never finds out if its clock stood still.
  *
- * The peer writes its announcement to the stores before it reads the record, and this node reads the stores after it has written the record, so at least one of them sees the other.
+ * The peer writes its announcement to the stores before it reads the record, and this node reads
+ * the stores after it has written the record, so at least one of them sees the other.
  */
 function isTakingOver(service: ServiceRuntime, peer: PeerRuntime): boolean {
   const state = reportOf(service, peer)?.state;

@@ -6,7 +6,8 @@ import {witnessState} from '../stores/witness-state.ts';
 
 /**
  * Returns the alarm for the witness, or null. If it does not respond, the alarm is raised after
- * half of the lease time, so that a single lost response does not cause one. A fault that needs an operator raises the alarm at once.
+ * half of the lease time, so that a single lost response does not cause one. A fault that needs an
+ * operator raises the alarm at once.
  */
 export function witnessAlarm(engine: Engine): Alarm | null {
   const state = witnessState(engine);

@@ -1,7 +1,7 @@
 /**
- * Verifies a heartbeat disk, a bucket or the witness on each read and write. Two checks decide whether such a
- * *store* can be trusted with leases: history.ts detects that it was replaced or restored, and
- * receipts.ts detects that the nodes do not see the same data in it.
+ * Verifies a heartbeat disk, a bucket or the witness on each read and write. Two checks decide
+ * whether such a *store* can be trusted with leases: history.ts detects that it was replaced or
+ * restored, and receipts.ts detects that the nodes do not see the same data in it.
  *
  * `trust` holds what these checks have found out about one store. A store that is *disqualified* is
  * not used until an operator resets it.

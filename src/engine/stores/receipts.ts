@@ -2,11 +2,12 @@
  * Verifies that all nodes see the same data in a *store* of leases, that is, in a heartbeat disk, a
  * bucket or the witness.
  *
- * Heartbeats on the network links carry a *receipt*, which gives the position (the sequence number) of the sender's last confirmed write. A read that starts after the receipt has
- * arrived must return that write or a newer one. To catch even a short replication lag, a node
- * regularly runs a *test*: it sends the receipt as soon as the write is confirmed, and its peers
- * read at once. A peer that has not verified the store yet asks for a test without delay, by
- * setting `wantsTest` in its own receipt.
+ * Heartbeats on the network links carry a *receipt*, which gives the position (the sequence number)
+ * of the sender's last confirmed write. A read that starts after the receipt has arrived must
+ * return that write or a newer one. To catch even a short replication lag, a node regularly runs a
+ * *test*: it sends the receipt as soon as the write is confirmed, and its peers read at once. A
+ * peer that has not verified the store yet asks for a test without delay, by setting `wantsTest` in
+ * its own receipt.
  *
  * For example, node1 writes heartbeat 57 to the disk and sends the receipt 57. If node2 then reads
  * 56 from node1's area of that disk, the two nodes do not see the same disk.

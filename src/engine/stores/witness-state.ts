@@ -1,6 +1,6 @@
 /**
- * Says how well the witness works for this node. The alarms, the readiness checks and the status all
- * use this summary, whereas the rules for a takeover treat the witness like any other store.
+ * Says how well the witness works for this node. The alarms, the readiness checks and the status
+ * all use this summary, whereas the rules for a takeover treat the witness like any other store.
  */
 
 import {whyNoLease} from '../../ownership/store-trust.ts';

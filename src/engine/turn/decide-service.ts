@@ -245,7 +245,8 @@ function reviewStopped(engine: Engine, service: ServiceRuntime, reading: TurnEvi
   // the next time.
   if (refusal.cause.reason === 'peer-runs-it') service.deferredMs = null;
   const untilMs = refusal.waitMs === null ? null : engine.nowMs + refusal.waitMs;
-  // Read the stores at once when the timed wait for a peer's lease has ended. Also read them when the start begins to wait for a peer's stored replication record.
+  // Read the stores at once when the timed wait for a peer's lease has ended. Also read them when
+  // the start begins to wait for a peer's stored replication record.
   const hasTimedWaitEnded = untilMs === null && service.waitUntilMs !== null;
   const awaitsRead = ['disk-wait', 'arbiter-wait'].includes(refusal.cause.reason);
   if (hasTimedWaitEnded && awaitsRead) engine.readsAgain = true;

@@ -265,7 +265,7 @@ export const witness = of<WitnessView>()(
           lease: [
             z.enum(['held', 'none', 'marked-out', 'never-seen']),
             "The last known state of the node's lease. `marked-out` means that the node has lost " +
-              'its lease and a takeover claim is recorded against it.',
+              'its lease, and that this node has taken a service over from it.',
           ],
         }),
       ),
