@@ -7,10 +7,10 @@ const restoredTest = 'test/sim/restored-data.test.ts';
 
 export const copies: readonly Defect[] = [
   {
-    name: 'an old primary does not learn from the witness that another node has written',
+    name: 'an old primary does not learn from a store that another node has written',
     file: 'engine/replication/adopt-records.ts',
-    find: 'if (record !== undefined) adoptIfNewer(engine, service, record, {});',
-    replace: '',
+    find: 'if (record !== null) adoptIfNewer(engine, service, record, {isLive});',
+    replace: 'if (record !== null && isCurrent) adoptIfNewer(engine, service, record, {isLive});',
     by: {seeds: 600, from: 5_000_000},
     knownSeed: 5_000_021,
   },
@@ -88,8 +88,8 @@ export const copies: readonly Defect[] = [
   {
     name: 'a witness or a disk that was replaced is asked for the last record',
     file: 'ownership/last-record.ts',
-    find: 'if (Math.max(viewSinceMs, witness.bornMs) > sinceMs)',
-    replace: 'if (Math.max(viewSinceMs, witness.bornMs) < sinceMs - Infinity)',
+    find: 'if (viewSinceMs > sinceMs)',
+    replace: 'if (viewSinceMs < sinceMs - Infinity)',
     by: {test: 'test/ownership/rules/copies.test.ts', title: 'came later'},
   },
   {
@@ -123,8 +123,8 @@ export const copies: readonly Defect[] = [
   {
     name: 'a restored node does not learn the confirmed position from the witness',
     file: 'engine/replication/adopt-records.ts',
-    find: '(rid) => positions[rid]',
-    replace: '() => null',
+    find: 'record !== null && reported.confirmed',
+    replace: 'record !== null && isCurrent && reported.confirmed',
     by: {test: restoredTest, title: 'with witness'},
   },
   {

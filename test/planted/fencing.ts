@@ -75,9 +75,10 @@ export const fencing: readonly Defect[] = [
   },
   {
     name: 'who renews its lease on the witness is fenced',
-    file: 'judge/when-to-fence.ts',
-    find: ' || peer.arbiter?.present === true',
-    replace: '',
+    file: 'engine/turn/peer-heartbeats.ts',
+    find: 'if (oldEntry !== null) return',
+    replace:
+      'if (slot.disk === engine.config.witness?.id) return;\n  if (oldEntry !== null) return',
     by: {scenario: 'fence-withheld-by-etcd'},
   },
   {

@@ -12,9 +12,9 @@ export const rights: readonly Defect[] = [
   },
   {
     name: 'a node that boots ignores the long lease in etcd',
-    file: 'judge/leases.ts',
-    find: 'const waitMs = (member.extraMs ?? 0) - witness.markedMs;',
-    replace: 'const waitMs = -arbiter.markedMs;',
+    file: 'config/times/inequalities.ts',
+    find: 'return Math.max(configuredMs, ownersMs);',
+    replace: 'return Math.min(configuredMs, ownersMs);',
     by: {scenario: 'last-node-etcd-unheard'},
   },
   {

@@ -19,16 +19,16 @@ export const shortLease: readonly Defect[] = [
   },
   {
     name: 'short lease: the disk counts before it has the request',
-    file: 'ownership/node-lease.ts',
-    find: 'diskLeaseEndMs(engine, basis, engine.ownLease.unaware)',
-    replace: 'diskLeaseEndMs(engine, basis, new Set())',
+    file: 'ownership/lease-expiries.ts',
+    find: 'ownLease.unaware.has(store.id)',
+    replace: 'ownLease.unaware.has(store.id) && store === config.witness',
     by: {scenario: 'short-lease-late-request'},
   },
   {
     name: 'short lease: etcd counts before it has the request',
     file: 'ownership/lease-expiries.ts',
-    find: '!ownLease.unaware.has(config.witness.id)',
-    replace: 'ownLease.unaware.size >= 0',
+    find: 'ownLease.unaware.has(store.id)',
+    replace: 'ownLease.unaware.has(store.id) && store !== config.witness',
     by: {scenario: 'short-lease-late-request-etcd'},
   },
   {

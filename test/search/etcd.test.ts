@@ -5,7 +5,7 @@
 
 import {describe, expect, it} from 'vitest';
 import {step as engineStep} from '../../src/engine/index.ts';
-import type {Engine} from '../../src/engine/index.ts';
+import {mediumOf, type MediumRuntime} from '../../src/state/state.ts';
 import {Chance} from '../../src/base/common/chance.ts';
 import type {StepFunction} from '../../src/tools/sim/daemon-ports.ts';
 import {runSchedule} from '../../src/tools/sim/explore.ts';
@@ -61,30 +61,24 @@ function scheduleOf(seed: number): Schedule {
   return {seed, shape, actions: early, quietFromMs, endMs};
 }
 
-/** What an engine believes of etcd, changed from outside after each turn. */
-const after =
-  (change: (engine: Engine) => void): StepFunction =>
+/** Returns a step function that changes what the engine knows of the witness before each turn. */
+const believing =
+  (change: (witness: MediumRuntime, nowMs: number) => void): StepFunction =>
   (engine, input, nowMs) => {
-    const effects = engineStep(engine, input, nowMs);
-    change(engine);
-    return effects;
+    change(mediumOf(engine, engine.config.witness!.id), nowMs);
+    return engineStep(engine, input, nowMs);
   };
 
 const planted: Readonly<Record<string, StepFunction>> = {
-  'a lease counts for ever once it was given': after(({witness}) => {
-    if (witness.lease.id !== null) witness.lease.renew(Infinity);
+  'a lease counts for ever once it was given': believing((witness, nowMs) => {
+    if (witness.writeMs !== null) witness.writeMs = nowMs;
   }),
-  'a lease counts from its answer, and a second longer': after(({witness, nowMs}) => {
-    if (witness.lease.id !== null && witness.answeredMs !== null) {
-      witness.lease.renew(nowMs + 7_000);
-    }
+  'a failed write renews the lease': believing((witness, nowMs) => {
+    if (witness.fault !== null && witness.writeMs !== null) witness.writeMs = nowMs - 1_000;
   }),
-  'no answer of etcd is taken for a mark': after((engine) => {
-    const {witness, nowMs, peers} = engine;
+  'no answer of etcd is taken for an unchanged slot': believing((witness, nowMs) => {
     if (witness.fault === null) return;
-    witness.fault = null;
-    witness.lease.acquire(witness.lease.id ?? 'made up', nowMs + 10_000);
-    for (const peer of peers.keys()) witness.lease.mark(peer, {revision: 1, atMs: nowMs});
+    Object.assign(witness, {fault: null, readMs: nowMs, writeMs: nowMs});
   }),
 };
 

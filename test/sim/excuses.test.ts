@@ -99,14 +99,15 @@ describe('the rule about hiccups', () => {
   });
 
   it.each<[string | null, string, string, string]>([
-    [null, 'disks=0 quorum=stop', 'run 3s', 'node2'],
-    [null, 'disks=0 quorum=stop', 'ha node3 shutdown; run 3s', 'node2'],
-    [null, 'disks=0 quorum=stop', 'ha node3 shutdown; run 3s', 'node1'],
-    [null, 'disks=1', 'run 3s', 'node1 node2'],
-    ['L6', 'disks=0 etcd=yes', 'ha node3 shutdown; run 3s', 'node1 node2'],
-    ['L6', 'disks=0 etcd=yes', 'run 3s', 'node1 node2'],
+    [null, 'disks=0 quorum=stop; service web', 'run 3s', 'node2'],
+    [null, 'disks=0 quorum=stop; service web', 'ha node3 shutdown; run 3s', 'node2'],
+    [null, 'disks=0 quorum=stop; service web', 'ha node3 shutdown; run 3s', 'node1'],
+    [null, 'disks=1; service web', 'run 3s', 'node1 node2'],
+    [null, 'disks=0 etcd=yes; service web', 'run 3s', 'node1 node2'],
+    ['L6', 'disks=1; service web orchestrate=start', 'run 3s', 'node1'],
+    ['L6', 'disks=0 etcd=yes; service web orchestrate=start', 'run 3s', 'node1'],
   ])('breaks %s by a restart with %s, after "%s" and new daemons on %s', (broken, ...words) => {
-    const [proof, beforeCrash, nodes] = words;
+    const [cluster, beforeCrash, nodes] = words;
     const each = (verb: string): string => nodes.replaceAll(/(\w+) ?/g, `${verb} $1; `);
     const away = `boot node3; ${up}; ${beforeCrash}; crash node3; run 30s`;
     const fault = `${each('kill-daemon')}run 25s; ${each('start-daemon')}run 90s`;
@@ -117,7 +118,7 @@ describe('the rule about hiccups', () => {
       }
       return engineStep(engine, input, nowMs);
     };
-    expect(play(`cluster nodes=3 ${proof}; service web; ${away}; ${fault}`, wary)).toEqual({
+    expect(play(`cluster nodes=3 ${cluster}; ${away}; ${fault}`, wary)).toEqual({
       broken,
     });
   });

@@ -15,7 +15,7 @@ test('a restart waits for the witness to confirm that the lease of the peer has 
   const stage = new Stage(`cluster etcd=yes\nservice web class=exclusive\n${start}`);
   stage.do('crash node2');
   stage.run(600_000);
-  // The claim against node2 ends with the lease under which node1 wrote it.
+  // The new daemon must watch node2's slot for a whole lease again.
   stage.do('kill-daemon node1');
   stage.do('start-daemon node1');
   stage.run(120_000);

@@ -3,15 +3,17 @@
 import {describe, expect, test} from 'vitest';
 import {nodeName} from '../../src/base/common/ids.ts';
 import {readyIntervalMs} from '../../src/config/times/ready-interval.ts';
-import type {Effect} from '../../src/engine/index.ts';
-import {storePositionEveryMs} from '../../src/engine/replication/stored-positions.ts';
 import {Stage} from './stage.ts';
 
 const proofs = {fencing: 'disks=0 fence=off', disk: 'disks=1', witness: 'disks=0 etcd=yes'};
 
-function pair(proof: keyof typeof proofs, monitor = '2s'): Stage {
+function pair(
+  proof: keyof typeof proofs,
+  monitor = '2s',
+  service = 'service db copies=postgresql',
+): Stage {
   return new Stage(`cluster links=1 ${proofs[proof]}
-service db copies=postgresql monitor=${monitor}
+${service} monitor=${monitor}
 boot node1
 boot node2
 run 100s`);
@@ -42,21 +44,21 @@ describe('an advancing position', () => {
   });
 
   test.each(['node1', 'node2'])('causes no other work on %s', (node) => {
-    const isWrite = (one: Effect): boolean =>
-      one.type === 'ask-witness' && 'member' in one.question && one.question.member !== null;
+    const forMs = 90_000;
+    const countsIn = (stage: Stage): Partial<Record<string, number>> => {
+      stage.effectsOf(node);
+      stage.run(forMs);
+      const effects = Map.groupBy(stage.effectsOf(node), ({type}) => type);
+      return Object.fromEntries([...effects].map(([type, {length}]) => [type, length]));
+    };
     const stage = pair('witness');
-    const {config, services} = stage.engine(node);
-    const forMs = 3 * storePositionEveryMs;
-    stage.effectsOf(node);
-    stage.run(forMs);
-    const effects = stage.effectsOf(node);
-    const countOf = (kind: string): number => effects.filter(({type}) => type === kind).length;
-    expect(effects.filter(isWrite)).toHaveLength(node === 'node1' ? 3 : 0);
-    expect(countOf('record')).toBe(0);
-    // Each write to the witness adds one heartbeat, in which the peer is asked to verify it.
-    expect(countOf('send')).toBeLessThanOrEqual(forMs / config.timing.beatMs + 3);
-    expect(countOf('check-ready')).toBeLessThanOrEqual(
-      forMs / readyIntervalMs(services[0]!.config),
+    const counts = countsIn(stage);
+    const withoutPosition = countsIn(pair('witness', '2s', 'service db'));
+    expect(counts.send).toBe(withoutPosition.send);
+    expect(counts['write-slot']).toBe(withoutPosition['write-slot']);
+    expect(counts.record).toBeUndefined();
+    expect(counts['check-ready'] ?? 0).toBeLessThanOrEqual(
+      Math.ceil(forMs / readyIntervalMs(stage.engine(node).services[0]!.config)),
     );
   });
 
@@ -64,9 +66,10 @@ describe('an advancing position', () => {
     const stage = pair('witness', '20s');
     play(stage, 'ha-all node1 stop db; run 8s');
     const offset = stage.confirmedBy('node1');
-    const stored = stage.engine('node1').witness.written?.confirmed;
     expect(known(stage, 'node2').confirmed.offset).toBe(offset);
-    expect(stored).toMatchObject({db: {'app#1': {offset}}});
+    // With an old state directory, node2 can learn the position only from the witness.
+    play(stage, 'crash node1; crash node2; state-back node2 60s; boot node2; run 5s');
+    expect(known(stage, 'node2').confirmed.offset).toBe(offset);
   });
 
   test('is not held by a node that the record omits', () => {

@@ -53,10 +53,10 @@ export const programs: readonly Defect[] = [
     by: {test: 'test/drivers/carp/judge.test.ts', title: 'is all there is of the answer'},
   },
   {
-    name: 'an answer of etcd that lacks an entry tells that its lease has ended',
-    file: 'arbitration/etcd-wire.ts',
-    find: "numberIn(range, 'count') === length",
-    replace: 'true',
+    name: 'an answer of etcd that lacks an entry tells that the slot is gone',
+    file: 'arbitration/io/etcd.ts',
+    find: "found.length !== (numberIn(body, 'count') ?? 0)",
+    replace: 'false',
     by: {test: 'test/fuzz/messages.test.ts', title: 'lacks an entry ends no lease'},
   },
   {

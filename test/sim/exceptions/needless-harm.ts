@@ -47,13 +47,6 @@ export const needlessHarm: readonly Need[] = [
       'clone node2; run 5s; clone-crashes node2; run 10s',
   },
   {
-    // node2's claim keeps node1 from renewing its long lease, although etcd is back.
-    exception: 'etcd is the only place that stores leases',
-    scenario:
-      `cluster disks=0 etcd=yes; service web; ${up}; ha node2 shutdown; run 5s; cut * *>*; ` +
-      'etcd node1 hang; start-daemon node2; run 20s; etcd node1 ok; run 50s',
-  },
-  {
     // The guard's stop fails, and the next daemon sees the service only when contact is stable.
     exception: 'The daemon completes a stop that the guard has begun',
     scenario:

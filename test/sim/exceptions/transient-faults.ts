@@ -64,13 +64,6 @@ export const transientFaults: readonly Need[] = [
     scenario: `${fencing}; service web nodes=2 class=none; ${up}; cut * *>*; run 30s`,
   },
   {
-    // node2 writes the claim in order to take db over, and leaves web alone.
-    exception: 'A peer has already written a takeover claim',
-    scenario:
-      `cluster disks=0 etcd=yes; service db; service web orchestrate=start; ${up}; cut * *>*; ` +
-      'etcd node1 hang; run 20s; etcd node1 ok; run 20s; heal * *>*; run 10s',
-  },
-  {
     exception: 'for so long that the guard removes its addresses',
     scenario:
       `cluster; service web class=address resources=2 addresses=1 stop=2s; ${up}; pause node1; ` +
