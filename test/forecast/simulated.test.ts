@@ -18,6 +18,7 @@ import type {Action} from '../../src/tools/sim/actions.ts';
 import {configOf, defaultService, defaultShape} from '../../src/tools/sim/shape.ts';
 import type {ClusterShape} from '../../src/tools/sim/shape.ts';
 import {World} from '../../src/tools/sim/world.ts';
+import {storesOf} from '../../src/lease/groups.ts';
 
 const node1 = 'node1';
 const node2 = nodeName('node2');
@@ -168,12 +169,11 @@ function looseness(
   starts: readonly number[],
 ): string | null {
   if (start === null || starts.length === 0) return null;
-  const {timing, disks} = config;
-  const lookMs = Math.max(0, ...disks.map(({renewMs, ioMs}) => renewMs + ioMs));
-  // No device was slow here, and etcd ended each lease at once or a second later.
+  const {timing} = config;
+  const lookMs = Math.max(0, ...storesOf(config).map(({renewMs, ioMs}) => renewMs + ioMs));
+  // No device was slow here.
   const agentMs = Math.max(0, ...config.nodes.map((node) => fenceMsMax(config, node)));
-  const leaseMs = config.witness?.ttlMs ?? 0;
-  const roomMs = timing.stallMs + timing.beatMs + timing.delayMs + 2 * lookMs + agentMs + leaseMs;
+  const roomMs = timing.stallMs + timing.beatMs + timing.delayMs + 2 * lookMs + agentMs;
   const earliest = Math.min(...starts) - start.fromMs;
   const latest = start.untilMs! - Math.max(...starts);
   const isTight = earliest <= roomMs && latest <= roomMs;
