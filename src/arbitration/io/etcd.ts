@@ -110,6 +110,11 @@ export class Etcd {
     return field(body, 'succeeded') === true ? this.#revision : null;
   }
 
+  /** Makes the next request begin with the member after the one that answered last. */
+  turnToNextMember(): void {
+    this.#favourite = (this.#favourite + 1) % this.#options.witness.endpoints.length;
+  }
+
   /** Returns the key of an entry as a request names it. */
   keyOf(name: string): string {
     return toBase64(this.root + name);
@@ -135,7 +140,7 @@ export class Etcd {
       // unreachable member might recover by itself.
       if (worst === null || !isRefusal(worst)) worst = asked;
     }
-    this.#favourite = (this.#favourite + 1) % endpoints.length;
+    this.turnToNextMember();
     return worst ?? {ok: false, fault: 'unreachable', detail: 'no time was left for the request'};
   }
 
@@ -179,9 +184,8 @@ export class Etcd {
 
   /** Returns the fault for a response that etcd cannot have sent, and turns to another member. */
   #reject(): StoreFault {
-    const {endpoints} = this.#options.witness;
-    const endpoint = endpoints[this.#favourite];
-    this.#favourite = (this.#favourite + 1) % endpoints.length;
+    const endpoint = this.#options.witness.endpoints[this.#favourite];
+    this.turnToNextMember();
     return new StoreFault(`unreachable: ${endpoint}: ${notFromEtcd}`);
   }
 }

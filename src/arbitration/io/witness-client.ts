@@ -12,7 +12,7 @@ import type {DiskClientOptions, StoreClient} from '../../heartbeat/io/disk-clien
 import {recordBytes} from '../../heartbeat/layout.ts';
 import {ObjectSlots} from '../../heartbeat/store/object-slots.ts';
 import {RoundQueue, type AccessResult} from '../../heartbeat/store/round-queue.ts';
-import {Rounds, type RoundReport} from '../../heartbeat/store/round.ts';
+import {behindText, Rounds, type RoundReport} from '../../heartbeat/store/round.ts';
 import {EtcdHistory, historyLimits, type HistoryLimits} from './etcd-history.ts';
 import {objectsIn} from './etcd-objects.ts';
 import {Etcd} from './etcd.ts';
@@ -82,7 +82,12 @@ export class WitnessClient implements StoreClient {
     const {disk, node, beforeRound} = this.#options;
     const untilMs = this.#timers.nowMs() + disk.ioMs;
     const peers = [...disk.slotBlock.keys()].filter((name) => name !== node);
-    const report = (step: RoundReport): void => this.#queue.take(step);
+    const report = (step: RoundReport): void => {
+      // An outdated answer looks like any other, so only the read-back reveals a member's cache.
+      if (step.type === 'failed' && step.action === 'read' && step.text === behindText)
+        this.etcd.turnToNextMember();
+      this.#queue.take(step);
+    };
     try {
       await beforeRound?.(this.etcd);
     } catch (error) {
