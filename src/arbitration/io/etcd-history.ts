@@ -75,7 +75,8 @@ export class EtcdHistory {
 
   /** Returns true if the history before `revision` is gone, or is the task of a witness's port. */
   async #isCompacted(revision: string): Promise<boolean> {
-    const compacted = await this.#etcd.ask({path: '/v3/kv/compaction', body: {revision}});
+    const request = {path: '/v3/kv/compaction', body: {revision}, mayBeDenied: true} as const;
+    const compacted = await this.#etcd.ask(request);
     if (compacted.ok || isGone(compacted.detail) || compacted.detail.includes(unlistedRequest))
       return true;
     const key = this.#etcd.keyOf(this.#slotName);

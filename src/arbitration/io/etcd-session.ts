@@ -19,6 +19,8 @@ export interface Request {
   /** The path of the request, such as `/v3/kv/range`. */
   readonly path: string;
   readonly body: object;
+  /** Set if etcd may deny the request although this node's credentials are right. */
+  readonly mayBeDenied?: true;
 }
 
 /** The request that tests whether etcd takes a write below `prefix`. It changes nothing. */
@@ -72,7 +74,8 @@ export class EtcdSession {
     if (asked.ok) return asked;
     // After an error such as a TLS failure, close the connections. The next request then reads the
     // certificate files again, in case the operator has replaced them.
-    if (asked.fault !== 'unreachable') this.#http.close();
+    // That also ends any other request in progress, so an expected denial must not cause it.
+    if (asked.fault !== 'unreachable' && request.mayBeDenied !== true) this.#http.close();
     return {ok: false, fault: asked.fault, detail: `${endpoint}: ${asked.detail}`};
   }
 
