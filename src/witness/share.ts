@@ -3,7 +3,7 @@
 import {field, numberIn, textIn} from '../arbitration/etcd-wire.ts';
 
 /** The quota of etcd. Must match conf/witness. */
-export const quotaBytes = 67_108_864;
+export const quotaBytes = 201_326_592;
 
 export const share = {
   keys: 128,

@@ -11,7 +11,7 @@ const both = (running: string | null, installed = running) => ({running, install
 const well: Facts = {
   nowMs: Date.parse('2027-03-01'),
   certificateUntilMs: Date.parse('2027-04-01'),
-  databaseBytes: 53_000_000,
+  databaseBytes: 161_000_000,
   diskFreeBytes: 256_000_000,
   etcd: both('3.4.23'),
   port: both('0.3.0'),
@@ -27,7 +27,7 @@ test.each<Partial<Facts>>([{}, {etcd: both('3.10.1')}, {etcd: both(null, '3.4.23
 test.each<readonly [Partial<Facts>, string, boolean, string]>([
   [{nowMs: Date.parse('2027-03-02')}, 'certificate', false, '2027-04-01'],
   [{nowMs: Date.parse('2027-04-01')}, 'certificate', true, 'ha witness renew'],
-  [{databaseBytes: 54_000_000}, 'database', false, 'ha witness create'],
+  [{databaseBytes: 162_000_000}, 'database', false, 'ha witness create'],
   [{diskFreeBytes: 255_000_000}, 'disk', false, '/var/lib'],
   [{etcd: both('3.3.25')}, 'etcd-version', false, '3.3.25'],
   [{etcd: both('3.4.23', '3.5.16')}, 'etcd-version', false, 'ha-witness-etcd'],
