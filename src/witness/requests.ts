@@ -1,5 +1,7 @@
 /**
- * The requests that a cluster may send to the witness: those of `arbitration/io/etcd.ts`, about its own keys. The requests about etcd's leases come only from nodes of release 0.6, which need them until they are upgraded.
+ * The requests that a cluster may send to the witness: those of `arbitration/io/etcd.ts`, about its
+ * own keys. The requests about etcd's leases come only from nodes of release 0.6, which need them
+ * until they are upgraded.
  *
  * The permissions of etcd are not enough. Leases have no owner there, and before 3.4.42 and 3.5.28
  * a transaction inside a transaction is not checked at all. So whatever is not listed here is
@@ -14,6 +16,12 @@ import {err, ok, type Result} from '../base/common/result.ts';
 import {prefixOf} from './record.ts';
 import {bytesOf, trialBytes, type Entry} from './share.ts';
 
+/** A key and its new value, both in base64. */
+export interface Put {
+  readonly key: string;
+  readonly value: string;
+}
+
 export interface Permitted {
   readonly path: string;
   readonly body: object;
@@ -21,7 +29,7 @@ export interface Permitted {
   readonly leases: readonly string[];
   /** The lifetime of the lease that it makes, or 0. */
   readonly ttlMs: number;
-  readonly writes: readonly Entry[];
+  readonly writes: readonly (Entry & Put)[];
 }
 
 export type RequestReader = (path: string, text: string) => Result<Permitted, string>;
@@ -82,7 +90,11 @@ function effectsOfTxn(body: z.output<ReturnType<typeof formsOfKeys>['txn']>): Ef
   return {
     body,
     leases: puts.flatMap(({lease}) => lease ?? []),
-    writes: puts.map(({key, value}) => ({key, bytes: isTrial ? trialBytes : bytesOf(key, value)})),
+    writes: puts.map(({key, value}) => ({
+      key,
+      value,
+      bytes: isTrial ? trialBytes : bytesOf(key, value),
+    })),
   };
 }
 

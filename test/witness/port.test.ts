@@ -6,6 +6,8 @@ import {tmpdir} from 'node:os';
 import {join} from 'node:path';
 import {afterAll, beforeAll, describe, expect, it, onTestFinished, vi} from 'vitest';
 import {EtcdSession, trialWrite} from '../../src/arbitration/io/etcd-session.ts';
+import {recordBytes} from '../../src/heartbeat/layout.ts';
+import type {Frame} from '../../src/heartbeat/types.ts';
 import {accessText} from '../../src/witness/code.ts';
 import {askPort} from '../../src/witness/io/ask-port.ts';
 import {clusterIdentity, newAuthority, portIdentity} from '../../src/witness/io/certificates.ts';
@@ -16,15 +18,18 @@ import {survey} from '../../src/witness/io/survey.ts';
 import {share} from '../../src/witness/share.ts';
 import type {Trouble} from '../../src/witness/troubles.ts';
 import {
-  acquire,
   client,
   closeClients,
-  good,
-  mark,
-  member,
+  headOf,
+  newSlot,
   node2,
+  succeeded,
+  hasSucceeded,
+  untilTrue,
+  type TestNode,
 } from '../arbitration/io/etcd-client.ts';
 import {hasEtcd, startEtcd} from '../arbitration/io/members.ts';
+import {bytesOf, noFlags} from '../heartbeat/cluster-of-frames.ts';
 import {naming} from '../naming.ts';
 
 const address = '127.0.0.1';
@@ -49,8 +54,6 @@ const base64 = (text: string): string => Buffer.from(text).toString('base64');
 const put = (key: string, bytes = 1, more = {}): object => ({
   success: [{request_put: {key: base64(key), value: base64('x'.repeat(bytes)), ...more}}],
 });
-const renew = (leaseId: string) =>
-  ({kind: 'renew', leaseId, member: null, testsWrite: true}) as const;
 const refused = (words: string) => ({ok: false, detail: naming(words)});
 
 function filesOf(name: string, pass = `${name}.1`, issuer = authority) {
@@ -100,43 +103,71 @@ describe.skipIf(!hasEtcd)('the port of a witness', {timeout: 120_000}, () => {
     rmSync(folder, {recursive: true});
   });
 
-  it('passes each request of a node', async () => {
+  it('passes each request of a node, and its largest slot', async () => {
     const {node} = await open();
-    const [first, second] = [node('all'), node('all', {self: node2})];
-    const answers = [
-      await good(first, acquire('11', {ttlMs: 600_000})),
-      await good(second, acquire('9223372036854775807', {ttlMs: 600_000})),
-      await good(first, renew('11')),
-      await good(first, {...renew('11'), member: {...member, keeping: true}}),
-      await good(first, {kind: 'release', leaseId: '11'}),
-      await good(second, mark('9223372036854775807')),
-    ];
-    expect(answers.filter((one) => !one.done || one.writeFault || one.warnings)).toEqual([]);
-    expect(await good(first, renew('11'))).toMatchObject({done: false});
+    const history = {writesPerCheckpoint: 2, bytesMax: Infinity};
+    const [first, second] = [node('all', {history}), node('all', {self: node2})];
+    for (const slot of [newSlot(64), newSlot(), newSlot()])
+      expect(await first.write(slot)).toMatchObject(succeeded);
+    // The port refuses the compaction, which the node must not mistake for a growing history.
+    await untilTrue(
+      async () => hasSucceeded(await first.read()) && first.etcd.entries.has('slot/node1.history'),
+    );
+    const slot = newSlot();
+    expect(await second.write(slot)).toMatchObject(succeeded);
+    expect(headOf(await first.read())).toEqual(slot);
+    expect(first.etcd.health.warnings).toEqual({});
+  });
+
+  it('lists the nodes whose slots are current', async () => {
+    const clock = vi.spyOn(performance, 'now').mockReturnValue(1);
+    onTestFinished(() => clock.mockRestore());
+    const {port, node} = await open();
+    const [first, second] = [node('listed'), node('listed', {self: node2})];
+    const holdersAfter = async (from: TestNode, frame: Partial<Frame>) => {
+      const slot = new Uint8Array(recordBytes);
+      slot.set(bytesOf(frame));
+      expect(await from.write(slot)).toMatchObject(succeeded);
+      const {holders} = await askPort(record, port);
+      expect(holders('red')).toEqual([]);
+      return holders(honest).toSorted();
+    };
+    expect(await holdersAfter(first, {leaseMs: 5_000})).toEqual(['node1']);
+    expect(await holdersAfter(second, {leaseMs: 9_000})).toEqual(['node1', 'node2']);
+    clock.mockReturnValue(5_001);
+    const keeping = {leaseMs: 600_000, flags: {...noFlags, keeping: true}};
+    expect(await holdersAfter(first, keeping)).toEqual(['node2']);
+    expect(await holdersAfter(second, {flags: {...noFlags, leaving: true}})).toEqual([]);
   });
 
   it('keeps a cluster from the keys of another, in a nested transaction too', async () => {
     const {node, as} = await open();
     const own = node('keys');
-    await good(own, acquire('21', {ttlMs: 600_000}));
-    const step = {request_delete_range: {key: base64(`/${honest}/keys/node/node1`)}};
+    await own.write();
+    const step = {request_delete_range: {key: base64(`/${honest}/keys/slot/node1.slot`)}};
     const asked = await as('red')('kv/txn', {success: [{request_txn: {success: [step]}}]});
-    expect(await good(own, renew('21'))).toMatchObject({done: true});
+    expect(await own.write()).toMatchObject(succeeded);
     expect(asked).toMatchObject(refused('request_txn'));
   });
 
-  it('keeps a cluster from the leases of another, also after a restart', async () => {
+  it('keeps a cluster from the leases of a 0.6 node, also after a restart', async () => {
     const before = await open();
-    await good(before.node('leases'), acquire('31', {ttlMs: 600_000}));
-    for (const {as, node} of [before, await open()]) {
+    const old = before.as(honest);
+    await old('lease/grant', {ID: '31', TTL: 600});
+    await old('kv/txn', put(`/${honest}/leases/node/node1`, 1, {lease: '31'}));
+    for (const {as} of [before, await open()]) {
       const red = as('red');
       const denied = refused('permission denied');
       expect(await red('lease/keepalive', {ID: '31'})).toMatchObject(denied);
       expect(await red('lease/grant', {ID: '31', TTL: 5})).toMatchObject(denied);
       expect(await red('kv/txn', put('/red/a', 1, {lease: '31'}))).toMatchObject(denied);
       expect(await red('lease/revoke', {ID: '31'})).toMatchObject(denied);
-      expect(await good(node('leases'), renew('31'))).toMatchObject({done: true});
+      const renewed = await as(honest)('lease/keepalive', {ID: '31'});
+      expect(renewed).toMatchObject({body: {result: {TTL: '600'}}});
     }
+    expect(await store.oldHolders(honest)).toEqual(['node1']);
+    await old('lease/revoke', {ID: '31'});
+    expect(await store.oldHolders(honest)).toEqual([]);
   });
 
   it('limits the leases and the requests of one cluster, and serves the others', async () => {
@@ -145,31 +176,33 @@ describe.skipIf(!hasEtcd)('the port of a witness', {timeout: 120_000}, () => {
     const {as, node} = await open();
     const red = as('red');
     const grant = (at: number) => red('lease/grant', {ID: String(1_000 + at), TTL: 600});
+    const renew = () => red('lease/keepalive', {ID: '1000'});
     for (let at = 0; at < share.leases; at += 1) expect((await grant(at)).ok).toBe(true);
     expect(await grant(share.leases)).toMatchObject(refused('256 leases'));
-    // With the log-in, these are 450 requests.
-    for (let at = share.leases + 2; at < 450; at += 1) expect((await grant(0)).ok).toBe(true);
-    expect(await grant(0)).toMatchObject(refused('45 requests'));
-    expect(await good(node('rate'), acquire('41', {ttlMs: 600_000}))).toMatchObject({done: true});
+    // With the log-in, these are 1,000 requests.
+    for (let at = share.leases + 2; at < 1_000; at += 1) expect((await renew()).ok).toBe(true);
+    expect(await renew()).toMatchObject(refused('100 requests'));
+    expect(await node('rate').write()).toMatchObject(succeeded);
     clock.mockReturnValue(10_002);
-    expect((await grant(0)).ok).toBe(true);
+    expect((await renew()).ok).toBe(true);
   });
 
   it('warns a cluster that fills its share, and then refuses only its writes', async () => {
     const {as, node} = await open();
     const large = as('large');
-    const all = Array.from({length: 12}, (_, at) => large('kv/txn', put(`/large/${at}`, 22_000)));
-    expect((await Promise.all(all)).filter(({ok}) => ok)).toHaveLength(7);
+    const all = Array.from({length: 12}, (_, at) => large('kv/txn', put(`/large/${at}`, 44_000)));
+    expect((await Promise.all(all)).filter(({ok}) => ok)).toHaveLength(9);
     const {body} = trialWrite('/large');
     expect(await large('kv/txn', body)).toMatchObject({
       body: {witness_warnings: {space: naming('large')}},
     });
-    expect(await large('kv/txn', put('/large/rest', 5_500))).toMatchObject({ok: true});
+    expect(await large('kv/txn', put('/large/rest', 3_500))).toMatchObject({ok: true});
     expect(await large('kv/txn', body)).toMatchObject(refused('database space exceeded'));
-    expect(await large('kv/txn', put('/large/x', 30_000))).toMatchObject(refused('32 KB'));
+    expect(await large('kv/txn', put('/large/x', 50_000))).toMatchObject(refused('64 KB'));
     expect(await store.usedRatio('large')).toBeCloseTo(1, 1);
-    const other = await good(node('space'), acquire('51', {ttlMs: 600_000}));
-    expect([other.done, other.warnings]).toEqual([true, undefined]);
+    const other = node('space');
+    expect(await other.write()).toMatchObject(succeeded);
+    expect(other.etcd.health.warnings).toEqual({});
   });
 
   it('limits the number of keys', async () => {
@@ -198,7 +231,9 @@ describe.skipIf(!hasEtcd)('the port of a witness', {timeout: 120_000}, () => {
 
   it('tells its troubles to a node, as plain text', async () => {
     const {node} = await open([{code: 'disk', isFault: false, text: 'no\u001Broom'}]);
-    expect(await good(node('told'), {kind: 'read'})).toMatchObject({warnings: {space: 'no room'}});
+    expect(await node('told').read()).toMatchObject({
+      states: [{witness: {warnings: {space: 'no room'}}}],
+    });
   });
 
   it('shows its version and its certificate to its own machine', async () => {

@@ -62,7 +62,8 @@ async function inspect(record: WitnessRecord, store: WitnessStore) {
   const clusters: Served[] = [];
   for (const {name, sinceMs} of record.clusters) {
     // If etcd does not answer, the question for each cluster would take seconds to time out.
-    const nodes = isUp ? await store.holders(name) : null;
+    const old = isUp ? await store.oldHolders(name) : null;
+    const nodes = old && [...new Set([...old, ...port.holders(name)])].toSorted();
     const keyCount = isTight ? await store.keyCount(name) : null;
     if (isUp) troubles.push(...shareTroubles(name, (await store.usedRatio(name)) ?? 0));
     clusters.push({name, sinceMs, nodes, ...(keyCount !== null && {keyCount})});

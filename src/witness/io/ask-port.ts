@@ -5,15 +5,18 @@ import type {IncomingMessage} from 'node:http';
 import {get} from 'node:https';
 import {text} from 'node:stream/consumers';
 import {checkServerIdentity, type TLSSocket} from 'node:tls';
-import {parsed, textIn} from '../../arbitration/etcd-wire.ts';
+import {field, parsed, textIn} from '../../arbitration/etcd-wire.ts';
 import {messageOf} from '../../base/common/result.ts';
 import {manager, witnessPort, type WitnessRecord} from '../record.ts';
 import {clusterIdentity} from './certificates.ts';
+import {textsIn} from './store.ts';
 import type {PortFacts} from './survey.ts';
 
 export interface PortAnswer extends PortFacts {
   /** Why no node can use the port, or null. */
   readonly fault: string | null;
+  /** Returns the nodes of a cluster whose slots are current. */
+  readonly holders: (cluster: string) => readonly string[];
 }
 
 const questionMs = 5_000;
@@ -38,13 +41,16 @@ export async function askPort(
     request.on('error', () => null);
     const [response] = (await once(request, 'response')) as [IncomingMessage];
     const socket = response.socket as TLSSocket;
+    const certificateUntilMs = Date.parse(socket.getPeerCertificate().valid_to);
+    const body = parsed(await text(response));
     return {
       fault: socket.authorized ? null : String(socket.authorizationError),
-      certificateUntilMs: Date.parse(socket.getPeerCertificate().valid_to),
-      version: textIn(parsed(await text(response)), 'version'),
+      certificateUntilMs,
+      version: textIn(body, 'version'),
+      holders: (cluster) => textsIn(field(body, 'holders'), cluster),
     };
   } catch (error) {
     const fault = messageOf(error);
-    return {fault, certificateUntilMs: null, version: null};
+    return {fault, certificateUntilMs: null, version: null, holders: () => []};
   }
 }

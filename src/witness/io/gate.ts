@@ -8,6 +8,7 @@ import {HttpClient} from '../../arbitration/io/etcd-request.ts';
 import {prefixOf} from '../record.ts';
 import {logInPath, requestReader, type Permitted, type RequestReader} from '../requests.ts';
 import {entriesIn, share, usedRatio} from '../share.ts';
+import {SlotLeases} from '../slot-leases.ts';
 import {shareTroubles, warningsOf, type Trouble} from '../troubles.ts';
 import {shareRequest, textsIn, type WitnessStore} from './store.ts';
 
@@ -30,6 +31,7 @@ interface Tenant {
   /** Its writes take turns, because each is measured against what the last one has left. */
   lastWrite: Promise<unknown>;
   usedRatio: number;
+  readonly slotLeases: SlotLeases;
 }
 
 interface Call {
@@ -76,6 +78,15 @@ export class Gate {
     for (const {http} of this.#tenants.values()) http.close();
   }
 
+  /** Returns the nodes whose slots are current, by the name of their cluster. */
+  holders(): Readonly<Record<string, readonly string[]>> {
+    const nowMs = performance.now();
+    const tenants = [...this.#tenants.values()];
+    return Object.fromEntries(
+      tenants.map(({name, slotLeases}) => [name, slotLeases.holders(nowMs)]),
+    );
+  }
+
   /** `name` is the cluster whose certificate the client has shown. */
   async pass(name: string, {path, token, text}: Incoming): Promise<Reply> {
     const tenant = this.#tenantOf(name);
@@ -100,6 +111,7 @@ export class Gate {
       http: new HttpClient(noFiles),
       lastWrite: Promise.resolve(),
       usedRatio: 0,
+      slotLeases: new SlotLeases(),
     };
     this.#tenants.set(name, tenant);
     return tenant;
@@ -164,9 +176,9 @@ export class Gate {
       return refusal(507, `database space exceeded: the witness permits a cluster ${most}`);
     }
     const reply = await this.#send(call, request);
-    if (reply.status !== 200 || field(parsed(reply.text), 'succeeded') === true) {
-      this.#historyBytes += JSON.stringify(request.body).length;
-    }
+    const isStored = reply.status === 200 && field(parsed(reply.text), 'succeeded') === true;
+    if (isStored || reply.status !== 200) this.#historyBytes += JSON.stringify(request.body).length;
+    if (isStored) for (const put of request.writes) tenant.slotLeases.note(put, performance.now());
     return reply;
   }
 

@@ -112,7 +112,8 @@ export async function listen(options: PortOptions): Promise<Server> {
     const {socket, headers, url: path = ''} = request;
     const name = names.get(socket);
     if (name === undefined) return refusal(403, 'the witness has no such cluster any more');
-    if (name === manager) return {status: 200, text: JSON.stringify({version})};
+    if (name === manager)
+      return {status: 200, text: JSON.stringify({version, holders: gate.holders()})};
     if (isHasty(name)) {
       const most = `${share.requestsPerSecond} requests a second`;
       return refusal(429, `the witness permits ${most} for a cluster`);

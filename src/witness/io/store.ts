@@ -93,8 +93,11 @@ export class WitnessStore {
     }
   }
 
-  /** Returns the nodes of a cluster that hold a lease now. Null if the request fails. */
-  async holders(name: string): Promise<readonly string[] | null> {
+  /**
+   * Returns the nodes of a cluster that hold a lease of etcd, which only release 0.6 does. Null if
+   * the request fails.
+   */
+  async oldHolders(name: string): Promise<readonly string[] | null> {
     const asked = await this.#ask('/v3/kv/range', {...rangeOf(name), keys_only: true});
     if (!asked.ok) return null;
     const kvs = field(asked.body, 'kvs') ?? [];
