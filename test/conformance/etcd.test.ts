@@ -8,19 +8,16 @@ import {request} from 'node:https';
 import {tmpdir} from 'node:os';
 import {join} from 'node:path';
 import {afterAll, beforeAll, describe, expect, it} from 'vitest';
-import type {WitnessQuestion} from '../../src/arbitration/witness.ts';
-import type {EtcdWitness} from '../../src/arbitration/io/etcd.ts';
 import {makeAuthority, makeCertificate} from '../arbitration/io/certificates.ts';
 import {
-  acquire,
-  ask,
   client,
   closeClients,
-  good,
-  mark,
-  node2,
-  untilTrue,
+  hasSucceeded,
+  headOf,
+  newSlot,
 } from '../arbitration/io/etcd-client.ts';
+import {node2, refusedFor, succeeded, untilTrue} from '../arbitration/io/etcd-client.ts';
+import type {TestNode} from '../arbitration/io/etcd-client.ts';
 import {hasEtcd, post, startEtcd, type Member} from '../arbitration/io/members.ts';
 import {naming} from '../naming.ts';
 
@@ -33,8 +30,6 @@ async function startOne(extra: readonly string[] = []): Promise<Member> {
   ends.push(close);
   return members[0]!;
 }
-
-const renew = (leaseId: string): WitnessQuestion => ({kind: 'renew', leaseId, member: null});
 
 function passwordFile(name: string, text: string): string {
   writeFileSync(at(name), `${text}\n`, {mode: 0o600});
@@ -80,8 +75,7 @@ afterAll(async () => {
 
 describe.skipIf(!hasEtcd).each(['simple', 'jwt'])('etcd with users and %s tokens', (kind) => {
   let etcd: Member;
-  let own: EtcdWitness;
-  const leaseId = '701';
+  let own: TestNode;
 
   beforeAll(async () => {
     const {key, crt} = {key: at('server.key'), crt: at('server.crt')};
@@ -90,50 +84,47 @@ describe.skipIf(!hasEtcd).each(['simple', 'jwt'])('etcd with users and %s tokens
     await turnUsersOn(async (path, body) => post(etcd.url, path, body));
     const files = {user: 'root', password: passwordFile(`password-${kind}`, 'right')};
     own = client([etcd.url], {files});
-    expect((await good(own, acquire(leaseId, {ttlMs: 600_000}))).done).toBe(true);
+    expect(await own.write()).toMatchObject(succeeded);
   });
 
-  it('goes on with a lease at once after any change of users', async () => {
+  it('takes the next write after any change of users', async () => {
     await change(etcd.url, '/v3/auth/user/add', {name: 'bob', password: 'x'});
-    expect((await good(own, renew(leaseId))).done).toBe(true);
+    expect(await own.write()).toMatchObject(succeeded);
     await change(etcd.url, '/v3/auth/user/delete', {name: 'bob'});
-    expect((await good(own, renew(leaseId))).done).toBe(true);
+    expect(await own.write()).toMatchObject(succeeded);
   });
 
-  it('knows no token of before its own restart, and the lease of before', async () => {
+  it('keeps the slot through its restart, after which the node logs in again', async () => {
     await etcd.kill();
     await etcd.startAgain();
-    expect((await good(own, renew(leaseId))).done).toBe(true);
+    expect(await own.write()).toMatchObject(succeeded);
   });
 
   it('lets in who is configured with a user while it has none', async () => {
     await change(etcd.url, '/v3/auth/disable', {});
-    expect((await good(own, renew(leaseId))).done).toBe(true);
+    expect(await own.write()).toMatchObject(succeeded);
     const files = {user: 'root', password: at(`password-${kind}`)};
-    const later = client([etcd.url], {files});
-    expect((await good(later, renew(leaseId))).done).toBe(true);
+    const later = client([etcd.url], {files, self: node2});
+    expect(await later.write()).toMatchObject(succeeded);
     await post(etcd.url, '/v3/auth/enable', {});
-    expect((await good(own, renew(leaseId))).done).toBe(true);
-    expect((await good(later, renew(leaseId))).done).toBe(true);
+    expect(await own.write()).toMatchObject(succeeded);
+    expect(await later.write()).toMatchObject(succeeded);
   });
 
   it('wants a new password as soon as it was changed, and takes it from the file', async () => {
     await change(etcd.url, '/v3/auth/user/changepw', {name: 'root', password: 'new'});
     await etcd.kill();
     await etcd.startAgain();
-    const refused = await ask(own, renew(leaseId));
-    expect(refused).toMatchObject({ok: false, fault: 'credentials'});
-    expect(JSON.stringify(refused)).toContain('authentication failed');
+    expect(await own.write()).toMatchObject(refusedFor('credentials', 'authentication failed'));
     passwordFile(`password-${kind}`, 'new');
-    expect((await good(own, renew(leaseId))).done).toBe(true);
+    expect(await own.write()).toMatchObject(succeeded);
   });
 
   it('says so where a role does not allow the prefix', async () => {
     await change(etcd.url, '/v3/auth/user/add', {name: 'poor', password: 'x'}, 'new');
     const files = {user: 'poor', password: passwordFile('poor', 'x')};
-    const outcome = await ask(client([etcd.url], {files}), {kind: 'read'});
-    expect(outcome).toMatchObject({ok: false, fault: 'credentials'});
-    expect(JSON.stringify(outcome)).toContain('permission denied');
+    const outcome = await client([etcd.url], {files}).write();
+    expect(outcome).toMatchObject(refusedFor('credentials', 'permission denied'));
   });
 });
 
@@ -142,7 +133,7 @@ describe.skipIf(!hasEtcd)('etcd that asks for certificates', () => {
     const own = `--cert-file ${at(`${server}.crt`)} --key-file ${at(`${server}.key`)}`;
     return `${own} --client-cert-auth --trusted-ca-file ${at('ca.crt')}`.split(' ');
   };
-  const with_ = (etcd: Member, name: string, user: string | null = null): EtcdWitness => {
+  const with_ = (etcd: Member, name: string, user: string | null = null): TestNode => {
     const password = user === null ? null : passwordFile('password-tls', 'right');
     const own = {ca: at('ca.crt'), cert: at(`${name}.crt`), key: at(`${name}.key`)};
     return client([etcd.url], {files: {...own, user, password}});
@@ -150,14 +141,13 @@ describe.skipIf(!hasEtcd)('etcd that asks for certificates', () => {
 
   it('takes one with a common name only as long as it has no users', async () => {
     const etcd = await startOne(tls('server'));
-    await untilTrue(async () => (await ask(with_(etcd, 'named'), {kind: 'read'})).ok);
+    await untilTrue(async () => hasSucceeded(await with_(etcd, 'named').read()));
     await turnUsersOn(async (path, body) => {
       expect(await postOverTls(`${etcd.url}${path}`, body)).toBe(200);
     });
-    const named = await ask(with_(etcd, 'named', 'root'), {kind: 'read'});
-    expect(named).toMatchObject({ok: false, fault: 'credentials'});
-    expect(JSON.stringify(named)).toContain('CommonName of client');
-    expect(await ask(with_(etcd, 'nameless', 'root'), {kind: 'read'})).toMatchObject({ok: true});
+    const named = await with_(etcd, 'named', 'root').write();
+    expect(named).toMatchObject(refusedFor('credentials', 'CommonName of client'));
+    expect(await with_(etcd, 'nameless', 'root').write()).toMatchObject(succeeded);
   });
 
   it('needs one of its own that is good for clients as well', async () => {
@@ -165,7 +155,7 @@ describe.skipIf(!hasEtcd)('etcd that asks for certificates', () => {
     const own = with_(etcd, 'nameless');
     let said = '';
     await untilTrue(async () => {
-      said = JSON.stringify(await ask(own, {kind: 'read'}));
+      said = (await own.read()).read ?? '';
       return said.includes('gateway');
     });
     expect(said).toEqual(naming('valid', 'client authentication'));
@@ -187,47 +177,41 @@ describe.skipIf(!hasEtcd)('etcd that asks for certificates', () => {
 });
 
 describe.skipIf(!hasEtcd)('etcd and its data', () => {
-  it('keeps leases and marks through compaction', async () => {
+  it('keeps the slots and their revisions through a compaction', async () => {
     const etcd = await startOne();
     const [own, other] = [client([etcd.url]), client([etcd.url], {self: node2})];
-    await good(own, acquire('801', {ttlMs: 600_000}));
-    await good(other, acquire('802', {ttlMs: 600_000}));
-    const {revision} = await good(own, renew('801'));
-    const compacted = {revision: String(revision), physical: true};
+    const slot = newSlot();
+    await own.write(slot);
+    await other.write();
+    const before = other.etcd.entries;
+    const compacted = {revision: String(other.etcd.health.revision), physical: true};
     expect(await post(etcd.url, '/v3/kv/compaction', compacted)).toHaveProperty('header');
-    expect((await good(own, renew('801'))).done).toBe(true);
-    await good(own, {kind: 'release', leaseId: '801'});
-    expect((await good(other, mark('802'))).done).toBe(true);
+    expect(headOf(await other.read())).toEqual(slot);
+    expect(other.etcd.entries).toEqual(before);
+    expect(await own.write()).toMatchObject(succeeded);
   });
 
-  it('renews leases while it is full, but grants none and fails a trial write', async () => {
+  it('refuses every write while it is full, but still answers reads', async () => {
     const etcd = await startOne(['--quota-backend-bytes', '1000000']);
-    const own = client([etcd.url]);
-    await good(own, acquire('811', {ttlMs: 600_000}));
-    const trial = {kind: 'renew', leaseId: '811', member: null, testsWrite: true} as const;
-    // The first renewal signs the entries again.
-    await good(own, renew('811'));
-    const {revision} = await good(own, renew('811'));
-    expect(await good(own, trial)).not.toHaveProperty('writeFault');
-    expect((await good(own, renew('811'))).revision).toBe(revision);
+    const [own, other] = [client([etcd.url]), client([etcd.url], {self: node2})];
+    const slot = newSlot();
+    await own.write(slot);
     const value = Buffer.alloc(900_000).toString('base64');
-    // It counts what it has committed is a moment later: so it is filled until it refuses.
+    // etcd counts a write only after it has committed it, so it is filled until it refuses one.
     await untilTrue(async () => {
       const answer = await post(etcd.url, '/v3/kv/put', {key: 'YQ==', value});
       return JSON.stringify(answer).includes('database space exceeded');
     });
-    expect((await good(own, renew('811'))).done).toBe(true);
-    expect(await good(own, trial)).toMatchObject({done: true, writeFault: {isRefused: true}});
-    const refused = await ask(client([etcd.url], {self: node2}), acquire('812'));
-    expect(refused).toMatchObject({ok: false, fault: 'unreachable'});
-    expect(JSON.stringify(refused)).toContain('database space exceeded');
+    const full = {write: naming('database space exceeded'), read: null};
+    expect(await own.write()).toMatchObject(full);
+    const seen = await other.write();
+    expect([seen, headOf(seen)]).toMatchObject([full, slot]);
   });
 
   it('has no JSON gateway when started from a configuration file that names none', async () => {
     const {members, close} = await startEtcd({count: 1, isFromFile: true});
     ends.push(close);
-    const outcome = await ask(client([members[0]!.url]), {kind: 'read'});
-    expect(outcome).toMatchObject({ok: false, fault: 'unreachable'});
-    expect(JSON.stringify(outcome)).toContain('enable-grpc-gateway: true');
+    const {read} = await client([members[0]!.url]).read();
+    expect(read).toMatch(/^unreachable: .*enable-grpc-gateway: true/);
   });
 });

@@ -80,10 +80,10 @@ export function recordMedia(commit: string, release: string): void {
   pairTest(`the etcd of ${commit} is kept as that of ${release}`, inEtcd, async (pair) => {
     const etcd = await EtcdMembers.start(pair.cluster);
     await run(pair, commit);
-    const [running, term] = [await etcd.entries(), await etcd.entry('term/node1')];
+    const [running, request] = [await etcd.entries(), await etcd.entry('slot/node1.request')];
     await killDaemon(pair);
     await waitFor('the guard has asked for the long lease', async () => {
-      return (await etcd.entry('term/node1')) !== term;
+      return (await etcd.entry('slot/node1.request')) !== request;
     });
     const requested = await etcd.entries();
     await pair.powerOff('node1');

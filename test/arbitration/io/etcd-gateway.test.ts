@@ -1,25 +1,27 @@
-/** The client against a real etcd, behind a gateway that lies, or delays and repeats requests. */
+/** Tests the client with a real etcd behind a gateway that lies, or delays and repeats requests. */
 
-import {once} from 'node:events';
-import {createServer} from 'node:http';
-import type {AddressInfo} from 'node:net';
-import {text} from 'node:stream/consumers';
-import {afterAll, beforeAll, describe, expect, it, onTestFinished} from 'vitest';
-import type {WitnessQuestion} from '../../../src/arbitration/witness.ts';
-import {acquire, ask, client, closeClients, good, mark, member} from './etcd-client.ts';
-import {node2, rowOf} from './etcd-client.ts';
+import {afterAll, beforeAll, describe, expect, it} from 'vitest';
+import {mayHoldRequest, requestRecord} from '../../../src/base/common/lease-request.ts';
+import {naming} from '../../naming.ts';
+import {client, closeClients, entriesOf, headOf, newSlot, node2, succeeded} from './etcd-client.ts';
+import {guardOf, pairConfig, type TestNode} from './etcd-client.ts';
+import {deliver, honest, openGateway, type Answer, type Lie, type Passed} from './gateway.ts';
 import {hasEtcd, startEtcd} from './members.ts';
 
 afterAll(closeClients);
 
-interface Passed {
-  readonly path: string;
-  readonly body: string;
-  readonly answer: string;
-}
+const [txn, range] = ['/v3/kv/txn', '/v3/kv/range'];
+const saying = (text: string): Answer => ({status: 200, text});
+const failed = {write: expect.any(String), read: expect.any(String), peer: null};
 
-/** Returns the gateway's own answer, undefined to pass the request on, or null to hang up. */
-type Lie = (path: string, body: string) => string | null | undefined;
+const lies: Readonly<Record<string, (passed: readonly Passed[]) => Lie>> = {
+  'a page of apology': () => () => saying('Back soon.'),
+  'a claim of success': () => () => saying('{"succeeded":true}'),
+  'the last answer for the path': (passed) => (path) =>
+    passed.findLast((one) => one.path === path)?.answer,
+  'the first answer for the path': (passed) => (path) =>
+    passed.find((one) => one.path === path)?.answer,
+};
 
 describe.skipIf(!hasEtcd)('etcd behind a gateway', {timeout: 30_000}, () => {
   let url = '';
@@ -32,182 +34,113 @@ describe.skipIf(!hasEtcd)('etcd behind a gateway', {timeout: 30_000}, () => {
   }, 60_000);
   afterAll(async () => close());
 
-  const deliver = async (path: string, body: string): Promise<string> =>
-    (await fetch(url + path, {method: 'POST', body})).text();
-
-  /** node1 and node2 hold a lease, and reach etcd through the gateway. */
+  /** node1 has written its slot through the gateway. node2 reaches etcd directly. */
   async function pair() {
     const cluster = `c${++count}`;
-    const gateway = {passed: [] as Passed[], lie: (() => undefined) as Lie};
-    const answerTo = async (path: string, body: string): Promise<string | null> => {
-      const lie = gateway.lie(path, body);
-      if (lie !== undefined) return lie;
-      const answer = await deliver(path, body);
-      gateway.passed.push({path, body, answer});
-      return answer;
-    };
-    const server = createServer((request, response) => {
-      void text(request)
-        .then((body) => answerTo(request.url!, body))
-        .then((answer) => (answer === null ? response.destroy() : response.end(answer)));
-    });
-    await once(server.listen(0, '127.0.0.1'), 'listening');
-    onTestFinished(() => server.close().closeAllConnections());
-    const front = `http://127.0.0.1:${(server.address() as AddressInfo).port}`;
-    const [own, other] = [client([front], {cluster}), client([front], {cluster, self: node2})];
-    const [leaseId, otherId] = [`${count}01`, `${count}02`];
-    await good(own, acquire(leaseId, {ttlMs: 60_000}));
-    await good(other, acquire(otherId, {ttlMs: 60_000}));
-    const renew = (entry: typeof member | null = null): WitnessQuestion => ({
-      kind: 'renew',
-      leaseId,
-      member: entry,
-    });
-    const long: WitnessQuestion = {kind: 'term', leaseId, entry: {life: 1, isShort: false}};
-    const direct = client([url], {cluster});
-    /** The gateway keeps the question's transaction. Returns a function that delivers it. */
-    const delay = async (from: typeof own, question: WitnessQuestion) => {
+    const gateway = await openGateway(url);
+    const [own, other] = [client([gateway.url], {cluster}), client([url], {cluster, self: node2})];
+    expect(await own.write()).toMatchObject(succeeded);
+    /** The gateway keeps the transaction of a write. Returns a function that delivers it. */
+    const delay = async (from: TestNode, bytes: Uint8Array) => {
       let kept = '';
-      gateway.lie = (path, body) => (path === '/v3/kv/txn' ? ((kept = body), null) : undefined);
-      await ask(from, question);
-      gateway.lie = () => undefined;
-      expect(kept).not.toBe('');
-      return () => deliver('/v3/kv/txn', kept);
+      gateway.lie = (path, body) => (path === txn ? ((kept = body), null) : undefined);
+      expect(await from.write(bytes)).toMatchObject({write: naming('unreachable')});
+      gateway.lie = honest;
+      return async () => (await deliver(url, txn, kept)).text;
     };
-    const read = () => good(direct, {kind: 'read'});
-    return {gateway, front, cluster, own, other, leaseId, otherId, renew, long, delay, read};
+    return {gateway, cluster, own, other, delay};
   }
 
-  const lies: Readonly<Record<string, (passed: readonly Passed[]) => Lie>> = {
-    'a page of apology': () => () => 'Back soon.',
-    'a claim of success': () => () => '{"succeeded":true}',
-    'the last answer for the path': (passed) => (path) =>
-      passed.findLast((one) => one.path === path)?.answer,
-    'the first answer for the path': (passed) => (path) =>
-      passed.find((one) => one.path === path)?.answer,
-    'the last answer to the same JSON': (passed) => (path, body) =>
-      passed.findLast((one) => one.path === path && one.body.trim() === body.trim())?.answer ??
-      null,
-  };
-
-  it.each(Object.entries(lies))('counts nothing that is answered with %s', async (_, lieOf) => {
-    const {gateway, own, other, leaseId, otherId, renew, long} = await pair();
-    // The gateway only remembers answers that were given while the node had its lease.
+  it('needs one transaction and one read for a round, and never sends a text twice', async () => {
+    const {gateway, own} = await pair();
     gateway.passed.length = 0;
-    const questions = [renew(), renew(member), long, renew()];
-    for (const question of questions) expect((await good(own, question)).done).toBe(true);
-    for (const question of questions) {
-      expect((await good(own, question)).done).toBe(true);
-      gateway.lie = lieOf(gateway.passed);
-      expect(await ask(own, question)).toMatchObject({ok: false, fault: 'unreachable'});
-      gateway.lie = () => undefined;
-    }
-    const release = {kind: 'release', leaseId} as const;
-    for (const [from, question] of [
-      [own, acquire(leaseId)],
-      [other, mark(otherId)],
-    ] as const) {
-      await good(own, release);
-      expect((await good(from, question)).done).toBe(true);
-      gateway.lie = lieOf(gateway.passed);
-      expect(await ask(from, question)).toMatchObject({ok: false, fault: 'unreachable'});
-      gateway.lie = () => undefined;
-    }
+    await own.write();
+    await own.write();
+    expect(gateway.passed.map(({path}) => path)).toEqual([txn, range, txn, range]);
+    expect(new Set(gateway.passed.map(({body}) => body)).size).toBe(4);
   });
 
-  it('counts no renewal that the gateway has confirmed without passing it on', async () => {
-    const {gateway, own, leaseId, renew} = await pair();
-    await good(own, renew());
-    const confirmed = gateway.passed.findLast(({path}) => path.endsWith('/keepalive'))!;
-    gateway.lie = (path) => (path === confirmed.path ? confirmed.answer : undefined);
-    const secondsLeft = async (): Promise<number> => {
-      const left = await deliver('/v3/lease/timetolive', JSON.stringify({ID: leaseId}));
-      return Number((JSON.parse(left) as {TTL: string}).TTL);
-    };
-    await expect.poll(secondsLeft, {timeout: 10_000}).toBeLessThan(58);
-    expect(await ask(own, renew())).toMatchObject({ok: false, fault: 'unreachable'});
-    gateway.lie = () => undefined;
-    expect((await good(own, renew())).done).toBe(true);
+  it.each(Object.entries(lies))('counts no round that is answered with %s', async (_, lieOf) => {
+    const {gateway, own} = await pair();
+    expect(await own.write()).toMatchObject(succeeded);
+    gateway.lie = lieOf(gateway.passed);
+    expect(await own.write()).toMatchObject(failed);
+    expect(await own.write()).toMatchObject(failed);
   });
 
-  it('does not take a repeated answer to the read of one entry for all entries', async () => {
-    const {gateway, own, renew} = await pair();
-    await good(own, renew());
-    gateway.lie = (path) => {
-      const last = gateway.passed.at(-1)!;
-      return path === '/v3/kv/range' && last.path === path ? last.answer : undefined;
-    };
-    expect(await ask(own, renew())).toMatchObject({ok: false, fault: 'unreachable'});
+  it('counts no write that the gateway has confirmed without passing it on', async () => {
+    const {gateway, own, other} = await pair();
+    const confirmed = gateway.passed.findLast(({path}) => path === txn)!;
+    gateway.lie = (path) => (path === txn ? confirmed.answer : undefined);
+    expect(await own.write()).toMatchObject({...failed, write: naming('a read does not show it')});
+    gateway.lie = honest;
+    const slot = newSlot();
+    expect(await own.write(slot)).toMatchObject(succeeded);
+    expect(headOf(await other.read())).toEqual(slot);
   });
 
-  it('never sends the same text twice, so a cache has no answer', async () => {
-    const {gateway, own, renew} = await pair();
-    for (const question of [renew(), renew()]) await good(own, question);
-    expect(new Set(gateway.passed.map(({body}) => body)).size).toBe(gateway.passed.length);
+  it('does not take a response that lacks a key for a witness that has lost it', async () => {
+    const {gateway, own, other} = await pair();
+    await other.write();
+    await own.write();
+    const body = JSON.parse(gateway.passed.at(-1)!.answer.text) as {kvs: readonly unknown[]};
+    gateway.lie = () => saying(JSON.stringify({...body, kvs: body.kvs.slice(0, 1)}));
+    expect(await own.read()).toMatchObject({read: naming('may not come from etcd'), peer: null});
   });
 
-  it('turns to another member after an answer that it cannot believe', async () => {
-    const {gateway, front, cluster, renew} = await pair();
-    const own = client([front, url], {cluster});
-    await good(own, renew());
+  it("does not let a cache show unchanged slots to the guard's lease watcher", async () => {
+    const {gateway, cluster} = await pair();
+    const watcher = client([gateway.url], {cluster, isWatcher: true});
+    expect(await watcher.read()).toMatchObject({read: null, peer: expect.any(Uint8Array)});
     gateway.lie = lies['the last answer for the path']!(gateway.passed);
-    expect((await ask(own, renew())).ok).toBe(false);
-    expect((await good(own, renew())).done).toBe(true);
+    expect(await watcher.read()).toMatchObject({read: expect.any(String), peer: null});
   });
+
+  it.each(['a claim of success', 'the last answer for the path'])(
+    'turns to another member after %s',
+    async (name) => {
+      const {gateway, cluster} = await pair();
+      const own = client([gateway.url, url], {cluster});
+      expect(await own.write()).toMatchObject(succeeded);
+      gateway.lie = lies[name]!(gateway.passed);
+      expect(await own.write()).toMatchObject({write: expect.any(String)});
+      expect(await own.write()).toMatchObject(succeeded);
+    },
+  );
 
   it('changes nothing when any transaction is delivered again, at any later time', async () => {
-    const {gateway, own, other, leaseId, otherId, renew, long, read} = await pair();
-    const repeatAll = async (): Promise<void> => {
-      const before = await read();
-      for (const {path, body} of gateway.passed)
-        if (/txn|grant/.test(path)) await deliver(path, body);
-      expect(await read()).toEqual(before);
-    };
-    const play = async (from: typeof own, question: WitnessQuestion) => {
-      const outcome = await good(from, question);
-      expect(outcome.done, question.kind).toBe(true);
-      await repeatAll();
-      return rowOf(outcome, 'node1');
-    };
-    await play(own, renew());
-    await play(own, renew({...member, keeping: true}));
-    await play(own, renew(member));
-    const {revision} = (await play(own, long)).term!;
-    const row = await play(own, {...long, entry: {life: 1, isShort: true}, revision});
-    const short = {termRevision: row.term!.revision, memberRevision: row.member!.revision};
-    const marked = await play(other, {...mark(otherId), short} as WitnessQuestion);
-    await play(own, acquire(`${leaseId}3`, {markRevision: marked.mark!.revision, ttlMs: 60_000}));
-    await play(own, {kind: 'release', leaseId: `${leaseId}3`, member: {...member, left: true}});
-    const again = await play(other, mark(otherId));
-    await play(own, acquire(`${leaseId}4`, {markRevision: again.mark!.revision, ttlMs: 60_000}));
-    await play(own, {kind: 'release', leaseId: `${leaseId}4`});
-  });
-
-  it('does not let a late renewal replace a newer entry of the member', async () => {
-    const {own, renew, delay, read} = await pair();
-    const late = await delay(own, renew({...member, watchdogMs: 1}));
-    await good(own, renew({...member, watchdogMs: 2}));
-    await late();
-    expect(rowOf(await read(), 'node1').member).toMatchObject({watchdogMs: 2});
-  });
-
-  it('writes the newer entry all the same if the late one arrives first', async () => {
-    const {own, renew, long, delay, read} = await pair();
-    for (const question of [renew({...member, watchdogMs: 1}), long]) {
-      const late = await delay(own, question);
-      expect(await late()).toContain('"succeeded":true');
+    const {gateway, cluster, own, other} = await pair();
+    const config = pairConfig([gateway.url]);
+    const direct = entriesOf(url, {cluster});
+    const request = () => guardOf(config, cluster).write(requestRecord(` ${++count}`));
+    const whole = () => own.write(Uint8Array.from([...newSlot(), ...new Uint8Array(63 * 512)]));
+    const steps = [() => own.write(), request, () => own.write(), whole, request, request];
+    const requested: boolean[] = [];
+    for (const step of steps) {
+      expect(await step()).toMatchObject(succeeded);
+      const before = await direct.read();
+      for (const {path, body} of gateway.passed) if (path === txn) await deliver(url, path, body);
+      expect(await direct.read()).toEqual(before);
+      requested.push(mayHoldRequest((await other.read()).peer!));
     }
-    expect((await good(own, long)).done).toBe(true);
-    await (
-      await delay(own, renew(member))
-    )();
-    expect((await good(own, renew({...member, watchdogMs: 2}))).done).toBe(true);
-    expect(rowOf(await read(), 'node1').member).toMatchObject({watchdogMs: 2});
+    expect(requested).toEqual([false, true, true, false, true, true]);
   });
 
-  it("stores the guard's request, which goes to several members at once", async () => {
-    const {cluster, long} = await pair();
-    const asked = await Promise.all([1, 2, 3].map(() => ask(client([url], {cluster}), long)));
-    expect(asked).toMatchObject([{done: true}, {done: true}, {done: true}]);
+  it('does not let a late write replace a newer one', async () => {
+    const {own, other, delay} = await pair();
+    const late = await delay(own, newSlot());
+    const newer = newSlot();
+    expect(await own.write(newer)).toMatchObject(succeeded);
+    expect(await late()).not.toContain('"succeeded":true');
+    expect(headOf(await other.read())).toEqual(newer);
+  });
+
+  it('stores the newer write all the same if the late one arrives first', async () => {
+    const {own, other, delay} = await pair();
+    const late = await delay(own, newSlot());
+    expect(await late()).toContain('"succeeded":true');
+    const newer = newSlot();
+    expect(await own.write(newer)).toMatchObject(succeeded);
+    expect(headOf(await other.read())).toEqual(newer);
   });
 });

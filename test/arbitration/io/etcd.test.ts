@@ -1,4 +1,4 @@
-/** The client against a real etcd: what the engine relies on, and each way in which it can fail. */
+/** Tests the client with a real etcd: what the engine relies on, and each way in which it fails. */
 
 import {copyFileSync, mkdtempSync, readFileSync, rmSync, writeFileSync} from 'node:fs';
 import {createServer as createTlsServer} from 'node:https';
@@ -8,240 +8,140 @@ import {tmpdir} from 'node:os';
 import {join} from 'node:path';
 import type {TLSSocket} from 'node:tls';
 import {afterAll, beforeAll, describe, expect, it} from 'vitest';
-import type {WitnessQuestion} from '../../../src/arbitration/witness.ts';
-import type {EtcdWitness} from '../../../src/arbitration/io/etcd.ts';
+import {mayHoldRequest, requestRecord} from '../../../src/base/common/lease-request.ts';
+import {freePorts} from '../../free-port.ts';
+import {naming} from '../../naming.ts';
 import {makeAuthority, makeCertificate} from './certificates.ts';
-import {
-  acquire,
-  ask,
-  client,
-  closeClients,
-  good,
-  keys,
-  mark,
-  member,
-  node2,
-  rowOf,
-  untilTrue,
-  type Change,
-} from './etcd-client.ts';
+import {client, closeClients, entriesOf, guardOf, hasSucceeded, headOf} from './etcd-client.ts';
+import {newSlot, node2, pairConfig, refusedFor, succeeded, untilTrue} from './etcd-client.ts';
+import type {Change, TestNode} from './etcd-client.ts';
 import {hasEtcd, post, startEtcd, untilHealthy, type Member} from './members.ts';
 
 afterAll(closeClients);
 
+const failed = {write: expect.any(String), read: expect.any(String), peer: null};
+
 describe.skipIf(!hasEtcd)('etcd with one member', () => {
-  let members: readonly Member[] = [];
+  let url = '';
   let close = async (): Promise<void> => undefined;
   let count = 0;
-  const fresh = (change: Change = {}): EtcdWitness =>
-    client([members[0]!.url], {cluster: `c${count}`, ...change});
+  const pair = () => {
+    const cluster = `c${++count}`;
+    const start = (change: Change = {}): TestNode => client([url], {cluster, ...change});
+    const [own, other] = [start(), start({self: node2})];
+    return {cluster, start, own, other, direct: entriesOf(url, {cluster})};
+  };
 
   beforeAll(async () => {
-    ({members, close} = await startEtcd({count: 1}));
+    const started = await startEtcd({count: 1});
+    [url, close] = [started.members[0]!.url, started.close];
   }, 60_000);
   afterAll(async () => close());
 
-  it('gives a lease to the first that asks, and shows it to all', async () => {
-    count += 1;
-    const got = await good(fresh(), acquire('101'));
-    expect(got.done).toBe(true);
-    expect(got.grantedMs).toBe(3_000);
-    const seen = rowOf(await good(fresh({self: node2}), {kind: 'read'}), 'node1');
-    expect(seen.present).toMatchObject({life: 1, nonce: 5, leaseId: '101'});
-    expect(seen.member).toMatchObject(member);
-    expect(seen.mark).toBeNull();
+  it('shows each write to the peer, and reports the ID of the etcd cluster', async () => {
+    const {own, other} = pair();
+    expect((await other.read()).peer?.some(Boolean)).toBe(false);
+    const status = await post(url, '/v3/maintenance/status', {});
+    const identity = (status as {header: {cluster_id: string}}).header.cluster_id;
+    for (const slot of [newSlot(), newSlot()]) {
+      expect(await own.write(slot)).toMatchObject({...succeeded, states: [{identity}, {identity}]});
+      expect(headOf(await other.write())).toEqual(slot);
+    }
+    const whole = newSlot(64);
+    expect(await own.write(whole)).toMatchObject(succeeded);
+    expect((await other.read()).peer).toEqual(whole);
   });
 
-  describe('with a short lease of node1', () => {
-    const term = (isShort: boolean, revision?: number): WitnessQuestion => ({
-      kind: 'term',
-      leaseId: `${count}01`,
-      entry: {life: 1, isShort},
-      ...(revision !== undefined && {revision}),
-    });
-    /** Returns the claim of node2, by what it has read. */
-    const begin = async (): Promise<() => Promise<boolean>> => {
-      count += 1;
-      await good(fresh(), acquire(`${count}01`, {ttlMs: 60_000}));
-      await good(fresh({self: node2}), acquire(`${count}02`, {ttlMs: 60_000}));
-      const row = rowOf(await good(fresh(), term(true, 0)), 'node1');
-      const short = {termRevision: row.term!.revision, memberRevision: row.member!.revision};
-      const claim = {...mark(`${count}02`), short};
-      return async () => (await good(fresh({self: node2}), claim)).done;
+  it('lets a new daemon replace the slot of the last one', async () => {
+    const {own, other, start} = pair();
+    await own.write();
+    const slot = newSlot();
+    expect(await start().write(slot)).toMatchObject(succeeded);
+    expect(headOf(await other.read())).toEqual(slot);
+  });
+
+  it('reads only the keys of its own cluster', async () => {
+    const {cluster, own, direct} = pair();
+    for (const ending of ['.', '0', '-a'])
+      await client([url], {cluster: cluster + ending, self: node2}).write();
+    await own.write();
+    expect([...(await direct.read()).keys()]).toEqual(['slot/node1.slot']);
+  });
+
+  it('finds the slots behind more than 64 other keys, but not behind 512', async () => {
+    const {own, other, direct} = pair();
+    const fill = async (letter: string): Promise<void> => {
+      const names = Array.from({length: 127}, (_, at) => [`${letter}/${at}`, 'x'] as const);
+      await direct.change({unchanged: {}, write: Object.fromEntries(names)});
     };
-
-    it('lets a claim end the lease, so that no request follows', async () => {
-      const claim = await begin();
-      expect(await claim()).toBe(true);
-      const late = await good(fresh(), term(false));
-      expect([late.done, rowOf(late, 'node1').present]).toEqual([false, null]);
-    });
-
-    it('refuses the claim after a request, and a late word that the lease is short', async () => {
-      const claim = await begin();
-      expect((await good(fresh(), term(false))).done).toBe(true);
-      expect([await claim(), (await good(fresh(), term(true, 0))).done]).toEqual([false, false]);
-    });
+    await fill('a');
+    const slot = newSlot();
+    expect(await own.write(slot)).toMatchObject(succeeded);
+    expect(headOf(await other.write())).toEqual(slot);
+    expect((await direct.read()).size).toBe(129);
+    for (const letter of 'bcde') await fill(letter);
+    expect(await own.write()).toMatchObject({...failed, read: naming('too many keys')});
   });
 
-  it('refuses a lease where the entry has changed since it was read', async () => {
-    count += 1;
-    await good(fresh(), acquire('111'));
-    const late = await good(fresh(), acquire('112', {entry: {life: 2, nonce: 6}}));
-    expect(late.done).toBe(false);
-    const nodeRevision = rowOf(late, 'node1').present!.revision;
-    const next = await good(fresh(), acquire('113', {nodeRevision, entry: {life: 2, nonce: 6}}));
-    expect(next.done).toBe(true);
+  it('reports a slot that has lost its last write, and repairs it', async () => {
+    const {own, direct} = pair();
+    await own.write();
+    await direct.change({unchanged: {}, write: {'slot/node1.slot': null}});
+    const {states} = await own.write();
+    expect(states[0]).toMatchObject({action: 'write', isRolledBack: true});
+    expect(await own.write()).toMatchObject(succeeded);
   });
 
-  it('marks nobody out who holds a lease, or was never a member', async () => {
-    count += 1;
-    const other = fresh({self: node2});
-    await good(other, acquire('121'));
-    expect((await good(other, mark('121'))).done).toBe(false);
-    await good(fresh(), acquire('122'));
-    expect((await good(other, mark('121'))).done).toBe(false);
-  });
-
-  it('gives a lease up at once when its holder gives it back, also twice', async () => {
-    count += 1;
-    const other = fresh({self: node2});
-    await good(other, acquire('191'));
-    await good(fresh(), acquire('192', {ttlMs: 600_000}));
-    expect((await good(other, mark('191'))).done).toBe(false);
-    const release = {kind: 'release', leaseId: '192'} as const;
-    expect((await good(fresh(), release)).done).toBe(true);
-    expect((await good(fresh(), release)).done).toBe(true);
-    expect((await good(other, mark('191'))).done).toBe(true);
-  });
-
-  it('marks a member out once its lease is over, and gives it none against the mark', async () => {
-    count += 1;
-    const own = fresh();
-    const other = fresh({self: node2});
-    await good(own, acquire('131'));
-    await good(other, acquire('132'));
-    let marked = await good(other, mark('132'));
-    await untilTrue(async () => {
-      await good(other, {kind: 'renew', leaseId: '132', member: null});
-      marked = await good(other, mark('132'));
-      return marked.done;
-    });
-    const {mark: entry} = rowOf(marked, 'node1');
-    expect(entry).toMatchObject({by: 'node2', life: 1});
-    expect(marked.revision).toBe(entry!.revision);
-    expect((await good(own, {kind: 'renew', leaseId: '131', member: null})).done).toBe(false);
-    expect((await good(own, acquire('133'))).done).toBe(false);
-    const lifted = await good(own, acquire('134', {markRevision: entry!.revision}));
-    expect(lifted.done).toBe(true);
-    expect(rowOf(lifted, 'node1').mark).toBeNull();
-  });
-
-  it('marks nobody out for a node whose own lease is gone', async () => {
-    count += 1;
-    const other = fresh({self: node2});
-    await good(other, acquire('141'));
-    await good(fresh(), acquire('142'));
-    await post(members[0]!.url, '/v3/lease/revoke', {ID: '141'});
-    await post(members[0]!.url, '/v3/lease/revoke', {ID: '142'});
-    expect((await good(other, mark('141'))).done).toBe(false);
-  });
-
-  it('renews, and writes what has changed of the member with it', async () => {
-    count += 1;
-    const own = fresh();
-    await good(own, acquire('151'));
-    const change = {...member, keeping: true};
-    const kept = await good(own, {kind: 'renew', leaseId: '151', member: change});
-    expect(kept.done).toBe(true);
-    expect(rowOf(kept, 'node1').member).toMatchObject({keeping: true});
-    await post(members[0]!.url, '/v3/lease/revoke', {ID: '151'});
-    expect((await good(own, {kind: 'renew', leaseId: '151', member})).done).toBe(false);
-  });
-
-  it('does not believe a lease that another cluster holds under its name', async () => {
-    count += 1;
-    await good(fresh({keys: [{id: 1, secret: new Uint8Array(32).fill(9)}]}), acquire('161'));
-    expect(await ask(fresh(), {kind: 'read'})).toMatchObject({ok: false, fault: 'foreign'});
-  });
-
-  it('is known to those that have the new key alone once its daemon signs with that', async () => {
-    count += 1;
-    const newKey = {id: 2, secret: new Uint8Array(32).fill(9)};
-    await good(fresh(), acquire('165', {ttlMs: 600_000}));
-    expect(await ask(fresh({keys: [newKey]}), {kind: 'read'})).toMatchObject({fault: 'foreign'});
-    const rotated = fresh({keys: [newKey, ...keys]});
-    await good(rotated, {kind: 'renew', leaseId: '165', member: null});
-    const seen = await good(fresh({self: node2, keys: [newKey]}), {kind: 'read'});
-    expect(rowOf(seen, 'node1').present).toMatchObject({life: 1, nonce: 5, leaseId: '165'});
-    expect(rowOf(seen, 'node1').member).toMatchObject(member);
-    expect((await good(rotated, {kind: 'renew', leaseId: '165', member: null})).done).toBe(true);
-  });
-
-  it('takes a node of a key that is no longer held for one that never was a member', async () => {
-    count += 1;
-    const former = [{id: 2, secret: new Uint8Array(32).fill(9)}];
-    await good(fresh({keys: former}), acquire('171'));
-    await post(members[0]!.url, '/v3/lease/revoke', {ID: '171'});
-    const seen = await good(fresh({self: node2}), {kind: 'read'});
-    expect(rowOf(seen, 'node1')).toMatchObject({present: null, member: null});
-  });
-
-  it('refuses plain text that a member with TLS does not speak', async () => {
-    const url = members[0]!.url.replace('http:', 'https:');
-    expect(await ask(client([url]), {kind: 'read'})).toMatchObject({ok: false});
+  it('fails if TLS is configured for a member that does not use it', async () => {
+    expect(await client([url.replace('http:', 'https:')]).write()).toMatchObject(failed);
   });
 });
 
-describe.skipIf(!hasEtcd)('etcd with three members', () => {
+describe.skipIf(!hasEtcd)('etcd with three members', {timeout: 90_000}, () => {
   let members: readonly Member[] = [];
+  let urls: readonly string[] = [];
   let close = async (): Promise<void> => undefined;
+  const untilWrites = (node: TestNode) => untilTrue(async () => hasSucceeded(await node.write()));
 
   beforeAll(async () => {
     ({members, close} = await startEtcd({count: 3}));
+    urls = members.map(({url}) => url);
   }, 60_000);
   afterAll(async () => close());
 
-  it(
-    'renews through the loss of any one member, and through a new leader',
-    {timeout: 90_000},
-    async () => {
-      const own = client(members.map(({url}) => url));
-      expect((await good(own, acquire('301', {ttlMs: 60_000}))).done).toBe(true);
-      const renew: WitnessQuestion = {kind: 'renew', leaseId: '301', member: null};
-      // One of the three is the leader.
-      for (const lost of members) {
-        await lost.halt();
-        await untilTrue(async () => {
-          const outcome = await ask(own, renew);
-          return outcome.ok && outcome.done;
-        });
-        lost.goOn();
-        await untilHealthy(lost.url);
-      }
-    },
-  );
+  it("stores the guard's request, which goes to all members at once", async () => {
+    const cluster = 'red';
+    const [own, other] = [client(urls, {cluster}), client(urls, {cluster, self: node2})];
+    await untilWrites(own);
+    const guards = urls.map((url) => guardOf(pairConfig([url]), cluster));
+    const rounds = await Promise.all(guards.map((guard) => guard.write(requestRecord(' 1'))));
+    expect(rounds.map(({write}) => write)).toContain(null);
+    expect(mayHoldRequest((await other.read()).peer!)).toBe(true);
+    expect((await own.write()).states[0]).toMatchObject({fault: null, isAsked: true});
+  });
 
-  it(
-    'answers nothing without a majority, and gives the lease back after it',
-    {timeout: 90_000},
-    async () => {
-      const urls = members.map(({url}) => url);
-      const own = client(urls, {cluster: 'green', timeoutMs: 1_000});
-      await untilTrue(async () => (await ask(own, acquire('311', {ttlMs: 60_000}))).ok);
-      await members[0]!.halt();
-      await members[1]!.halt();
-      const renew: WitnessQuestion = {kind: 'renew', leaseId: '311', member: null};
-      expect(await ask(own, {kind: 'read'})).toMatchObject({ok: false, fault: 'unreachable'});
-      expect(await ask(own, renew)).toMatchObject({ok: false, fault: 'unreachable'});
-      members[0]!.goOn();
-      members[1]!.goOn();
-      await untilTrue(async () => {
-        const outcome = await ask(own, renew);
-        return outcome.ok && outcome.done;
-      });
-    },
-  );
+  it('takes writes after the loss of any one member, including the leader', async () => {
+    const own = client(urls, {timeoutMs: 1_500});
+    await untilWrites(own);
+    for (const lost of members) {
+      await lost.halt();
+      await untilWrites(own);
+      lost.goOn();
+      await untilHealthy(lost.url);
+    }
+  });
+
+  it('answers nothing without a majority, and takes writes again after that', async () => {
+    const own = client(urls, {cluster: 'green', timeoutMs: 1_000});
+    await untilWrites(own);
+    await members[0]!.halt();
+    await members[1]!.halt();
+    expect(await own.read()).toMatchObject({read: expect.any(String), peer: null});
+    expect(await own.write()).toMatchObject(failed);
+    members[0]!.goOn();
+    members[1]!.goOn();
+    await untilWrites(own);
+  });
 });
 
 describe.skipIf(!hasEtcd)('etcd that asks who is there', () => {
@@ -273,13 +173,14 @@ describe.skipIf(!hasEtcd)('etcd that asks who is there', () => {
     ['an unknown name', 'nobody', 'right'],
   ])('is told as a fault of the credentials: %s', async (_title, user, text) => {
     const files = {user, password: text === null ? null : password(text)};
-    const outcome = await ask(client([members[0]!.url], {files}), {kind: 'read'});
-    expect(outcome).toMatchObject({ok: false, fault: 'credentials'});
+    expect(await client([members[0]!.url], {files}).write()).toMatchObject(
+      refusedFor('credentials'),
+    );
   });
 
   it('answers who has the right password', async () => {
     const files = {user: 'root', password: password('right')};
-    expect((await good(client([members[0]!.url], {files}), acquire('401'))).done).toBe(true);
+    expect(await client([members[0]!.url], {files}).write()).toMatchObject(succeeded);
   });
 });
 
@@ -310,24 +211,23 @@ describe.skipIf(!hasEtcd)('etcd over TLS', () => {
     rmSync(folder, {recursive: true, force: true});
   });
 
-  const with_ = (ca: string, name: string): EtcdWitness =>
+  const with_ = (ca: string, name: string): TestNode =>
     client([members[0]!.url], {
       files: {ca: at(`${ca}.crt`), cert: at(`${name}.crt`), key: at(`${name}.key`)},
     });
 
   it('answers a node with a certificate', {timeout: 60_000}, async () => {
     const own = with_('ca', 'node1');
-    await untilTrue(async () => (await ask(own, {kind: 'read'})).ok);
-    expect((await good(own, acquire('501'))).done).toBe(true);
+    await untilTrue(async () => hasSucceeded(await own.read()));
+    expect(await own.write()).toMatchObject(succeeded);
   });
 
   it('is told as a fault of TLS: a server that another authority vouches for', async () => {
-    const outcome = await ask(with_('other', 'node1'), {kind: 'read'});
-    expect(outcome).toMatchObject({ok: false, fault: 'tls'});
+    expect(await with_('other', 'node1').write()).toMatchObject(refusedFor('tls'));
   });
 
   it.each(['stranger', 'expired'])('gives no answer to one who is %s', async (name) => {
-    expect(await ask(with_('ca', name), {kind: 'read'})).toMatchObject({ok: false});
+    expect(await with_('ca', name).write()).toMatchObject(failed);
   });
 
   it('is told as a fault of TLS: a server whose certificate has expired', async () => {
@@ -338,15 +238,13 @@ describe.skipIf(!hasEtcd)('etcd over TLS', () => {
     });
     const {port} = server.address() as AddressInfo;
     const files = {ca: at('ca.crt')};
-    const outcome = await ask(client([`https://127.0.0.1:${port}`], {files}), {kind: 'read'});
+    const outcome = await client([`https://127.0.0.1:${port}`], {files}).write();
     server.close();
-    expect(outcome).toMatchObject({ok: false, fault: 'tls'});
-    expect(JSON.stringify(outcome)).toContain('expired');
+    expect(outcome).toMatchObject(refusedFor('tls', 'expired'));
   });
 
   it('is told as a fault of TLS: a certificate that cannot be read', async () => {
-    const outcome = await ask(with_('absent', 'node1'), {kind: 'read'});
-    expect(outcome).toMatchObject({ok: false, fault: 'tls'});
+    expect(await with_('absent', 'node1').write()).toMatchObject(refusedFor('tls'));
   });
 });
 
@@ -377,9 +275,9 @@ describe('a proxy that refuses the certificate of a node', () => {
     use('old');
     const files = {ca: at('ca.crt'), cert: at('own.crt'), key: at('own.key')};
     const own = client([`https://127.0.0.1:${port}`], {files});
-    expect(await ask(own, {kind: 'read'})).toMatchObject({ok: false, fault: 'credentials'});
+    expect(await own.read()).toMatchObject({read: naming('credentials')});
     use('new');
-    await ask(own, {kind: 'read'});
+    await own.read();
     server.closeAllConnections();
     server.close();
     expect(seen).toEqual(['old', 'new']);
@@ -397,9 +295,10 @@ describe('no etcd', () => {
     });
     const {port} = silent.address() as AddressInfo;
     const mute = `http://127.0.0.1:${port}`;
-    const outcome = await ask(client(['http://127.0.0.1:9', mute], {timeoutMs: 400}), {
-      kind: 'read',
-    });
-    expect(outcome).toMatchObject({ok: false, fault: 'unreachable'});
+    const [closedPort] = await freePorts(1);
+    const endpoints = [`http://127.0.0.1:${closedPort}`, mute];
+    const outcome = await client(endpoints, {timeoutMs: 400}).write();
+    const state = {witness: {isRefused: false}};
+    expect(outcome).toMatchObject({...failed, states: [state, state]});
   });
 });
