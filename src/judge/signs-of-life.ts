@@ -62,7 +62,8 @@ function refuseIfAliveOnDisk({node, disks}: PeerEvidence): RuleDecision | null {
   const detail = `${node}'s heartbeat on ${storeName(living)} changed ${ago}`;
   return {
     ...refusal('refuse', 'peer-disk-alive', detail, 'D5'),
-    waitMs: remainingDiskDeadMs(living),
+    // A peer of release 0.6 has no slot to watch, and a wait of 0 would cause a busy loop.
+    waitMs: remainingDiskDeadMs(living) || living.deadMs - living.changeAgeMs!,
   };
 }
 
