@@ -57,7 +57,9 @@ export function noteVersion(
     // A lower incarnation can also come from a reinstalled or cloned node. That breaks the history,
     // but must not cost this node its lease.
     const isOtherDaemon = version.incarnation > 0 && version.incarnation < seen.incarnation;
-    if (isOtherDaemon) breakHistory(engine, trust, why);
+    // A peer that is upgraded from release 0.6 retires its entry before it writes its first slot.
+    const mayBeUpgrade = seen.incarnation === 0 && version.sequence === 0;
+    if (isOtherDaemon || mayBeUpgrade) breakHistory(engine, trust, why);
     else noteReplaced(engine, trust, why);
   }
   trust.seen.set(writer, version);
