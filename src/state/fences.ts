@@ -47,7 +47,12 @@ export function endFenceCooldown({peers}: Engine, node: NodeName): void {
  * must have been read since that report, or the peer's last disk heartbeat could still be mistaken
  * for a sign of life.
  */
-export function isReportedOffAndSilent(engine: Engine, {fence}: PeerRuntime): boolean {
+export function isReportedOffAndSilent(
+  engine: Engine,
+  {fence, oldWitnessEntry}: PeerRuntime,
+): boolean {
+  // The renewals of a peer of release 0.6 are invisible, so its lease of etcd must have ended.
+  if (oldWitnessEntry?.holdsLease === true) return false;
   return (
     fence.state === 'confirmed' &&
     fence.isSilentSincePowerOff &&
