@@ -6,27 +6,25 @@
 import {describe, expect, it} from 'vitest';
 import {judgeAnswer} from '../../src/arbitration/etcd-answer.ts';
 
-const path = '/v3/lease/keepalive';
-const judge = (status: number, body: unknown, asked = path): unknown =>
-  judgeAnswer(asked, {status, text: typeof body === 'string' ? body : JSON.stringify(body)});
+const judge = (status: number, body: unknown): unknown =>
+  judgeAnswer({status, text: typeof body === 'string' ? body : JSON.stringify(body)});
 
 const old = 'etcdserver: revision of auth store is old';
-const streamed = {grpc_code: 3, http_code: 400, message: old, http_status: 'Bad Request'};
 
 describe('an answer of the JSON gateway', () => {
   it.each<[string, number, unknown, object]>([
     [
-      // grpc-gateway 1.x, runtime/handler.go: a stream, as that of keep-alives.
-      'an old token in a stream, in 3.4 and 3.5',
+      // grpc-gateway 1.x, runtime/errors.go.
+      'an old token, in 3.4 and 3.5',
       400,
-      {error: streamed},
+      {error: old, message: old, code: 3},
       {fault: 'unreachable', cause: 'log-in', detail: old},
     ],
     [
-      // grpc-gateway 2.x, runtime/handler.go.
-      'an old token in a stream, in 3.6',
+      // grpc-gateway 2.x, runtime/errors.go.
+      'an old token, in 3.6',
       400,
-      {error: {code: 3, message: old, details: []}},
+      {code: 3, message: old, details: []},
       {fault: 'unreachable', cause: 'log-in', detail: old},
     ],
     [
@@ -39,14 +37,13 @@ describe('an answer of the JSON gateway', () => {
     [
       'a token that nobody knows',
       401,
-      {error: {grpc_code: 16, message: 'etcdserver: invalid auth token'}},
+      {code: 16, message: 'etcdserver: invalid auth token'},
       {fault: 'credentials', cause: 'log-in'},
     ],
     [
-      // v3rpc/lease.go: the leader is lost while the stream is open.
-      'a stream that ends with an error after its first message',
-      200,
-      `{"result":{"TTL":"9"}}\n{"error":{"grpc_code":14,"message":"etcdserver: no leader"}}\n`,
+      'a member without a leader',
+      503,
+      {code: 14, message: 'etcdserver: no leader'},
       {fault: 'unreachable', cause: 'other', detail: 'etcdserver: no leader'},
     ],
     [
@@ -81,15 +78,7 @@ describe('an answer of the JSON gateway', () => {
     expect(judge(status, body)).toMatchObject({ok: false, ...expected, ...rest});
   });
 
-  it('is what was wanted where an earlier try has done it', () => {
-    const exists = {error: 'etcdserver: lease already exists', code: 9};
-    const gone = {error: 'etcdserver: requested lease not found', code: 5};
-    expect(judge(412, exists, '/v3/lease/grant')).toEqual({ok: true, body: {}});
-    expect(judge(404, gone, '/v3/lease/revoke')).toEqual({ok: true, body: {}});
-    expect(judge(404, gone, '/v3/kv/txn')).toMatchObject({ok: false, fault: 'unreachable'});
-  });
-
   it('is handed on as it is where nothing is wrong', () => {
-    expect(judge(200, {result: {TTL: '9'}})).toEqual({ok: true, body: {result: {TTL: '9'}}});
+    expect(judge(200, {count: '9'})).toEqual({ok: true, body: {count: '9'}});
   });
 });

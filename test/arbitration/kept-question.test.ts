@@ -15,15 +15,6 @@ const full: JudgeInput = questionOf({
     keepingMs: 1_000,
     confirmedDead: {by: 'root'},
     fence: 'failed',
-    arbiter: {
-      medium: 'arbitrator#1',
-      fault: 'unreachable',
-      member: {keeping: false},
-      present: false,
-      markedMs: 500,
-      stopMs: 1_000,
-      resetMs: 0,
-    },
     quorum: {needed: 2, quietMs: [20_000, 18_000], waitMs: 16_000, stopMs: 1_000, stepMs: 100},
   },
   own: {pingReachable: true, quorum: false},
@@ -66,10 +57,6 @@ const nullable = [
   'peer.keepingMs',
   'peer.confirmedDead',
   'peer.fence',
-  'peer.arbiter',
-  'peer.arbiter.fault',
-  'peer.arbiter.member',
-  'peer.arbiter.markedMs',
   'peer.quorum',
   'own.pingReachable',
   'own.quorum',
@@ -110,9 +97,6 @@ describe('a question of the journal', () => {
     ['peer.links.0', null, ['peer.links', 'null']],
     ['peer.links', 'hb#1', ['links', '"hb#1"']],
     ['peer.links', Array(65).fill(silentLink), ['links', '64']],
-    ['peer.arbiter.member', {}, ['peer.arbiter.member', 'keeping']],
-    ['peer.arbiter.member', 'yes', ['peer.arbiter.member', '"yes"']],
-    ['peer.arbiter.member', {keeping: 1}, ['peer.arbiter.member', 'keeping', '1']],
     ['peer.quorum.quietMs', ['x'], ['peer.quorum', 'quietMs', '"x"']],
     ['peer.fence', 'maybe', ['fence', 'none, pending, confirmed, failed, damped']],
     ['takeover', 'never', ['takeover', 'proven, manual']],
@@ -130,12 +114,22 @@ describe('a question of the journal', () => {
     ['peer.unguarded', 'frozen', true],
     ['peer.hearsay', {node: 'node3', ageMs: 400, restMs: 1_600}, {node: 'node3'}],
     ['peer.short', {onDisks: true, byMajority: false}, {onDisks: 'yes', byMajority: false}],
-    ['peer.arbiter.lease', 'held', 'gone'],
-    ['peer.arbiter.lease', 'renewed', 1],
+    ['peer.disks.0.isWitness', true, 'yes'],
+    ['peer.disks.0.lacksSlot', 'unused', 'gone'],
+    ['peer.disks.0.lacksSlot', 'old-release', 1],
   ])('may have %s = %j, but not %j', (name, good, bad) => {
     const path = name.split('.');
     expect(errorOf(changed(path, good))).toBe('none');
     expect(errorOf(changed(path, bad))).toEqual(naming('damaged', path.at(-1)!));
+  });
+
+  it('of release 0.6 is read if its cluster had no witness', () => {
+    expect(errorOf(changed(['peer', 'arbiter'], null))).toBe('none');
+  });
+
+  it('of release 0.6 is refused if it has evidence from the leases of etcd', () => {
+    const arbiter = {medium: 'arbitrator#1', fault: null, present: false, markedMs: 500};
+    expect(errorOf(changed(['peer', 'arbiter'], arbiter))).toEqual(naming('leases of etcd'));
   });
 
   it('takes as many media as there can be', () => {

@@ -2,7 +2,6 @@
 
 import {judge} from '../../src/judge/judge.ts';
 import type {
-  WitnessEvidence,
   DiskEvidence,
   JudgeInput,
   LinkEvidence,
@@ -35,15 +34,8 @@ export const expiredDisk: DiskEvidence = {
   fault: null,
   watchdogMs: 0,
 };
-export const witness: WitnessEvidence = {
-  medium: 'arbitrator#1',
-  fault: null,
-  member: {keeping: false},
-  present: false,
-  markedMs: 500,
-  stopMs: 1_000,
-  resetMs: 0,
-};
+/** The peer's slot on the witness, where its lease has expired. */
+export const witness: DiskEvidence = {...expiredDisk, medium: 'arbitrator#1', isWitness: true};
 export const majority: QuorumEvidence = {
   needed: 2,
   quietMs: [],
@@ -59,7 +51,6 @@ export const peer: PeerEvidence = {
   keepingMs: null,
   confirmedDead: null,
   fence: null,
-  arbiter: null,
   quorum: null,
   heardThisLife: true,
 };

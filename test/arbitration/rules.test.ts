@@ -86,18 +86,7 @@ const elsewhere: Readonly<Record<string, readonly [why: string, place: string]>>
     'a reservation keeps the other node from the disks, and is no proof that it stopped',
     'test/drivers/scsi-reservation.test.ts',
   ],
-  D12: [
-    'beside a disk both leases must have ended, which is no order',
-    'test/arbitration/judge.test.ts',
-  ],
-  D13: [
-    'an arbiter that nobody reaches, with a fresh link, is D1',
-    'test/arbitration/judge.test.ts',
-  ],
-  D14: [
-    'an arbiter that is not reached from here proves nothing',
-    'test/arbitration/judge.test.ts',
-  ],
+  D14: ['it only replaces D9 for a peer without a slot', 'test/arbitration/situations.ts'],
   D24: ['it only withholds a goodbye, a fencing or a confirmation', 'test/ownership/signs.test.ts'],
   D25: ['it only withholds an expired lease', 'test/ownership/signs.test.ts'],
   D26: ['it only withholds every automatic proof', 'test/ownership/signs.test.ts'],
@@ -141,7 +130,10 @@ describe('the rules', () => {
 
   it('have all a situation, or a place where they are kept', () => {
     const decided = situations.flatMap(({change}) => verdictOn(change).clauses);
-    const all = Array.from({length: 27}, (_, index) => `D${index + 1}`);
+    // The numbers 12 and 13 are no longer in use.
+    const all = Array.from({length: 27}, (_, index) => `D${index + 1}`).filter(
+      (rule) => rule !== 'D12' && rule !== 'D13',
+    );
     const missing = all.filter((rule) => !decided.includes(rule) && !(rule in elsewhere));
     expect(missing).toEqual([]);
     expect(Object.keys(elsewhere).filter((rule) => decided.includes(rule))).toEqual([]);

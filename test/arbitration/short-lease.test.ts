@@ -15,7 +15,7 @@ const recent = {...expiredDisk, changeAgeMs: 2_000};
 const silent = {...recent, isSilent: true} as const;
 const quorum = {...majority, quietMs: [6_000, 6_000]};
 /** With the long lease the node would have 3 s left to stop its services. */
-const slowStop = {...witness, stopMs: 4_000};
+const slowStop = {...witness, ...silent, medium: witness.medium, stopMs: 4_000};
 
 describe('a short lease that has ended', () => {
   it.each<readonly [string, Partial<PeerEvidence>, string]>([
@@ -60,14 +60,14 @@ describe('a short lease that has ended', () => {
       'wait quorum-wait P0 D22',
     ],
     [
-      'needs no time for the stop after the mark on the witness',
-      {short: nothingSaid, arbiter: slowStop},
-      'take arbiter-granted P2 D12,D7',
+      'needs no time for the stop if the witness has no request',
+      {short: onDisks, disks: [slowStop]},
+      'take arbiter-granted P2 D27',
     ],
     [
-      'is no proof without that mark, whatever the disk says',
-      {short: onDisks, disks: [silent], arbiter: {...slowStop, markedMs: null}},
-      'wait arbiter-wait P0 D12',
+      'is no proof on a witness that this node cannot write, whatever the disk shows',
+      {short: onDisks, disks: [silent, {...slowStop, writeAgeMs: null}]},
+      'refuse arbiter-unreachable P0 D9',
     ],
   ])('%s', (_title, change, says) => {
     expect(ask({peer: change})).toBe(says);

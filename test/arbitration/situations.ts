@@ -1,12 +1,26 @@
 /** Situations, each with the verdict that it must lead to. */
 
 import {witness, expiredDisk, freshLink, majority, silentLink, type Change} from './question.ts';
+import type {DiskEvidence} from '../../src/judge/types.ts';
 
 const cutOff = {pingReachable: false, carrier: true};
 /** How long each node of three has not heard the peer, this one first. */
 const unheard = (...quietMs: readonly number[]): Change => ({
   peer: {quorum: {...majority, quietMs}},
 });
+
+/** The peer's slot on the witness, after the other stores that are given. */
+const onWitness = (change: Partial<DiskEvidence> = {}, ...disks: readonly DiskEvidence[]) => ({
+  disks: [...disks, {...witness, ...change}],
+});
+/** The slot has been unchanged for the dead time, but its lease may still be valid. */
+const unexpired = {changeAgeMs: 8_500};
+/** The time is up, but the slot has not been read since. */
+const unread = {changeAgeMs: 9_100};
+const unreachable = {fault: 'unreachable: refused'};
+const unused = {lacksSlot: 'unused', watchedMs: 0, changeAgeMs: null} as const;
+const oldRelease = {...unused, lacksSlot: 'old-release'} as const;
+const watched = {watchdogMs: 5_000};
 
 export const rows: readonly (readonly [string, Change, string])[] = [
   ['a proven fresh link ends the matter', {peer: {links: [freshLink]}}, 'refuse peer-alive P0 D1'],
@@ -239,97 +253,100 @@ export const rows: readonly (readonly [string, Change, string])[] = [
     'refuse isolated P0 D3',
   ],
   [
-    'who renews its lease in the arbiter lives, and is not fenced',
-    {peer: {fence: 'none', arbiter: {...witness, markedMs: null, present: true}}},
-    'wait arbiter-wait P0 D12',
+    'a peer that renews its lease on the witness is alive, and is not fenced',
+    {peer: {fence: 'none', ...onWitness({changeAgeMs: 900})}},
+    'refuse peer-disk-alive P0 D5',
   ],
   [
-    'who cannot ask the arbiter may be cut off itself, and fences nobody',
-    {peer: {fence: 'none', arbiter: {...witness, fault: 'unreachable: refused'}}},
-    'refuse arbiter-unreachable P0 D13',
+    'a node that cannot reach the witness may be cut off itself, and fences nobody',
+    {peer: {fence: 'none', ...onWitness(unreachable)}},
+    'refuse arbiter-unreachable P0 D9',
+  ],
+  ['an expired lease on the witness is a proof', {peer: onWitness()}, 'take arbiter-granted P2 D7'],
+  [
+    'a witness that cannot be reached proves nothing',
+    {peer: onWitness(unreachable)},
+    'refuse arbiter-unreachable P0 D9',
   ],
   [
-    'a mark of the arbiter is a lease that ended',
-    {peer: {arbiter: witness}},
-    'take arbiter-granted P2 D12,D7',
-  ],
-  [
-    'an arbiter that cannot be reached says nothing',
-    {peer: {arbiter: {...witness, fault: 'unreachable: refused'}}},
-    'refuse arbiter-unreachable P0 D13',
-  ],
-  [
-    'whom the arbiter has never seen did not obey it',
-    {peer: {arbiter: {...witness, member: null}}},
+    'a peer that has never written to the witness has no lease that could expire',
+    {peer: onWitness(unused)},
     'refuse arbiter-no-member P0 D14',
   ],
   [
-    'a lease that is only absent is no mark',
-    {peer: {arbiter: {...witness, markedMs: null}}},
-    'wait arbiter-wait P0 D12',
+    'the lease of a peer of release 0.6 cannot be checked',
+    {peer: onWitness(oldRelease)},
+    'refuse arbiter-no-member P0 D14',
   ],
   [
-    'a lease that is held is waited for',
-    {peer: {arbiter: {...witness, markedMs: null, present: true}}},
-    'wait arbiter-wait P0 D12',
+    'a peer of release 0.6 that holds its lease of etcd is alive, and is checked again later',
+    {peer: {fence: 'none', ...onWitness({...oldRelease, changeAgeMs: 500})}},
+    'refuse peer-disk-alive P0 D5',
   ],
   [
-    'what ran by promise is given time to stop, marked or not',
-    {peer: {arbiter: {...witness, stopMs: 1_001}}},
-    'wait arbiter-wait P0 D12',
+    'a peer without a slot on the witness is fenced',
+    {peer: {fence: 'none', ...onWitness(oldRelease)}},
+    'fence fencing P0 D10',
   ],
   [
-    'services that were left running are no proof, marked or not',
-    {peer: {arbiter: {...witness, member: {keeping: true}}}},
-    'refuse peer-maintenance P0 D16',
+    'a peer without a slot is not fenced by a node that cannot write to the witness',
+    {peer: {fence: 'none', ...onWitness({...oldRelease, writeAgeMs: null})}},
+    'refuse arbiter-unreachable P0 D9',
   ],
   [
-    'a mark and a fresh link: alive',
-    {peer: {arbiter: witness, links: [freshLink]}},
+    'a lease on the witness that may still be valid is waited for',
+    {peer: onWitness(unexpired)},
+    'wait arbiter-wait P0 D5',
+  ],
+  [
+    'a service that ran on our promise is given time to stop, also with a witness',
+    {peer: onWitness({stopMs: 1_001})},
+    'wait arbiter-wait P0 D5',
+  ],
+  [
+    'a fresh link outweighs an expired lease on the witness',
+    {peer: {...onWitness(), links: [freshLink]}},
     'refuse peer-alive P0 D1',
   ],
   [
-    'a mark without a watchdog is not enough for data',
-    {peer: {arbiter: witness}, class: 'data'},
-    'refuse proof-too-weak P2 D12,D7,D4',
+    'the witness without a watchdog is not enough for data',
+    {peer: onWitness(), class: 'data'},
+    'refuse proof-too-weak P2 D7,D4',
   ],
   [
-    'a watchdog that is not waited out yet is waited for',
-    {peer: {arbiter: {...witness, resetMs: 501}}, class: 'data'},
-    'wait proof-too-weak P2 D12,D7,D4',
+    'the witness with a watchdog gives P3',
+    {peer: onWitness(watched), class: 'data'},
+    'take arbiter-granted P3 D6',
   ],
   [
-    'a watchdog that is waited out makes it P3',
-    {peer: {arbiter: {...witness, resetMs: 500}}, class: 'data'},
-    'take arbiter-granted P3 D12,D6',
-  ],
-  [
-    'with a disk too, both leases must have ended: the mark alone does not do',
-    {peer: {arbiter: witness, disks: [{...expiredDisk, changeAgeMs: 8_500}]}},
+    'with a disk too, the witness alone is not enough',
+    {peer: onWitness({}, {...expiredDisk, ...unexpired})},
     'wait disk-wait P0 D5',
   ],
   [
-    'with a disk too, both leases must have ended: nor does the disk alone',
-    {peer: {arbiter: {...witness, markedMs: null}, disks: [expiredDisk]}},
-    'wait arbiter-wait P0 D12',
+    'with a witness too, the disk alone is not enough',
+    {peer: onWitness(unexpired, expiredDisk)},
+    'wait arbiter-wait P0 D5',
   ],
   [
-    'with a disk too, an arbiter that proves nothing refuses',
-    {peer: {arbiter: {...witness, fault: 'none'}, disks: [expiredDisk]}},
-    'refuse arbiter-unreachable P0 D13',
+    'two disks do not outvote a witness that proves nothing',
+    {peer: onWitness(unreachable, expiredDisk, {...expiredDisk, medium: 'hb#8'})},
+    'refuse arbiter-unreachable P0 D9',
+  ],
+  [
+    'the witness and one of two disks are no majority of the disks',
+    {peer: onWitness({}, expiredDisk, {...expiredDisk, medium: 'hb#8', fault: 'EIO'})},
+    'refuse disk-unreadable P0 D9',
   ],
   [
     'of two leases the weaker one is the proof',
-    {peer: {arbiter: witness, disks: [{...expiredDisk, watchdogMs: 5_000}]}, class: 'data'},
-    'refuse proof-too-weak P2 D6,D12,D7,D4',
+    {peer: onWitness({}, {...expiredDisk, ...watched}), class: 'data'},
+    'refuse proof-too-weak P2 D6,D7,D4',
   ],
   [
-    'cut off from all links, the arbiter is waited for, as a disk is',
-    {
-      own: {isolated: true, carrier: false},
-      peer: {arbiter: {...witness, markedMs: null}},
-    },
-    'wait arbiter-wait P0 D12',
+    'cut off from all links, the witness is waited for, as a disk is',
+    {own: {isolated: true, carrier: false}, peer: onWitness(unexpired)},
+    'wait arbiter-wait P0 D5',
   ],
   [
     'takeover = manual holds in spite of proof',
@@ -376,29 +393,19 @@ export const rows: readonly (readonly [string, Change, string])[] = [
     'refuse no-quorum P0 D22',
   ],
   [
-    'with a disk too, what the mark is worth does not make more of the disk',
-    {peer: {arbiter: {...witness, resetMs: 500}, disks: [expiredDisk]}, class: 'data'},
-    'refuse proof-too-weak P2 D7,D12,D6,D4',
+    'a watchdog on the witness does not make more of the disk',
+    {peer: onWitness(watched, expiredDisk), class: 'data'},
+    'refuse proof-too-weak P2 D7,D6,D4',
   ],
   [
     'of two waits the longer one counts, whichever it is',
-    {
-      peer: {
-        arbiter: {...witness, stopMs: 1_700},
-        disks: [{...expiredDisk, changeAgeMs: 8_500}],
-      },
-    },
+    {peer: onWitness({stopMs: 1_700}, {...expiredDisk, ...unexpired})},
     'wait disk-wait P0 D5',
   ],
   [
     'a wait whose end is not known has none, whatever else is waited for',
-    {
-      peer: {
-        arbiter: {...witness, markedMs: null},
-        disks: [{...expiredDisk, changeAgeMs: 8_500}],
-      },
-    },
-    'wait arbiter-wait P0 D12',
+    {peer: onWitness(unread, {...expiredDisk, ...unexpired})},
+    'wait arbiter-wait P0 D5',
   ],
   [
     'of two disks the one that was read too long ago is waited for',
@@ -448,7 +455,7 @@ export const rows: readonly (readonly [string, Change, string])[] = [
   ],
   [
     'where the end of the lease is not known, nobody says when to look again',
-    {peer: {fence: 'none', arbiter: {...witness, markedMs: null}}, class: 'data'},
+    {peer: {fence: 'none', ...onWitness(unread)}, class: 'data'},
     'fence fencing P0 D10',
   ],
   [

@@ -37,9 +37,14 @@ describe('the rules of time', () => {
       '[hb#1]\ntype = multicast\n[hb#2]\ntype = multicast\ngroup = 239.1.1.2\n';
     const slack = [`${twoLinks}${etcd}`, three].map((text) => {
       const list = inequalities({...accept({'cluster.conf': text}), place});
-      const found = list.filter(({id}) => id === 'I8');
-      return found.map(({subject, slackMs, status}) => [subject, Math.round(slackMs), status]);
+      const found = list.filter(({id}) => id === 'I5' || id === 'I8');
+      return found.map(({id, subject, slackMs, status}) => [
+        id,
+        subject,
+        Math.round(slackMs),
+        status,
+      ]);
     });
-    expect(slack).toEqual([[['arbitrator#1', 0, 'OK']], [['no_quorum', 6_003, 'OK']]]);
+    expect(slack).toEqual([[['I5', 'arbitrator#1', 0, 'OK']], [['I8', 'no_quorum', 6_003, 'OK']]]);
   });
 });

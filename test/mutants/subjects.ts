@@ -30,6 +30,7 @@ const subjects: readonly Subject[] = [
     97,
   ),
   subject('ownership', 'ownership/*', 'ownership/rules/*', 95),
+  subject('the groups of stores', 'lease/groups', 'lease/groups'),
   subject('the guard', 'guard/*', 'guard/{guard,suspension,renewals,parts/*}', 95),
   ...['etcd-answer', 'etcd-wire', 'icmp-echo', 'watchdog'].map((name) =>
     subject(name, `arbitration/${name}`, `arbitration/${name}`),

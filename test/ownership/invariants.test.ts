@@ -49,11 +49,6 @@ const defects: readonly [string, (service: ServiceRuntime, engine: Engine) => un
     'the epoch of a peer is ignored',
     (service, {peers}) => storePeerReport(peers.get(node2)!, service, report),
   ],
-  ['a lease in etcd that does not exist was renewed', (_, {witness}) => witness.lease.renew(9e9)],
-  [
-    'a node is marked as dead without a lease in etcd',
-    (_, {witness}) => witness.lease.mark(node2, {revision: 1, atMs: 0}),
-  ],
   [
     'a stall has ended after a heartbeat that was not sent',
     (_, {stall}) => stall.noteDrained({graceEndsMs: 0, sequence: 9e9}),
@@ -111,7 +106,6 @@ describe('the copy of an engine for a dry run', () => {
     const {engine, service} = resting();
     const copy = copyEngine(engine);
     expect(shared(service, copy.services[0]!)).toEqual([]);
-    expect(shared(engine.witness, copy.witness)).toEqual([]);
     expect(shared(engine, copy)).toEqual(['peerView']);
   });
 });

@@ -19,11 +19,10 @@ const proofs: Readonly<Record<string, Known>> = {
   'expired lease': {disks: [expiredDisk]},
   'silence': {},
 };
-const held = {...witness, present: true, markedMs: null};
+const renewed = {...witness, changeAgeMs: 900};
 const hearsay = {node: nodeName('node3'), ageMs: 300, restMs: 4_700};
 const signs: readonly (readonly [string, Known, string])[] = [
   ['a second machine', {twinMs: 30_000}, 'refuse duplicate-node P0 D18'],
-  ['a lease that is renewed', {arbiter: {...held, lease: 'renewed'}}, 'wait arbiter-wait P0 D12'],
 ];
 
 describe.each(Object.entries(proofs))('%s', (name, proof) => {
@@ -37,6 +36,11 @@ describe.each(Object.entries(proofs))('%s', (name, proof) => {
     expect(verdict(sign)).toBe(says);
   });
 
+  it('is vetoed by a slot that changes on the witness, unless that was the goodbye', () => {
+    const says = name === 'goodbye' ? 'take clean-leave P4 D15' : 'refuse peer-disk-alive P0 D5';
+    expect(verdict({disks: [renewed]})).toBe(says);
+  });
+
   it('is vetoed by a third node, unless that heard the goodbye', () => {
     const says = name === 'goodbye' ? 'take clean-leave P4 D15' : 'refuse peer-alive P0 D22';
     expect(verdict({hearsay})).toBe(says);
@@ -44,31 +48,11 @@ describe.each(Object.entries(proofs))('%s', (name, proof) => {
 });
 
 describe.each(Object.entries(endings))('%s', (_name, ending) => {
-  it('waits for the end of a lease that is still held', () => {
-    const peer: Known = {...ending, arbiter: {...held, lease: 'held'}};
-    expect(ask({peer})).toBe('wait arbiter-wait P0 D12');
-  });
-
   it('proves nothing if a later incarnation may exist', () => {
     const disks = [{...expiredDisk, readAgeMs: null}];
     expect(ask({peer: {...ending, disks, outdated: true}})).toBe(
       'refuse disk-unreadable P0 D9,D24',
     );
-  });
-});
-
-describe('fencing that a held lease contradicts', () => {
-  const fenced: Known = {fence: 'confirmed', wentOff: true, arbiter: {...held, lease: 'held'}};
-
-  it('does not delay a service for which silence is enough', () => {
-    const unfenced = ask({peer: {arbiter: {...held, lease: 'held'}}, class: 'address'});
-    expect(unfenced).toMatch(/^take \S+ P1 /);
-    expect(ask({peer: fenced, class: 'address'})).toBe(unfenced);
-  });
-
-  it('does not shorten the dead time of that service', () => {
-    const links = [{...silentLink, ageMs: 1_000}];
-    expect(ask({peer: {...fenced, links}, class: 'address'})).toBe('wait arbiter-wait P0 D12');
   });
 });
 
@@ -84,7 +68,7 @@ describe('a confirmation', () => {
 
   it('is replayed from the journal with all signs of life', () => {
     const peer: Known = {confirmedDead, hearsay, twinMs: 1, outdated: true};
-    const kept = keepQuestion(questionOf({peer: {...peer, arbiter: {...held, lease: 'held'}}}));
+    const kept = keepQuestion(questionOf({peer: {...peer, disks: [renewed]}}));
     expect(parseQuestion(kept)).toEqual({ok: true, value: kept});
     expect(parseQuestion({...kept, peer: {...kept.peer, twinMs: 'soon'}}).ok).toBe(false);
   });

@@ -7,19 +7,21 @@ import {mayContinueWithoutUs, promisesToRead} from '../../../src/ownership/read-
 import {isAlive} from '../../../src/state/peer.ts';
 import {Replica} from '../../../src/state/replica.ts';
 import {cases, node1, node2, node3, node4, now, type Scene, type Twist} from './scene.ts';
-import {ago, broken, confirmed, copying, disk, etcd, etcdFault, left, majority} from './twists.ts';
 import {
-  marked,
-  member,
-  noClaim,
-  ordered,
-  own,
-  peer,
-  recorded,
-  recordOf,
-  reports,
+  ago,
+  broken,
+  confirmed,
+  copying,
+  disk,
+  etcd,
+  left,
+  majority,
+  etcdDown,
+  noSlot,
+  oldRelease,
 } from './twists.ts';
-import {diskless, row, says, silent, three, witness} from './twists.ts';
+import {noClaim, ordered, own, peer, recorded, recordOf, reports} from './twists.ts';
+import {diskless, says, silent, three, witness} from './twists.ts';
 import {saved, trusted} from './twists.ts';
 
 const doubt = ({engine, service}: Scene) =>
@@ -249,7 +251,6 @@ cases('a node that was removed', doubt, awaited, {
 });
 
 const standby = recorded(node2, [node1]);
-const starts = member({copies: {web: {starts: true}}});
 
 cases(
   'a silent node that was about to start',
@@ -272,15 +273,6 @@ cases(
     ],
     'may have run while this node had no lease': [unheard, standby, lapsed(), reports()],
     'may have if it was starting': [unheard, says('STARTING'), standby, lapsed(), reports()],
-    'may have by its entry in etcd': [
-      unheard,
-      witness,
-      noClaim,
-      starts,
-      standby,
-      lapsed(),
-      reports(),
-    ],
     'has not if it has left': [null, left(), standby, lapsed()],
   },
 );
@@ -288,10 +280,8 @@ cases(
 cases('after a lapse a silent node', doubt, [awaited, silent(), standby, lapsed()], {
   'has stored its record on the disk': [null, reports()],
   'may have stored none': [unheard],
-  'has stored it in etcd': [null, witness, reports(), member({copies: {web: {}}}), marked()],
-  'may have no entry for it': [unheard, witness, reports(), marked()],
-  'may have no entry at all': [unheard, witness, reports(), row({member: null})],
-  'may have no row': [unheard, witness, reports(), etcd({rows: new Map()})],
+  'has stored it on the witness': [null, witness, reports()],
+  'may have stored none on the witness': [unheard, witness],
   'has told a majority': [null, majority],
   'is doubted also as a standby': [unheard, recorded(node1, [node2])],
   'is not doubted as the writer of a mirror': [null, copying('mirror')],
@@ -309,23 +299,23 @@ cases('the last record of a silent writer', doubt, [awaited, silent(), standby, 
   'is not asked of a standby': [null, broken(), recorded(node1, [node2])],
   'is not on a disk that came later': [unheard, own({viewSinceMs: ago(59_999)})],
   'is on one that came with the doubt': [null, own({viewSinceMs: ago(60_000)})],
-  'is not in an etcd that came later': [unheard, witness, marked(), etcd({bornMs: now})],
   'is not on a disk that was restored since': [unheard, trusted({brokenMs: ago(60_000)})],
   'is on one that was restored before': [null, trusted({brokenMs: ago(60_001)})],
   'is not on a disqualified disk': [unheard, trusted({disqualified: 'it lags'})],
-  'is not in an etcd that was restored since': [
+  'is not on a witness that was restored since': [
     unheard,
     witness,
-    marked(),
     trusted({brokenMs: ago(60_000)}),
   ],
-  'came with the mark in etcd': [null, witness, marked()],
-  'is not in an empty etcd': [unheard, witness, marked(), row({member: null})],
-  'is not in another etcd': [unheard, witness, marked(), etcdFault('foreign')],
-  'may still change without a mark': [unheard, witness],
-  'was read after the node was off': [null, witness, dead, etcd({answeredMs: ago(55_000)})],
-  'was not read after that': [unheard, witness, dead, etcd({answeredMs: ago(55_001)})],
-  'is not known after a fault': [unheard, witness, dead, etcdFault('unreachable')],
+  'is on the witness although the disk has failed': [null, {etcd: true}, broken()],
+  'is on the disk although the witness has failed': [null, {etcd: true}, etcdDown],
+  'was read on the witness after the node was off': [
+    null,
+    witness,
+    dead,
+    etcd({readMs: ago(55_000)}),
+  ],
+  'was not read after that': [unheard, witness, dead, etcd({readMs: ago(55_001)})],
   'is known to a majority': [null, majority, reports({}, node3)],
   'is not to a node without its state': [unheard, majority, reports({isUnsure: true}, node3)],
   'is not to a silent one': [unheard, majority, silent(node3, 90_000)],
@@ -440,9 +430,10 @@ cases('a standby promises to read the stored record', promises, [byFencing, doub
   'while it can read the disk': [true],
   'not while it can not': [false, disk({fault: 'EIO'})],
   'not while it does not write to the disk': [false, disk({writeMs: ago(60_000)})],
-  'while etcd has an entry of the writer': [true, witness],
-  'not while it has none': [false, witness, row({member: null})],
-  'not while etcd is away': [false, witness, etcdFault('unreachable')],
+  'while the witness has a slot of the writer': [true, witness],
+  'not while it has none': [false, witness, noSlot],
+  'not while the writer runs release 0.6': [false, witness, oldRelease],
+  'not while etcd is away': [false, witness, etcdDown],
   'not without a disk or etcd': [false, diskless],
   'not of a service that may run twice': [false, {web: {serviceClass: 'address'}}],
   'also without the disk where a lease is the proof': [true, byLease, disk({fault: 'EIO'})],

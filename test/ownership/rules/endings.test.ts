@@ -6,12 +6,15 @@ import {byAddition} from '../../../src/base/common/proof.ts';
 import {haveNodeFactsChanged} from '../../../src/engine/turn/node-facts.ts';
 import * as endings from '../../../src/ownership/endings.ts';
 import {isEndingOutdated} from '../../../src/ownership/outdated-endings.ts';
-import {doubtUnheard, hasOtherConfig, isUnmet, refreshSkew} from '../../../src/ownership/skew.ts';
+import {doubtUnheard, isUnmet, refreshSkew} from '../../../src/ownership/skew.ts';
 import * as slots from '../../../src/ownership/slot-trust.ts';
 import {cases, having, node2, node3, now, sceneOf, type Scene, type Twist} from './scene.ts';
-import {ago, broken, confirmed, disk, diskless, etcd, fence, fenced, heard} from './twists.ts';
-import {left, majority, member, noLease, on, own, peer, row, saved} from './twists.ts';
+import {ago, broken, confirmed, disk, diskless, fence, fenced, heard, etcdDown} from './twists.ts';
+import {left, majority, on, own, peer, saved} from './twists.ts';
 import {silent, stillSlot, three, witness} from './twists.ts';
+import {frameOf} from '../../heartbeat/cluster-of-frames.ts';
+import {mediumHash} from '../../../src/heartbeat/medium-hash.ts';
+import type {Receipt} from '../../../src/heartbeat/types.ts';
 
 const byRoot = {node: node2, by: 'root', incarnation: 4, bootId: 'boot'};
 
@@ -158,29 +161,6 @@ it.each([
   expect(other.fence.state).toBe(next);
 });
 
-const leaseSeen = (ms: number | null): Twist => [
-  row({present: {life: 1}}),
-  peer({leaseSeenMs: ms && ago(ms)}),
-];
-const rowsAfter = (gapMs: number) => (scene: Scene) => [
-  after(({engine}) => endings.noteWitnessRows(engine, gapMs))(scene),
-  scene.peer.leaseSeenMs,
-];
-
-cases('an answer of etcd', rowsAfter(10_000), [witness, fenced], {
-  'without a lease leaves a fencing': [['fenced', null], peer({leaseSeenMs: 1})],
-  'without a row leaves it': [['fenced', null], etcd({rows: new Map()})],
-  'with a lease begins to count': [['fenced', now], leaseSeen(null)],
-  'with a lease of two times leaves it': [['fenced', ago(20_000)], leaseSeen(20_000)],
-  'with an older lease cancels it': [['due dirty', ago(20_001)], leaseSeen(20_001)],
-  'with the lease of a later daemon cancels it': [['due dirty', null], row({present: {life: 2}})],
-  'with the entry of a later daemon cancels it': [['due dirty', null], member({life: 2})],
-});
-
-cases('an answer after a gap', rowsAfter(10_001), [witness, fenced], {
-  'counts the lease anew': [['fenced', null], leaseSeen(60_000)],
-});
-
 const hearsay: Twist = ({engine}) =>
   engine.peers
     .get(node3)!
@@ -226,8 +206,9 @@ cases('an end may be outdated', isOutdated, [], {
   'if the slot is damaged': [true, left(), on('hb#2', {fault: 'torn'})],
   'if the disk may be a copy': [true, left(), stillSlot],
   'not for a new node in an old slot': [false, silent(), added, on('hb#2', {fault: 'foreign'})],
-  'not with a lease in etcd': [false, witness, left()],
-  'without one': [true, witness, left(), noLease],
+  'not if the witness is read': [false, witness, left()],
+  'if the witness is not read': [true, witness, left(), etcdDown],
+  'not if the witness is read beside a failed disk': [false, {etcd: true}, left(), broken()],
   'not with a majority': [false, majority, left()],
   'without a majority': [true, majority, left(), silent(node3)],
   'not for a confirmation of this boot': [false, confirmed(), broken()],
@@ -247,20 +228,12 @@ cases('an end may be outdated', isOutdated, [], {
   'not for a class without a lease': [false, left(), broken(), {web: {serviceClass: 'address'}}],
 });
 
-cases('a peer has other files', (s) => hasOtherConfig(s.engine, s.peer), witness, {
-  'not by default': [false],
-  'by its heartbeats': [true, peer({isSkewed: true})],
-  'by its entry': [true, member({config: 'other'})],
-  'not without a row': [false, etcd({rows: new Map()})],
-});
-
 const unreported = peer({configReport: null});
 
 cases('a peer was never met', (s) => isUnmet(s.engine, s.peer), unreported, {
   'without any sign': [true, saved({peers: [{node: node3}]})],
   'not after a report': [false, peer({configReport: {}})],
   'not if the last daemon has heard it': [false, known],
-  'not with an entry in etcd': [false, witness],
 });
 
 const skew = (unheard?: readonly (typeof node2)[]) => (scene: Scene) => [
@@ -313,10 +286,25 @@ describe('a slot', () => {
   /** The peer is heard at each of these times. */
   const hear = ({engine, peer: other}: Scene, timesMs: readonly number[], isDiskless = false) => {
     for (const nowMs of timesMs)
-      slots.expectSlots(Object.assign(engine, {nowMs}), other, isDiskless);
+      slots.expectSlots(
+        Object.assign(engine, {nowMs}),
+        other,
+        frameOf({flags: {...frameOf({}).flags, diskless: isDiskless}}),
+      );
   };
   const isDoubted = ({engine, peer: other}: Scene): boolean =>
     slots.slotDoubt(engine, other, hb2) !== null;
+
+  it.each([
+    ['is expected to change if the peer has a receipt for it', 7, true],
+    ['is not expected to change while the writes of the peer fail', 0, false],
+  ])('on the witness %s', (_title, position, isExpected) => {
+    const {engine, peer: other} = sceneOf(witness);
+    const {id} = engine.config.witness!;
+    const receipts = [{medium: mediumHash(id), position} as Receipt];
+    slots.expectSlots(engine, other, frameOf({receipts}));
+    expect(slots.slotDoubt(engine, other, id) !== null).toBe(isExpected);
+  });
 
   it('proves nothing before it has carried a heartbeat of that daemon', () => {
     const scene = sceneOf();

@@ -1,19 +1,23 @@
 /** What the verdict is told about this node and its peer. */
 
 import {describe, expect, it} from 'vitest';
-import {
-  witnessLeaseEndMs,
-  outlivesPeerLease,
-  peerWitnessLease,
-} from '../../../src/ownership/witness.ts';
-import {renewsLease, requestTakeoverClaim} from '../../../src/ownership/witness.ts';
 import {noteJudged, ownEvidence, peerEvidence} from '../../../src/ownership/evidence.ts';
 import {hasQuorum, hearsayOf, quorumSize, quorumLeaseEndMs} from '../../../src/ownership/quorum.ts';
 import {cases, having, db, node2, node3, node4, now, sceneOf, web} from './scene.ts';
 import type {Scene, Twist} from './scene.ts';
-import {ago, broken, cluster, confirmed, disk, diskless, etcd, etcdFault} from './twists.ts';
-import {fence, fenced, heard, left, link, majority, marked, member, noLease} from './twists.ts';
-import {ordered, own, peer, row, says, silent, stillSlot, three, witness} from './twists.ts';
+import {
+  ago,
+  broken,
+  cluster,
+  confirmed,
+  disk,
+  diskless,
+  noSlot,
+  oldEntry,
+  oldRelease,
+} from './twists.ts';
+import {fence, fenced, heard, left, link, majority} from './twists.ts';
+import {ordered, own, peer, says, silent, stillSlot, three, witness} from './twists.ts';
 
 const calm = {stalled: false, isolated: false, pingReachable: null, quorum: null, carrier: true};
 const graceEnds =
@@ -55,7 +59,6 @@ cases('of a peer it knows', about, [], {
       confirmedDead: null,
       heardThisLife: true,
       fence: null,
-      arbiter: null,
       quorum: null,
     },
   ],
@@ -100,107 +103,35 @@ cases('of a slot it knows', (scene) => about(scene).disks.at(-1), [], {
   ],
 });
 
-const listed = {medium: 'arbitrator#1', fault: null, member: {keeping: false}, markedMs: null};
-const watched: Twist = [member({watchdogMs: 5_000}), peer({watchdogMs: 5_000})];
+const slotless = {lacksSlot: 'old-release', watchedMs: 0, fault: null};
 
-cases('of etcd it knows', (scene) => about(scene).arbiter, witness, {
-  'a lease': [{...listed, present: true, lease: 'held', stopMs: 5_000, resetMs: 0}],
-  'that there is none': [{...listed, present: false, stopMs: 5_000, resetMs: 0}, silent()],
-  'that it has no entry': [
-    having({member: null, present: false, stopMs: 5_000}),
-    etcd({rows: new Map()}),
+cases('of the witness it knows', (scene) => about(scene).disks.at(-1), witness, {
+  'the same as of a disk': [
+    {
+      ...hb2,
+      medium: 'arbitrator#1',
+      isWitness: true,
+      waitMs: 11_011,
+      deadMs: 10_000,
+      stopMs: 5_000,
+      fault: null,
+      watchdogMs: 0,
+    },
   ],
-  'a long lease': [having({member: {keeping: false, extraMs: 9}}), member({extraMs: 9})],
-  'its own mark, whatever came later': [
-    having({markedMs: 1_000, fault: null}),
-    marked(),
-    etcdFault('foreign'),
+  'that the peer has no slot': [having({lacksSlot: 'unused'}), noSlot],
+  'that a slot is outdated if the heartbeats show release 0.6': [
+    having({...slotless, changeAgeMs: null}),
+    oldRelease,
   ],
-  'a watchdog that both announce': [having({stopMs: 11_011, resetMs: 11_011}), watched],
-  'the longer of two watchdogs': [having({resetMs: 11_011}), watched, member({watchdogMs: 1})],
-  'no reset if the heartbeats deny it': [having({resetMs: 0}), member({watchdogMs: 5_000})],
-  'no reset if the entry denies it': [having({resetMs: 0}), peer({watchdogMs: 5_000})],
-  'a reset by the entry of an unheard node': [
-    having({resetMs: 11_011}),
-    member({watchdogMs: 5_000}),
-    peer({incarnation: 0}),
+  'that a slot is outdated if the witness shows release 0.6': [
+    having({...slotless, changeAgeMs: null}),
+    oldEntry(),
+  ],
+  'that a peer of release 0.6 held its lease at the last read': [
+    having({...slotless, changeAgeMs: 100}),
+    oldEntry(true),
   ],
 });
-
-it.each([
-  ['is away', etcdFault('unreachable')],
-  ['has not answered', etcd({answeredMs: null})],
-  ['has no lease for this node', noLease],
-])('an etcd that %s proves nothing', (_, twist) => {
-  expect(about(sceneOf(witness, twist)).arbiter!.fault).toMatchSnapshot();
-});
-
-const lifeAgo = (ms: number): Twist => etcd({lastSignMs: new Map([[node2, ago(ms)]])});
-
-cases('a lease in etcd is', (s) => peerWitnessLease(s.engine, s.peer), witness, {
-  'held': ['held'],
-  'held for two of its times': ['held', lifeAgo(20_000)],
-  'renewed after that': ['renewed', lifeAgo(20_001)],
-  'renewed if the peer was never heard': ['renewed', etcd({lastSignMs: new Map()})],
-  'gone': [null, row({present: null})],
-  'unknown without a row': [null, etcd({rows: new Map()})],
-  'unknown without etcd': [null, {etcd: undefined as never}],
-  'unknown by an old answer': [null, etcd({answeredMs: ago(10_000)})],
-  'unknown without an answer': [null, etcd({answeredMs: null}), own({nowMs: 1})],
-  'unknown after a fault': [null, etcdFault('unreachable')],
-  'gone after a goodbye': [null, left(), row({present: {life: 1}})],
-  'held by a daemon after that': ['held', left(), row({present: {life: 2}})],
-});
-
-cases('a peer renews its lease', (s) => renewsLease(s.engine, node2), [witness, lifeAgo(60_000)], {
-  'if that is still there': [true],
-  'not if it is gone': [false, row({present: null})],
-  'not without a row': [false, etcd({rows: new Map()})],
-  'not in an etcd that was taken out': [false, cluster({witness: null})],
-});
-
-cases('the lease in etcd ends', ({engine}) => witnessLeaseEndMs(engine), [], {
-  'as granted': [now + 8_000, witness],
-  'before all time without etcd': [-Infinity],
-});
-
-const wanted = ({engine, peer: other}: Scene) => {
-  requestTakeoverClaim(engine, other);
-  return [...engine.witness.wanted];
-};
-
-cases('a mark is wanted', wanted, [], {
-  'once': [[node2], witness],
-  'not again': [[], witness, marked()],
-  'not without etcd': [[]],
-});
-
-cases(
-  'etcd says that the service outlives its lease',
-  (s) => outlivesPeerLease(s.engine, node2, web),
-  witness,
-  {
-    'not by default': [false],
-    'by its name': [true, member({held: [db, web]})],
-    'by its former name': [
-      true,
-      member({held: [db]}),
-      (s) => s.engine.byOldName.set(db, s.service),
-    ],
-    'not by another name': [false, member({held: [db]})],
-    'not without an entry': [false, row({member: null})],
-    'not without a row': [false, etcd({rows: new Map()})],
-    'not by the row of another node': [
-      false,
-      three,
-      member({held: [web]}),
-      (s) => {
-        const {rows} = s.engine.witness;
-        s.engine.witness.rows = new Map([[node3, rows.get(node2)!]]);
-      },
-    ],
-  },
-);
 
 cases('a majority is', ({engine}) => quorumSize(engine), [], {
   'two of two': [2],

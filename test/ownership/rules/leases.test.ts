@@ -3,19 +3,28 @@
 import {expect} from 'vitest';
 import {diskId} from '../../../src/base/common/ids.ts';
 import {hasStore, isAlone, confirmationsReplaceLease} from '../../../src/ownership/alone.ts';
-import {addressesEndMs, deadlineOf, isReportOnDisks} from '../../../src/ownership/deadline.ts';
+import {addressesEndMs, deadlineOf, isReportStored} from '../../../src/ownership/deadline.ts';
 import {contenders, isLeased, mayAttestP3} from '../../../src/ownership/needs-lease.ts';
 import {captureLeaseExpiries} from '../../../src/ownership/lease-expiries.ts';
 import {NodeLease} from '../../../src/ownership/node-lease.ts';
 import type {LeaseBasis} from '../../../src/ownership/lease-expiries.ts';
-import {WitnessLease} from '../../../src/state/witness-lease.ts';
 import type {LeasesLeft} from '../../../src/state/own-leases.ts';
 import {cases, node1, node2, node3, now, web, type Scene, type Twist} from './scene.ts';
-import {ago, broken, cluster, confirmed, disk, diskless, etcd, etcdFault} from './twists.ts';
-import {guard, heard, here, left, majority, noClaim, on, own, peer, row, says} from './twists.ts';
+import {
+  ago,
+  broken,
+  cluster,
+  confirmed,
+  disk,
+  diskless,
+  etcd,
+  etcdDown,
+  witnessId,
+} from './twists.ts';
+import {guard, heard, here, left, majority, noClaim, on, own, peer, says} from './twists.ts';
 import {silent, stillSlot, three, watchdog, witness} from './twists.ts';
 
-const hb2 = diskId('hb#2');
+const [hb2, arbitrator] = [diskId('hb#2'), diskId(witnessId)];
 const never = [-Infinity, -Infinity, -Infinity];
 
 /** The end of the permission, the begin of the stop, and the guard's deadline. */
@@ -34,8 +43,7 @@ const written = (...agesMs: readonly number[]): Twist => [
   {disks: agesMs.length},
   agesMs.map((ms, index) => disk({writeMs: ago(ms)}, index)),
 ];
-const long = (change: object): Twist =>
-  own({lastLease: {disksMs: new Map(), witnessMs: -Infinity, ...change}});
+const long = (change: object): Twist => own({lastLease: {disksMs: new Map(), ...change}});
 const trusted = (ms: number): Twist =>
   guard({stallGraceUntilMs: now + ms, deadlines: new Map([[web, 0]])});
 /** The daemon has started a second ago, and has obtained nothing yet. */
@@ -44,7 +52,6 @@ const newDaemon: Twist = [
   ({engine, hearings}) => {
     for (const one of engine.media) Object.assign(one, {writeMs: null, bornMs: ago(1_000)});
     for (const one of hearings.values()) one.echoMs = null;
-    Object.assign(engine.witness, {lease: new WitnessLease(), bornMs: ago(1_000)});
   },
 ];
 const reloaded = (change: Partial<LeasesLeft>): Twist =>
@@ -56,11 +63,11 @@ const reloaded = (change: Partial<LeasesLeft>): Twist =>
       promisedMs: 5_000,
       leases: [],
       quorumMs: -Infinity,
-      witnessMs: null,
       ...change,
     },
   });
 const oldDisk = reloaded({disksMs: new Map([[hb2, now + 5_000]])});
+const oldWitness = reloaded({disksMs: new Map([[arbitrator, now + 6_000]])});
 const shortBefore = (ms: number): Twist =>
   reloaded({atMs: ago(ms), promisedMs: 1_000, leases: [{leaseMs: 500}, {leaseMs: 2_000}]});
 
@@ -76,8 +83,14 @@ cases('a node may run a service', times(), [], {
     [60_000, 57_000, 60_000],
     long({disksMs: new Map([[hb2, now + 60_000]])}),
   ],
-  'by etcd, with time for the last steps': [[8_000, 5_000, 7_250], witness, silent()],
-  'by a long lease in etcd': [[9_000, 6_000, 8_250], witness, silent(), long({witnessMs: 109_000})],
+  'by the witness': [[9_900, 6_900, 9_900], witness, silent()],
+  'by the witness without its disk': [[9_900, 6_900, 9_900], {etcd: true}, silent(), broken()],
+  'by its disk without the witness': [[7_900, 4_900, 7_900], {etcd: true}, silent(), etcdDown],
+  'by a long lease on the witness': [
+    [60_000, 57_000, 60_000],
+    witness,
+    long({disksMs: new Map([[arbitrator, now + 60_000]])}),
+  ],
   'by a majority': [[9_800, 6_800, 9_800], majority],
   'by no promise beside a majority': [
     [1_800, 800, 1_800],
@@ -97,23 +110,21 @@ cases('a node may run a service', times(), [], {
     [7_900, 4_900, 8_050],
     guard({stallGraceUntilMs: now + 6_000}),
   ],
-  'by the shortest lease for the slack': [[8_000, 5_000, 8_050], {etcd: true}],
+  'by the shortest lease for the slack': [
+    [8_000, 5_000, 8_050],
+    {etcd: true},
+    etcd({writeMs: ago(2_000)}),
+  ],
 });
 
 cases('a new daemon presumes', times(), newDaemon, {
   'a lease on the disk and a promise': [[7_000, 4_000, 7_250]],
-  'a lease in etcd': [[9_000, 6_000, 8_250], witness],
-  'no lease in etcd beside a claim': [[4_000, 3_000, 8_250], witness, etcd({markedUs: {}})],
-  'no lease in another etcd': [[4_000, 3_000, 8_250], witness, etcdFault('foreign')],
-  'a lease in an etcd that is away': [[9_000, 6_000, 8_250], witness, etcdFault('unreachable')],
+  'a lease in etcd': [[9_000, 6_000, 9_000], witness],
+  'a lease in an etcd that is away': [[9_000, 6_000, 9_000], witness, etcd({fault: 'unreachable'})],
   'a majority': [[9_000, 6_000, 9_000], majority],
   'no more on the disk than before a reload': [[5_000, 3_000, 7_250], oldDisk],
-  'no more in etcd than before a reload': [
-    [6_000, 3_000, 8_250],
-    witness,
-    reloaded({witnessMs: 106_000}),
-  ],
-  'all of a new etcd': [[9_000, 6_000, 8_250], witness, reloaded({})],
+  'no more in etcd than before a reload': [[6_000, 3_000, 8_250], witness, oldWitness],
+  'all of a new etcd': [[9_000, 6_000, 9_000], witness, reloaded({})],
 });
 
 cases('a new daemon has proven', times('proven'), newDaemon, {
@@ -122,7 +133,7 @@ cases('a new daemon has proven', times('proven'), newDaemon, {
   'no majority': [never, majority],
   'no lease on a disk that a reload has added': [never, reloaded({})],
   'what was left of a disk': [[5_000, 2_000, 5_000], oldDisk],
-  'what was left of etcd': [[6_000, 3_000, 5_250], witness, reloaded({witnessMs: 106_000})],
+  'what was left of etcd': [[6_000, 3_000, 6_000], witness, oldWitness],
   'what was left of a majority': [[6_000, 3_000, 6_000], majority, reloaded({quorumMs: 106_000})],
   'what was left of a promise': [
     [2_000, 1_000, 5_250],
@@ -138,7 +149,6 @@ cases('after a reload a lease lasts', times(), silent(), {
     written(50),
   ],
   'as long as the new one once it is written': [[7_990, 4_990, 7_990], oldDisk, written(10)],
-  'as long as etcd has granted': [[8_000, 5_000, 7_250], witness, reloaded({witnessMs: 101_000})],
   'with the short reserve of the old one': [[7_900, 7_650, 7_900], shortBefore(1_999)],
   'with the new reserve when the old one is over': [[7_900, 4_900, 7_900], shortBefore(2_000)],
   'with the short reserve of an old promise': [
@@ -156,10 +166,12 @@ cases('a reload keeps', ({engine}) => captureLeaseExpiries(engine), [], {
       promisedMs: 5_000,
       leases: [expect.objectContaining({leaseMs: 8_000})],
       quorumMs: -Infinity,
-      witnessMs: null,
     },
   ],
-  'the time of etcd': [expect.objectContaining({witnessMs: now + 8_000}), witness],
+  'the time of etcd': [
+    expect.objectContaining({disksMs: new Map([[arbitrator, now + 9_900]])}),
+    witness,
+  ],
 });
 
 cases('the stamp of the leases', ({reading}) => reading.nodeLease.sumOfExpiries, [], {
@@ -246,18 +258,14 @@ cases('the addresses go', addressesEnd, diskless, {
   'not if the service does not fail over': [null, {web: {orchestrate: 'start'}}],
 });
 
-cases(
-  'the disks carry a report of 3 s ago',
-  ({engine}) => isReportOnDisks(engine, ago(3_000)),
-  [],
-  {
-    'if a write began half an interval later': [true, written(2_000)],
-    'not if it began earlier': [false, written(2_001)],
-    'not on one of two': [false, written(100, 5_000)],
-    'on two of three': [true, written(5_000, 100, 100)],
-    'not on a disk that is not in use': [false, own({media: []})],
-  },
-);
+cases('the disks carry a report of 3 s ago', ({engine}) => isReportStored(engine, ago(3_000)), [], {
+  'if a write began half an interval later': [true, written(2_000)],
+  'not if it began earlier': [false, written(2_001)],
+  'not on one of two': [false, written(100, 5_000)],
+  'on two of three': [true, written(5_000, 100, 100)],
+  'not on a disk that was never written': [false, disk({writeMs: null})],
+  'on the witness alone': [true, {etcd: true}, broken()],
+});
 
 cases('this node has a medium', ({engine}) => hasStore(engine), [], {
   'with a disk': [true],
@@ -266,7 +274,8 @@ cases('this node has a medium', ({engine}) => hasStore(engine), [], {
   'with two of three': [true, {disks: 3}, broken()],
   'not with a link': [false, diskless],
   'with etcd': [true, witness],
-  'not with an etcd that is away': [false, witness, etcdFault('unreachable')],
+  'not with an etcd that is away': [false, witness, etcdDown],
+  'with etcd beside a broken disk': [true, {etcd: true}, broken()],
 });
 
 cases('this node is alone', ({engine}) => isAlone(engine), silent(), {
@@ -277,7 +286,11 @@ cases('this node is alone', ({engine}) => isAlone(engine), silent(), {
   'not while a third node lives': [false, three],
   'not if one slot is damaged': [false, {disks: 2}, on('hb#3', {fault: 'torn'})],
   'not if the disk may be a copy': [false, stillSlot],
-  'not while the peer has a lease in etcd': [false, witness, row({present: {life: 1}})],
+  'not if the slot on the witness is damaged': [
+    false,
+    {etcd: true},
+    on(witnessId, {fault: 'torn'}),
+  ],
   'not without a medium': [false, broken(), guard({stallGraceUntilMs: now})],
   'without one just after a stall': [true, broken(), guard({stallGraceUntilMs: now + 1})],
 });

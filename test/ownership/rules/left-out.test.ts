@@ -4,7 +4,7 @@ import {forgetSuperseded, hasSuperseded} from '../../../src/ownership/left-out.t
 import {savedStanding, saveLeftOut} from '../../../src/ownership/left-out.ts';
 import {refuseIfConfigMayBeStale} from '../../../src/ownership/listening.ts';
 import {cases, having, node2, node3, type Scene, type Twist} from './scene.ts';
-import {confirmed, member, peer, row, saved, silent, three, witness} from './twists.ts';
+import {confirmed, peer, saved, silent, three} from './twists.ts';
 
 const standing = ({engine}: Scene) => savedStanding(engine, node2);
 const met = saved({peers: [{node: node3}, {node: node2}]});
@@ -43,7 +43,6 @@ const superseded = (scene: Scene) => hasSuperseded(scene.engine, scene.peer);
 
 cases('a peer may have removed this node', superseded, [unconnected, changed], {
   'if the disk shows that it has changed the configuration': [true],
-  'if only the witness shows the change': [true, witness, unreported, member({config: 'theirs'})],
   'if the saved state says so and nothing shows its configuration': [true, unreported, remembered],
   'if the saved state says so and the configurations still differ': [
     true,
@@ -62,19 +61,11 @@ cases('a peer has not removed this node', superseded, [unconnected, changed], {
   'if the configurations differed before': [false, peer({hadSameConfig: false})],
   'if nothing shows its configuration and nothing is saved': [false, unreported],
   'if the saved sign is about another node': [false, unreported, saved({supersededBy: [node3]})],
-  'if it has no entry on the witness': [
-    false,
-    witness,
-    unreported,
-    peer({isSkewed: true}),
-    row({member: null}),
-  ],
   'if the disk shows our configuration again': [
     false,
     remembered,
     peer({isSkewed: false, configReport: {digest: 'ours'}}),
   ],
-  'if the witness shows our configuration again': [false, remembered, witness, unreported],
   'if it has applied the change that this node has proposed': [false, proposed('theirs')],
   'if it has committed to the change that this node has proposed': [
     false,

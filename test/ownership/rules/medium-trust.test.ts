@@ -1,10 +1,10 @@
 /** How far this node relies on its shared disk, which is hb#2 in these scenes. */
 
 import {disqualifiedFor, distrustOf} from '../../../src/ownership/store-trust.ts';
-import {isUnbrokenSince, whyNoLease, witnessVouches} from '../../../src/ownership/store-trust.ts';
+import {isUnbrokenSince, whyNoLease} from '../../../src/ownership/store-trust.ts';
 import {naming} from '../../naming.ts';
 import {cases, node2, node3, type Scene, type Twist} from './scene.ts';
-import {ago, cluster, own, peer, three, trusted, witness} from './twists.ts';
+import {ago, cluster, own, peer, three, trusted} from './twists.ts';
 
 const id = 'hb#2';
 const reset = `ha hb --reset ${id}`;
@@ -57,12 +57,4 @@ cases('the whole history of a disk', unbrokenSince(-Infinity), [], {
   'is unbroken if no break was ever found': [true, trusted({brokenMs: -Infinity})],
   'is broken by a restore at any time': [false, trusted({brokenMs: ago(90_000)})],
   'counts as broken if nothing is known about the disk': [false, unknownMedium],
-});
-
-const vouches = (scene: Scene) => witnessVouches(scene.engine, scene.peer, ago(10_000));
-
-cases('the witness', vouches, [], {
-  'vouches for what a peer has stored': [true, witness],
-  'vouches for nothing after it was disqualified': [false, witness, disqualified],
-  'vouches for nothing if the cluster has none': [false],
 });

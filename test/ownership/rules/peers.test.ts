@@ -18,21 +18,9 @@ import {Holders} from '../../../src/state/holders.ts';
 import {mergeRows} from '../../../src/state/directive-record.ts';
 import {cases, node1, node2, node3, node4, now, sceneOf, web} from './scene.ts';
 import type {Scene, Twist} from './scene.ts';
-import {ago, asked, report, confirmed, diskless, etcd, fence, fenced, freeze} from './twists.ts';
-import {heard, here, left, marked, member, newOrders, noClaim, on, ordered} from './twists.ts';
-import {
-  broken,
-  own,
-  owesProbe,
-  peer,
-  row,
-  saved,
-  says,
-  silent,
-  stalled,
-  three,
-  witness,
-} from './twists.ts';
+import {ago, asked, report, confirmed, diskless, fence, fenced, freeze} from './twists.ts';
+import {heard, here, left, newOrders, noClaim, on, ordered} from './twists.ts';
+import {own, owesProbe, peer, saved, says, silent, stalled, three, witness} from './twists.ts';
 
 /** The refusal, or each node that was passed on a proof. */
 function passed(scene: Scene): unknown {
@@ -94,28 +82,10 @@ cases('a silent peer', passed, silent(), {
   'had run it': [['node2 P2'], says('STARTED')],
   'has left it running': ['peer-state-unknown', left(), says('STARTED')],
   'has left without a report': ['peer-state-unknown', left(), noClaim],
-  'is not marked in etcd yet': ['arbiter-wait', witness],
-  'renews its lease there': [
-    'arbiter-wait',
-    witness,
-    row({present: {life: 1}}),
-    etcd({lastSignMs: new Map()}),
-  ],
-  'is marked there': [['node2 P2'], witness, marked()],
-  'has said there that it goes on': ['peer-frozen', witness, marked(), member({held: [web]})],
-  'has said so, but is off': [['node2 P4'], witness, fenced, member({held: [web]})],
+  'may still have its lease on the witness': ['arbiter-wait', witness, silent(node2, 10_500)],
+  'has lost its lease there': [['node2 P2'], witness],
+  'had frozen it, according to the witness': ['peer-frozen', witness, says('FROZEN_START')],
 });
-
-cases(
-  'a node marks a silent peer in etcd',
-  (s) => (checkPeersAllowStart(s), [...s.engine.witness.wanted]),
-  {etcd: true},
-  {
-    'when it waits for that': [[node2], silent()],
-    'while it waits for the disk': [[node2], silent(node2, 8_500)],
-    'not if the disk proves nothing': [[], silent(), broken()],
-  },
-);
 
 it.each(['STOPPED', 'STARTED'] as const)('a verdict is kept beside a peer that is %s', (state) => {
   const scene = sceneOf(three, diskless, silent(node3), says(state));
@@ -388,10 +358,8 @@ cases(
       peer({greeting: 'other'}),
       confirmed(node2, 'old'),
     ],
-    'holds a lease with other files': ['config-skew', witness, member({config: 'other'})],
-    'had other files, and has no lease': [null, witness, member({config: 'other'}), silent()],
-    'has a slot with other files': [null, peer({isSkewed: true})],
-    'shows our files in etcd': [null, witness, unreported, sinceStart(0)],
+    'is alive with other files': ['config-skew', peer({isSkewed: true})],
+    'has only an old slot with other files': [null, peer({isSkewed: true}), silent()],
     'can not be read': ['config-skew', {links: 2}, unreported, unreadable],
     'may be the unknown sender': ['config-skew', unreported, unknownSender],
     'is judged by its proof if the service lists it': [

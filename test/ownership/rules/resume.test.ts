@@ -4,9 +4,23 @@ import {rulesOf} from '../../../src/fsm/service-machine.ts';
 import {StartRequest} from '../../../src/ownership/start-request.ts';
 import {digestOf} from '../../../src/state/peer-release.ts';
 import {cases, db, node1, node2, node3, node4, now, web, type Scene, type Twist} from './scene.ts';
-import {ago, broken, report, copying, disk, etcd, file, heard, here, left} from './twists.ts';
-import {majority, noClaim, noLease, on, own, peer, recorded, reports, says} from './twists.ts';
-import {member, restarted, row, sharing, silent, stillSlot, three} from './twists.ts';
+import {
+  ago,
+  broken,
+  report,
+  copying,
+  disk,
+  etcd,
+  file,
+  heard,
+  here,
+  left,
+  etcdDown,
+  oldEntry,
+  oldRelease,
+} from './twists.ts';
+import {majority, noClaim, on, own, peer, recorded, reports, says} from './twists.ts';
+import {restarted, sharing, silent, stillSlot, three} from './twists.ts';
 import {fenced, saved, trusted, witness} from './twists.ts';
 
 function refusal({engine, service, reading}: Scene): unknown {
@@ -32,13 +46,6 @@ cases('beside a living peer a service', refusal, suspended, {
   'resumes if the peer only knows that epoch': [null, report({epoch: 2})],
   'not if the peer runs it': ['higher-epoch', says('STARTED')],
   'not if this node is no owner any more': ['higher-epoch', here({owner: false})],
-  'resumes beside a claim in etcd, by the word of one peer': [
-    null,
-    three,
-    witness,
-    etcd({markedUs: {}}),
-    left(node3),
-  ],
   'not after a change': ['outcome-unknown', older('changed')],
   'resumes after a rename': [null, older('renamed')],
   'not after its removal': ['outcome-unknown', file({removed: true})],
@@ -58,14 +65,7 @@ cases('beside a living peer a service', refusal, suspended, {
   'not if the peer has lost its state': ['outcome-unknown', report({unseen: true})],
   'not if the daemon of the peer has restarted since': ['outcome-unknown', restarted(10_000)],
   'resumes if that daemon was heard before the deadline': [null, restarted(10_001)],
-  'resumes beside a new daemon if the witness has no claim': [null, restarted(1_000), witness],
-  'waits for a lease on that witness': ['no-right', restarted(1_000), witness, noLease],
-  'not if that witness was restored': [
-    'outcome-unknown',
-    restarted(1_000),
-    witness,
-    trusted({brokenMs: ago(1_000)}),
-  ],
+  'not beside a new daemon with a witness either': ['outcome-unknown', restarted(1_000), witness],
   'resumes by the word of the peer beside a restored disk': [null, trusted({brokenMs: now})],
   'not if it has lost its record': [
     'outcome-unknown',
@@ -155,15 +155,18 @@ cases('beside a silent peer, by the disk, it', refusal, [suspended, silent()], {
   ],
 });
 
-cases('beside a silent peer, by etcd, it', refusal, [suspended, witness, silent()], {
+cases('beside a silent peer, by the witness, it', refusal, [suspended, witness, silent()], {
   'resumes with a lease': [null],
   'resumes whatever the peer said long ago': [null, says('STARTED')],
-  'not if the witness was restored since': ['arbiter-wait', trusted({brokenMs: ago(10_000)})],
+  'resumes although the disk has failed': [null, {disks: 1}, broken()],
+  'not if the witness was restored since': [unknown, trusted({brokenMs: ago(10_000)})],
   'resumes if it was restored before': [null, trusted({brokenMs: ago(10_001)})],
   'not by an unverified witness': ['arbiter-unreachable', trusted({verified: new Set()})],
-  'not with a claim against this node': ['higher-epoch', etcd({markedUs: {}})],
-  'not without a lease': ['arbiter-unreachable', noLease, heard({echoMs: now})],
-  'waits for a third node that is heard': ['arbiter-wait', three, etcd({markedUs: {}})],
+  'not if the slot has a claim': [unknown, lateSlot, says('START_READY')],
+  'not without a lease': ['arbiter-unreachable', etcdDown, heard({echoMs: now})],
+  'waits for the read that follows its renewal': ['no-right', etcd({readMs: ago(101)})],
+  'not if the heartbeats have shown release 0.6': ['arbiter-no-member', oldRelease],
+  'not if the witness shows release 0.6': ['arbiter-no-member', oldEntry()],
 });
 
 /** This node reaches node3 again since so many ms. A heartbeat interval is 1 s. */
@@ -203,21 +206,6 @@ const newsAt =
       advancedMs: ago(ms),
       heardMs: null,
     });
-
-const claimed: Twist = [suspended, three, witness, noLease, etcd({markedUs: {seenMs: ago(100)}})];
-const awaits: Twist = [claimed, silent(), heard({echoMs: now}, node3)];
-
-cases('beside a claim, and a silent peer that it awaits, it', refusal, awaits, {
-  'is given up if that peer has no lease': [unknown],
-  'waits if it has one': ['no-right', row({present: {}})],
-  'waits without a claim': ['no-right', etcd({markedUs: null})],
-  'waits for the answer of a living peer': ['no-right', heard({echoMs: ago(100)}, node3)],
-  'waits if the third node hears that peer': ['no-right', newsAt(4_999)],
-  'is given up a dead time later': [unknown, newsAt(5_000)],
-  'waits after `--keep`': ['no-right', peer({keepingUntilMs: now})],
-  'waits if only etcd knows of that': ['no-right', member({keeping: true})],
-  'waits if a disk can give the lease': ['no-right', {disks: 1}, broken()],
-});
 
 cases('beside a silent peer, by a majority, it', refusal, [suspended, majority, silent()], {
   'resumes if nobody has heard the peer': [null],

@@ -2,7 +2,7 @@
  * The state of node1 at one moment, set by hand, for the tests of single rules. At first all is
  * well: each peer is heard on one link and one disk, and nobody runs `web`. A case twists that.
  *
- * The dead time is 5 s. A disk's lease is 8 s, one in etcd 10 s, and a stop may take 3 s.
+ * The dead time is 5 s. A disk's lease is 8 s, one on the witness 10 s, and a stop may take 3 s.
  */
 
 import {describe, expect, it} from 'vitest';
@@ -19,6 +19,7 @@ import type {PeerRuntime} from '../../../src/state/peer.ts';
 import {noNodeFacts} from '../../../src/state/saved-state.ts';
 import type {ServiceRuntime} from '../../../src/state/service.ts';
 import type {Engine} from '../../../src/state/state.ts';
+import {storesOf} from '../../../src/lease/groups.ts';
 
 export const now = 100_000;
 export const [node1, node2, node3, node4] = [
@@ -72,7 +73,6 @@ export function sceneOf(...twists: readonly Twist[]): Scene {
     service.announcement.noteSent(100);
     service.replica.hearPrimary();
   }
-  if (engine.config.witness !== null) joinWitness(engine);
   const [service, peer] = [engine.services[0]!, [...engine.peers.values()][0]!];
   const scene = {engine, service, peer, reading: new TurnEvidence(engine), hearings};
   for (const twist of all) if (typeof twist === 'function') twist(scene);
@@ -100,7 +100,7 @@ function engineOf(settings: readonly Setting[]): Engine {
 
 function hearingOn({config}: Engine): Hearing {
   const fine = {ageMs: 100, proven: true, authFailing: false, watchedMs: now, fault: null};
-  const media = [...config.links, ...config.disks];
+  const media = [...config.links, ...storesOf(config)];
   return {
     echoMs: now - 200,
     hasStranger: false,
@@ -130,7 +130,7 @@ function meet({config, services, trust}: Engine, peer: PeerRuntime): void {
     latestIncarnation: 1,
     configDigest: 'ours',
     configReport: {digest: 'ours', hasDecided: false},
-    leaseMs: config.disks[0]?.leaseMs ?? 0,
+    leaseMs: Math.max(0, ...storesOf(config).map(({leaseMs}) => leaseMs)),
     ackSequence: 100,
     appliedSequence: 100,
     lacksReports: false,
@@ -142,21 +142,6 @@ function meet({config, services, trust}: Engine, peer: PeerRuntime): void {
   for (const {verified} of trust.values()) verified.add(peer.name);
   const stopped = {state: 'STOPPED', epoch: 1, owner: false, handTo: 0, unable: false} as const;
   for (const service of services) peer.reports.set(service.config.name, {...stopped, sinceMs: 0});
-}
-
-function joinWitness({witness, peers}: Engine): void {
-  const present = {life: 1, nonce: 2, revision: 1, leaseId: '2'};
-  const member = {life: 1, ttlMs: 10_000, watchdogMs: 0, keeping: false, held: [], revision: 1};
-  const rowOf = (node: NodeName) => ({
-    node,
-    present,
-    member: {...member, config: 'ours'},
-    mark: null,
-  });
-  witness.lease.acquire('1', now + 8_000);
-  witness.answeredMs = now - 100;
-  witness.rows = new Map([...peers.keys()].map((node) => [node, rowOf(node)]));
-  for (const node of peers.keys()) witness.lastSignMs.set(node, now - 100);
 }
 
 /**

@@ -6,15 +6,24 @@ import {addressesEndMs, deadlineOf} from '../../../src/ownership/deadline.ts';
 import {longLeaseDeadlines} from '../../../src/ownership/lease-expiries.ts';
 import {NodeLease} from '../../../src/ownership/node-lease.ts';
 import {quorumLeaseEndMs, shortQuorumEndMs} from '../../../src/ownership/quorum.ts';
-import {
-  shortEndMs,
-  shortEvidence,
-  revisionsForEarlyClaim,
-} from '../../../src/ownership/short-lease.ts';
+import {shortEndMs, shortEvidence} from '../../../src/ownership/short-lease.ts';
 import type {ThirdNodeReport} from '../../../src/state/peer.ts';
 import {cases, node2, node3, node4, now, type Scene, type Twist} from './scene.ts';
-import {ago, broken, cluster, disk, diskless, heard, left, link, majority} from './twists.ts';
-import {member, on, own, peer, row, silent, three, witness} from './twists.ts';
+import {
+  ago,
+  broken,
+  cluster,
+  disk,
+  diskless,
+  heard,
+  left,
+  link,
+  majority,
+  etcd,
+  oldRelease,
+  witnessId,
+} from './twists.ts';
+import {on, own, peer, silent, three, witness} from './twists.ts';
 
 const short = {lease: 'short'} as const;
 const long = cluster({lease: 'long'});
@@ -52,13 +61,6 @@ cases('the short lease of a peer ends', (s) => shortEndMs(s.engine, s.peer) - no
   'half of the longest lease later': [4_000, {etcd: true}, peer({wasEverConnected: false})],
   'no later after a goodbye': [-1_000, peer({wasEverConnected: false}), left(node2, 6_000)],
   'never if nothing is known of it': [Infinity, neverHeard],
-  'never if etcd only has its entry': [Infinity, witness, neverHeard],
-  'never if etcd has no entry': [Infinity, witness, neverHeard, row({member: null})],
-  'if etcd has its goodbye': [-1_000, witness, neverHeard, member({left: true})],
-  'never if that is of an earlier daemon': [
-    Infinity,
-    [witness, neverHeard, member({left: true}), peer({latestIncarnation: 2})],
-  ],
   'later if a node of the majority has heard more': [3_000, majority, later],
   'no later if it has heard the same': [-1_000, majority, report()],
   'no later where a majority is no lease': [-1_000, three, later],
@@ -80,6 +82,11 @@ cases('the disks show that it has not asked for the long lease', onDisks, [gone,
   'not by a read from before our own request': [false, disk({readSequence: 99})],
   'not if its slot was never found': [false, on('hb#2', {watchedMs: 0})],
   'not if one disk of three has its request': [false, {disks: 3}, askedOn('hb#4')],
+  'after a read of the disk and the witness': [true, {etcd: true}],
+  'not without a read of the witness': [false, {etcd: true}, etcd({readMs: null})],
+  'not by the witness without the disk': [false, {etcd: true}, disk({readMs: null})],
+  'not if only the witness has its request': [false, {etcd: true}, askedOn(witnessId)],
+  'not by the outdated slot of a peer of release 0.6': [false, witness, oldRelease],
 });
 
 const newThird = (ms: number): Twist => peer({daemonSinceMs: ago(ms)}, node3);
@@ -110,23 +117,6 @@ cases('no majority has missed it', byMajority, gone, {
   ],
 });
 
-const term = (change: object = {}): Twist =>
-  row({term: {isShort: true, life: 1, revision: 7, ...change}});
-const inEtcd = ({engine, peer: one}: Scene) => revisionsForEarlyClaim(engine, one);
-const revisions = {termRevision: 7, memberRevision: 1};
-
-cases('a claim in etcd may end its lease', inEtcd, [witness, gone, term()], {
-  'if both of its entries are unchanged': [revisions],
-  'from the end of the short lease': [revisions, silent(node2, 5_000)],
-  'not before': [null, silent(node2, 4_999)],
-  'not after a request': [null, term({isShort: false})],
-  'not without a term': [null, row({term: undefined})],
-  'not without a member': [null, row({member: null})],
-  'not without any entry': [null, ({engine}) => (engine.witness.rows = new Map())],
-  'not by the term of another daemon': [null, term({life: 2})],
-  'not if both are of another daemon': [null, term({life: 2}), member({life: 2})],
-});
-
 const unwritten = (index = 0): Twist => disk({writeMs: null}, index);
 
 cases('with the short lease a node is alone', (s) => isAlone(s.engine), [short, silent()], {
@@ -154,15 +144,15 @@ cases('the guard ends a service', endsMs, short, {
   'by the disk if only the peer does not': [7_900, unaware(node2)],
   'by the short promise if neither does': [4_045, unaware(node2, 'hb#2')],
   'by the short promise if etcd does not': [4_045, witness, unaware(node2), unawareEtcd],
-  'by etcd if it knows': [7_250, witness, unaware(node2)],
+  'by etcd if it knows': [9_900, witness, unaware(node2)],
 });
 
 const afterRequest = ({engine}: Scene) =>
   Object.values(longLeaseDeadlines(engine)).map((ms) => ms - now);
 
 cases('a request of the guard would give', afterRequest, [short, {etcd: true}], {
-  'the leases of the disk and of etcd': [[7_900, 7_250], unaware('hb#2'), unawareEtcd],
-  'nothing on a disk that was not written': [[-Infinity, 7_250], unwritten()],
+  'the leases of the disk and of etcd': [[7_900, 9_900], unaware('hb#2'), unawareEtcd],
+  'nothing on a disk that was not written': [[-Infinity, 9_900], unwritten()],
 });
 
 const deadline =

@@ -23,18 +23,9 @@ import {
   diskless,
   file,
   found,
+  etcd,
 } from './twists.ts';
-import {
-  freeze,
-  here,
-  left,
-  marked,
-  newOrders,
-  noClaim,
-  owesProbe,
-  peer,
-  recorded,
-} from './twists.ts';
+import {freeze, here, left, newOrders, noClaim, owesProbe, peer, recorded} from './twists.ts';
 import {says, silent, stalled, three, witness} from './twists.ts';
 
 function requestOf({engine, service, reading}: Scene, rules: readonly Rule[]): StartRequest {
@@ -100,7 +91,13 @@ cases('a takeover', refusalBy('peersOut', 'acknowledged'), silent(), {
   'nor with one of two disks': ['unacknowledged', {disks: 2}, unread],
   'needs two of three': [null, {disks: 3}, unread],
   'needs no claim after a goodbye': [null, unread, left()],
-  'has its claim in the mark of etcd': [null, witness, marked()],
+  'has its claim on the witness': [null, witness],
+  'needs it on the witness beside the disk': [
+    'unacknowledged',
+    {etcd: true},
+    etcd({readSequence: 99}),
+  ],
+  'needs it on the disk beside the witness': ['unacknowledged', {etcd: true}, unread],
   'waits for its record': ['unacknowledged', stored('no')],
   'goes on with it': [null, stored('yes')],
 });
@@ -181,13 +178,6 @@ cases('a permit gives the epoch and the grounds', takenOver, [], {
     {web: {drp: [2]}},
     says('STARTED'),
     confirmed(),
-  ],
-  'by the revision of the mark': [[0xffff_fff0, byLease], witness, silent(), marked(0xffff_fff0)],
-  'not by a revision that no heartbeat can carry': [
-    [3, byLease],
-    witness,
-    silent(),
-    marked(0xffff_fff1),
   ],
   'after a run on a living peer': [[2, {...agreed, behind: true}], report({owner: true})],
   'after a run on a silent one': [[3, byLease], report({owner: true}), silent()],

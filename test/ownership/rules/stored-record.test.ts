@@ -9,8 +9,19 @@ import {usesStorePromise} from '../../../src/ownership/store-promise.ts';
 import type {StorePromise} from '../../../src/state/replication.ts';
 import {Replica} from '../../../src/state/replica.ts';
 import {cases, node1, node2, node3, now, type Scene, type Twist} from './scene.ts';
-import {broken, confirmed, copying, diskless, etcdFault, fenced, link} from './twists.ts';
-import {majority, marked, member, ordered, peer, recorded, recordOf} from './twists.ts';
+import {
+  broken,
+  confirmed,
+  copying,
+  diskless,
+  fenced,
+  link,
+  etcd,
+  etcdDown,
+  oldEntry,
+  oldRelease,
+} from './twists.ts';
+import {majority, ordered, peer, recorded, recordOf} from './twists.ts';
 import {cluster, fence, reports, says, silent, three, trusted, witness} from './twists.ts';
 
 const awaited = copying('awaited');
@@ -26,8 +37,7 @@ cases('the promise to store the record', uses, [], {
 });
 
 const canStore = ({engine}: Scene) => canStoreRecord(engine);
-const unwritableWitness: Twist = ({engine}) =>
-  Object.assign(engine.witness.write, {fault: 'the database is full'});
+const unwritableWitness = etcd({fault: 'the database is full'});
 
 cases('a node can store its record', canStore, [], {
   'on a working disk': [true],
@@ -39,9 +49,9 @@ cases('a node can store its record', canStore, [], {
 cases('a node cannot store its record', canStore, [], {
   'if its only disk has failed': [false, broken()],
   'if one of two disks has failed': [false, {disks: 2}, broken()],
-  'if the witness is unreachable': [false, witness, etcdFault('unreachable')],
+  'if the witness is unreachable': [false, witness, etcdDown],
   'if the witness rejects writes': [false, witness, unwritableWitness],
-  'if the disk works but the witness does not': [false, {etcd: true}, etcdFault('unreachable')],
+  'if the disk works but the witness does not': [false, {etcd: true}, etcdDown],
   'if the witness works but the disk does not': [false, {etcd: true}, broken()],
 });
 
@@ -112,13 +122,7 @@ const unheard = 'copy-unheard';
 
 cases('after a blackout a standby is promoted alone', promotion, blackout, {
   'if the disk shows the last record of the primary': [null, reports()],
-  'if the witness shows that record': [
-    null,
-    witness,
-    reports(),
-    member({copies: {web: {}}}),
-    marked(),
-  ],
+  'if the witness shows that record': [null, witness, reports()],
 });
 
 cases('after a blackout a standby waits for the primary', promotion, blackout, {
@@ -141,6 +145,12 @@ const byLease = {web: {serviceClass: 'exclusive'}} as const;
 
 cases('a primary relies on its standby to read the record', hasPromised, byFencing, {
   'if the standby has announced the promise': [true, reports({readsStore: true})],
+  'if it has announced the promise with a witness': [true, witness, reports({readsStore: true})],
+  'if a standby of release 0.6 needs no witness to keep it': [
+    true,
+    oldRelease,
+    reports({readsStore: true}),
+  ],
   'if it has announced the promise under a different configuration': [
     true,
     reports({readsStore: true}),
@@ -151,6 +161,13 @@ cases('a primary relies on its standby to read the record', hasPromised, byFenci
 cases('a primary does not rely on its standby to read the record', hasPromised, byFencing, {
   'before the standby has reported': [false],
   'if the report contains no promise': [false, reports()],
+  'if its heartbeats show release 0.6 beside a witness': [
+    false,
+    witness,
+    oldRelease,
+    reports({readsStore: true}),
+  ],
+  'if the witness shows release 0.6': [false, witness, oldEntry(), reports({readsStore: true})],
   'if the promise was made to another primary': [
     false,
     three,

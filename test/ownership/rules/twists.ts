@@ -12,7 +12,7 @@ import type {StoreTrust} from '../../../src/state/store-trust.ts';
 import type {PeerReport, PeerRuntime} from '../../../src/state/peer.ts';
 import type {NodeFacts} from '../../../src/state/saved-state.ts';
 import type {ServiceRuntime} from '../../../src/state/service.ts';
-import type {Engine, MediumRuntime} from '../../../src/state/state.ts';
+import {mediumOf, type Engine, type MediumRuntime} from '../../../src/state/state.ts';
 import {node2, now, web, type Hearing, type Scene, type Twist} from './scene.ts';
 
 /** A case sets only the fields that the rule reads. */
@@ -32,8 +32,9 @@ export const guard = (change: Some<Engine['guard']>): Twist =>
   set(({engine}) => engine.guard, change);
 export const watchdog = (change: Some<Engine['watchdog']>): Twist =>
   set(({engine}) => engine.watchdog, change);
-export const etcd = (change: Some<Engine['witness']>): Twist =>
-  set(({engine}) => engine.witness, change);
+export const witnessId = 'arbitrator#1';
+export const etcd = (change: Some<MediumRuntime>): Twist =>
+  set(({engine}) => mediumOf(engine, witnessId), change);
 export const link = (change: Some<MediumRuntime>, index = 0): Twist =>
   set(({engine}) => engine.media[index]!, change);
 export const disk = (change: Some<MediumRuntime>, index = 0): Twist =>
@@ -63,12 +64,6 @@ export const heard = (change: Some<Hearing>, node = node2): Twist =>
 export const on = (medium: string, change: object, node = node2): Twist =>
   set(({hearings}) => hearings.get(node)!.media.get(medium)!, change);
 
-type Row = NonNullable<ReturnType<Engine['witness']['rows']['get']>>;
-export const row = (change: Some<Row>, node = node2): Twist =>
-  set(({engine}) => engine.witness.rows.get(node) ?? {}, change);
-export const member = (change: Some<NonNullable<Row['member']>>): Twist =>
-  set(({engine}) => engine.witness.rows.get(node2)!.member!, change);
-
 /** After the default time each of its leases is over. */
 export const silent = (node: NodeName = node2, ms = 60_000): Twist => [
   peer(
@@ -76,7 +71,6 @@ export const silent = (node: NodeName = node2, ms = 60_000): Twist => [
     node,
   ),
   heard({echoMs: ago(ms)}, node),
-  row({present: null}, node),
   ({hearings}) => hearings.get(node)!.media.forEach((one) => Object.assign(one, {ageMs: ms})),
 ];
 export const left = (node = node2, ms = 60_000): Twist => [
@@ -88,11 +82,6 @@ export const confirmed = (node = node2, bootId = 'boot'): Twist => [
   peer({state: 'dead', confirmedDead: {node, by: 'root', incarnation: 1, bootId}}, node),
 ];
 export const fenced: Twist = [silent(), peer({state: 'dead'}), fence({state: 'confirmed'})];
-export const marked =
-  (revision = 7, node = node2): Twist =>
-  ({engine}) =>
-    engine.witness.lease.mark(node, {revision, atMs: ago(1_000)});
-
 export const three = {nodes: 3} as const;
 export const diskless = {disks: 0} as const;
 export const witness = {disks: 0, etcd: true} as const;
@@ -102,9 +91,13 @@ export const majority: Twist = [
 ];
 export const broken = (index = 0): Twist =>
   disk({fault: 'EIO', readMs: ago(60_000), writeMs: ago(60_000)}, index);
-export const noLease: Twist = ({engine}) => engine.witness.lease.lose();
-export const etcdFault = (kind: 'foreign' | 'unreachable'): Twist =>
-  etcd({fault: {kind, detail: 'as told'}});
+export const etcdDown = etcd({fault: 'unreachable', readMs: ago(60_000), writeMs: ago(60_000)});
+/** The peer has never written to the witness. */
+export const noSlot = on(witnessId, {watchedMs: 0, ageMs: null});
+/** The peer's heartbeats show release 0.6. */
+export const oldRelease = peer({usesWitnessSlots: false});
+/** The witness has an entry of release 0.6 in place of the peer's slot. */
+export const oldEntry = (holdsLease = false): Twist => peer({oldWitnessEntry: {holdsLease}});
 export const stillSlot: Twist = (scene) =>
   scene.peer.slots.set(scene.engine.config.disks[0]!.id, {
     isStill: true,

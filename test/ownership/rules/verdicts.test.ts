@@ -12,11 +12,12 @@ import {
   diskless,
   heard,
   left,
-  marked,
-  member,
   newOrders,
+  etcdDown,
+  oldEntry,
+  oldRelease,
 } from './twists.ts';
-import {fence, on, peer, row, says, silent, three, witness} from './twists.ts';
+import {fence, on, peer, says, silent, three, witness} from './twists.ts';
 
 function verdict({reading, peer: other, service}: Scene): unknown {
   const {decision, cause, waitMs} = reading.judgePeer(
@@ -27,9 +28,7 @@ function verdict({reading, peer: other, service}: Scene): unknown {
   return {reason: `${decision} ${cause.reason}`, detail: cause.detail, waitMs};
 }
 const partial = peer({guard: 'partial'});
-const watched: Twist = [member({watchdogMs: 5_000}), peer({watchdogMs: 5_000})];
 const frozen: Twist = [peer({frozen: true}), says('STARTED')];
-const leased = row({present: {life: 2}});
 const hearsay: Twist = ({engine}) =>
   engine.peers
     .get(node3)!
@@ -49,7 +48,11 @@ cases('a node that was heard until its device said "off"', verdict, wentOff, {
     fence({isSilentSincePowerOff: false}),
   ],
   'is not out while a third node hears it': ['refuse peer-alive', three, hearsay],
-  'is not out while it holds its lease in etcd': ['wait arbiter-wait', witness, leased],
+  'is not out while it holds an etcd lease of release 0.6': [
+    'refuse peer-alive',
+    witness,
+    oldEntry(true),
+  ],
 });
 
 cases('its evidence', linkAndDisk, [], {
@@ -69,16 +72,16 @@ cases('a silent node', verdict, silent(), {
   'was frozen': ['refuse lease-unguarded', frozen],
   'is unguarded, and has no lease': ['refuse peer-not-proven-dead', partial, diskless],
   'is unguarded, and still has its lease': ['wait disk-wait', partial, silent(node2, 8_500)],
-  'is unguarded until its watchdog fires': [
-    'wait lease-unguarded',
-    partial,
-    witness,
-    watched,
-    marked(),
-  ],
   'has a long lease on the disk': ['wait disk-wait', peer({leaseMs: 64_000})],
-  'has a long lease in etcd': ['wait arbiter-wait', witness, marked(), member({extraMs: 1_001})],
-  'has had one': ['take arbiter-granted', witness, marked(), member({extraMs: 1_000})],
+  'has a long lease on the witness': ['wait arbiter-wait', witness, peer({leaseMs: 64_000})],
+  'has lost its lease on the witness': ['take arbiter-granted', witness],
+  'runs release 0.6 beside a witness': ['refuse arbiter-no-member', witness, oldRelease],
+  'runs release 0.6 beside a disk and a witness': [
+    'refuse arbiter-no-member',
+    {etcd: true},
+    oldRelease,
+  ],
+  'runs release 0.6 without a witness': ['take disk-lease-expired', oldRelease],
   'has written one disk later than the other': [
     'take disk-lease-expired',
     {disks: 2},
@@ -86,13 +89,6 @@ cases('a silent node', verdict, silent(), {
   ],
   'is heard by a third': ['refuse peer-alive', three, hearsay],
   'may have a twin': ['refuse duplicate-node', heard({twinMs: 700})],
-  'has left, but holds a lease': ['wait arbiter-wait', witness, left(), leased],
-  'holds a lease that its class does not need': [
-    'take outside-sees-us',
-    witness,
-    leased,
-    {web: {serviceClass: 'none'}},
-  ],
 });
 
 const hasLost =
@@ -106,8 +102,9 @@ cases('the lease of a node has run out', hasLost(), [], {
   'not a moment sooner': [false, silent(node2, 8_099)],
   'not if this node lacks the disk': [false, silent(), broken()],
   'not on one of two disks': [false, {disks: 2}, silent(), broken()],
-  'in etcd once it is marked': [true, witness, silent(), marked()],
-  'not before that': [false, witness, silent()],
+  'on the witness after its dead time': [true, witness, silent(node2, 10_100)],
+  'not before that': [false, witness, silent(node2, 10_099)],
+  'not on the disk alone beside a witness': [false, {etcd: true}, silent(), etcdDown],
 });
 
 cases('a longer lease has run out', hasLost(12_000), [], {
