@@ -24,6 +24,7 @@ import {diskId, linkId, nodeName, resourceId, serviceName} from '../../src/base/
 import type {NodeName, ServiceName} from '../../src/base/common/ids.ts';
 import type {Readiness} from '../../src/base/common/readiness.ts';
 import {clusterSettings} from '../../src/config/options/cluster-keys.ts';
+import {witnessConfig} from '../../src/config/cluster/arbitrator.ts';
 
 /** What an operator's freeze says. */
 export const freeze = {
@@ -39,6 +40,14 @@ export const web = serviceName('web');
 export const link = linkId('hb#1');
 export const disk = diskId('hb#2');
 const place = {file: 'cluster.conf', line: 1};
+
+/** Returns a witness for these nodes. Nothing connects to it. */
+export function witnessOf({ttlMs = 10_000, nodes = [node1, node2]} = {}) {
+  const none = {ca: null, cert: null, key: null, user: null, password: null};
+  const files = new Map(nodes.map((node) => [node, none]));
+  const access = {endpoints: ['http://192.0.2.1:2379'], prefix: '/understudy', files, place};
+  return witnessConfig({id: diskId('arbitrator#1'), ...access}, {ttlMs, timeoutMs: null}, 0.0005);
+}
 
 export function serviceConfig(change: Partial<ServiceConfig> = {}): ServiceConfig {
   return {

@@ -8,7 +8,6 @@ import {naming} from '../naming.ts';
 import {healthy} from '../status/views.ts';
 import {clusterConfig, Desk, exchange, freeze, node1, node2, run, takeSends, web} from './rig.ts';
 import {asTooOld} from './too-old.ts';
-import {hasOtherConfig} from '../../src/ownership/skew.ts';
 
 /** For class `none` silence alone would permit a takeover. */
 const config = clusterConfig({serviceClass: 'none'});
@@ -83,19 +82,4 @@ describe('a node of release 0.5', () => {
     one.probe('down');
     expect([one.state(), one.alarms().includes('CONFIG_SKEW')]).toEqual(['STARTING', false]);
   });
-});
-
-it.each([
-  ['is refused', {isTooOld: true}, true],
-  ['is accepted if 0.6 has written the entry', {}, false],
-] as const)('a node that is known only by its entry in etcd %s', (_, mark, isRefused) => {
-  const desk = new Desk(config);
-  const {engine} = desk;
-  const entry = {life: 1, ttlMs: 9_000, watchdogMs: 0, keeping: false, held: [], revision: 1};
-  const member = {...entry, config: config.digest, ...mark};
-  engine.witness.rows = new Map([[node2, {node: node2, present: null, mark: null, member}]]);
-  desk.runUntil(desk.nowMs + 2 * config.timing.deadMs);
-  expect(hasOtherConfig(engine, engine.peers.get(node2)!)).toBe(isRefused);
-  const skews = view(engine, desk.nowMs).alarms.filter(({code}) => code === 'CONFIG_SKEW');
-  expect(skews).toMatchObject(isRefused ? [{text: naming(`${node2} to 0.6`)}] : []);
 });

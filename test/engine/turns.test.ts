@@ -1,6 +1,5 @@
 import {describe, expect, it} from 'vitest';
 import {retriesOfMemory} from '../../src/config/older-keys.ts';
-import type {WitnessConfig} from '../../src/config/types.ts';
 import {nextDueMs} from '../../src/engine/index.ts';
 import {serviceName} from '../../src/base/common/ids.ts';
 import {plansParallelMax} from '../../src/base/common/limits.ts';
@@ -14,21 +13,12 @@ import {
   serviceConfig,
   startedHere,
   web,
+  witnessOf,
 } from './rig.ts';
 import {naming} from '../naming.ts';
 
 /** It never answers. */
-const witness: WitnessConfig = {
-  id: 'arbitrator#1',
-  kind: 'etcd',
-  endpoints: ['http://192.0.2.1:2379'],
-  prefix: '/understudy',
-  ttlMs: 10_000,
-  renewMs: 3_000,
-  timeoutMs: 2_000,
-  files: new Map(),
-  place: {file: 'cluster.conf', line: 1},
-};
+const witness = witnessOf();
 const freeze = {by: 'root', why: 'work', since: '2026-01-01T00:00:00Z', untilMs: null, until: null};
 
 describe('a turn of the engine', () => {
@@ -208,7 +198,7 @@ describe('a turn of the engine', () => {
     expect(desk.take().at(-1)).toBe('exit 1');
   });
 
-  it('waits for a witness only as long as two requests take, counted from the last action', () => {
+  it('waits for a witness only as long as one request takes, counted from the last action', () => {
     const names = Array.from({length: 3 * plansParallelMax}, (_, at) => serviceName(`web${at}`));
     const services = [serviceConfig(), ...names.map((name) => serviceConfig({name}))];
     const desk = new Desk(clusterConfig({change: {services, witness}}), {
@@ -223,10 +213,10 @@ describe('a turn of the engine', () => {
     desk.command({verb: 'shutdown', keep: true, keepMs: 600_000});
     desk.runUntil(45_000);
     desk.finish('done');
-    desk.runUntil(45_000 + 2 * witness.timeoutMs);
-    expect(ends()).toEqual([]);
-    desk.runUntil(45_000 + 2 * witness.timeoutMs + 7_000);
-    expect(ends()).toMatchSnapshot();
+    desk.runUntil(45_000 + witness.ioMs - 1);
+    expect(ends()).toEqual([expect.stringMatching(/^reply 0/)]);
+    desk.runUntil(45_000 + witness.ioMs + 7_000);
+    expect(ends()).toEqual(['exit 0']);
   });
 
   it('does not leave for maintenance in the middle of a start', () => {

@@ -3,8 +3,6 @@
 import fc from 'fast-check';
 import {describe, expect, it} from 'vitest';
 import {judgeAnswer} from '../../src/arbitration/etcd-answer.ts';
-import {readAnswer, readKeepAlive, type WireContext} from '../../src/arbitration/etcd-wire.ts';
-import {createSeal} from '../../src/arbitration/io/seal.ts';
 import {readForm, readReply, replyText} from '../../src/drivers/array/rules/proxy-wire.ts';
 import {LineSplitter} from '../../src/operator/control/line-splitter.ts';
 import {parseRequest} from '../../src/operator/control/parse-request.ts';
@@ -13,10 +11,12 @@ import {decodeFrame} from '../../src/heartbeat/decode-frame.ts';
 import {HmacAuthenticator} from '../../src/heartbeat/io/hmac-auth.ts';
 import {encodeSlot} from '../../src/heartbeat/slot.ts';
 import {hashName} from '../../src/base/common/hash.ts';
-import {nodeName} from '../../src/base/common/ids.ts';
 import * as frames from '../heartbeat/cluster-of-frames.ts';
 import {expectModest, expectQuick, play} from './play.ts';
 import {spoiled} from './spoil.ts';
+import {Etcd} from '../../src/arbitration/io/etcd.ts';
+import {OldWitnessEntries} from '../../src/daemon/migration/witness-entries.ts';
+import {createSeal} from '../../src/daemon/migration/witness-seal.ts';
 
 const key = {id: 1, secret: new Uint8Array(32).fill(7)};
 const auth = new HmacAuthenticator('blue', [key]);
@@ -103,77 +103,66 @@ describe('a request', () => {
   });
 });
 
-const node1 = nodeName('node1');
-const node2 = nodeName('node2');
-const context: WireContext = {
-  root: '/understudy/blue',
-  self: node1,
-  nodes: [node1, node2],
-  seal: createSeal(() => [key]),
-  toBase64: (text) => Buffer.from(text).toString('base64'),
-  fromBase64: (text) => Buffer.from(text, 'base64').toString(),
-};
-const member = {life: 3, ttlMs: 9_000, watchdogMs: 0, keeping: false, held: ['web']};
-
-function entry(name: string, value: object, lease = '0'): object {
-  const path = `${context.root}/${name}`;
-  const sealed = context.seal.close(path, JSON.stringify(value));
-  const [inKey, inValue] = [path, sealed].map(context.toBase64);
-  return {key: inKey, value: inValue, mod_revision: '41', lease};
-}
-
+const root = '/understudy/blue/';
+const toBase64 = (text: string): string => Buffer.from(text).toString('base64');
 const header = {cluster_id: '14841639068965178418', revision: '50', raft_term: '2'};
-const kvs = [
-  entry('member/node1', member),
-  entry('member/node2', member),
-  entry('node/node1', {life: 3, nonce: 5}, '77'),
-  entry('node/node2', {life: 8, nonce: 6}, '78'),
-];
+const kvs = ['slot/node1.slot', 'slot/node2.slot'].map((name) => ({
+  key: toBase64(root + name),
+  value: toBase64('a slot'),
+  mod_revision: '41',
+}));
 const range = {header, kvs, count: String(kvs.length)};
-const changed = {header, succeeded: true, responses: [{response_range: range}]};
 
-function rowsOf(text: string): ReturnType<typeof readAnswer> | null {
-  const judged = judgeAnswer('/v3/kv/range', {status: 200, text});
-  return judged.ok ? readAnswer(context, judged.body) : null;
+/** Returns a client that gets this response to every request, and connects to nothing. */
+function answering(body: unknown): Etcd {
+  const witness = {endpoints: ['http://127.0.0.1:1'], prefix: '/understudy', ioMs: 1_000};
+  const etcd = new Etcd({witness, files: {} as never, cluster: 'blue', nowMs: () => 0});
+  etcd.ask = () => Promise.resolve({ok: true, body});
+  return etcd;
 }
 
 describe('an answer of etcd', () => {
-  it('that is damaged makes up no lease and no mark', () => {
-    const whole = [range, changed].map((one) => JSON.stringify(one));
-    const [first, second] = whole.map(rowsOf);
-    expect(first).toMatchObject({ok: true, reading: {rows: [{node: node1}, {node: node2}]}});
-    expect(second).toMatchObject({ok: true, reading: {succeeded: true}});
-    const lives = new Map([
-      [node1, 3],
-      [node2, 8],
-    ]);
-    play(spoiled(whole), (text) => {
-      const read = rowsOf(text);
-      for (const row of read?.ok === true ? read.reading.rows : []) {
-        expect([undefined, lives.get(row.node)]).toContain(row.present?.life);
-        expect([undefined, 3]).toContain(row.member?.life);
-      }
+  it('that is damaged is read, or is a fault', () => {
+    play(spoiled([JSON.stringify(range)]), (text) => {
+      expectModest(judgeAnswer({status: 200, text}), text);
     });
+  });
+
+  it('that is whole has every entry', async () => {
+    const entries = await answering(range).read();
+    expect([...entries.keys()]).toEqual(['slot/node1.slot', 'slot/node2.slot']);
   });
 
   it.each([
     ['an entry', {...range, kvs: kvs.slice(1)}],
-    ['all entries', {header, count: '4'}],
-    ['its range', {header, succeeded: true, responses: [{}]}],
-    ['the answers to its parts', {header, succeeded: true, responses: []}],
-  ])('that lacks %s ends no lease', (_what, body) => {
-    expect(rowsOf(JSON.stringify(body))).toMatchObject({ok: false});
+    ['all entries', {header, count: '2'}],
+    ['its header', {kvs, count: '2'}],
+  ])('that lacks %s is a fault, and does not look like a lost slot', async (_what, body) => {
+    await expect(answering(body).read()).rejects.toThrow('may not come from etcd');
   });
 
   it('that is no JSON is not read anew from each blank of a long gap', () => {
-    expectQuick(() => expect(rowsOf(`a${' '.repeat(200_000)}b`)).toBeNull());
+    const text = `a${' '.repeat(200_000)}b`;
+    expectQuick(() => expect(judgeAnswer({status: 200, text}).ok).toBe(false));
   });
+});
 
-  it('to a lease that is kept is read, or is none', () => {
-    const whole = JSON.stringify({result: {header, ID: '77', TTL: '9'}});
-    play(spoiled([whole]), (text) => {
-      const judged = judgeAnswer('/v3/lease/keepalive', {status: 200, text});
-      expectModest(judged.ok ? readKeepAlive(judged.body) : judged, text);
-    });
+describe('an entry of release 0.6 on the witness', () => {
+  const keys = () => [key];
+  const old = new OldWitnessEntries({node: 'node1', waitMs: 0, keys, nowMs: () => 0});
+  const record = {epoch: 4, version: 2, writer: 'node2', copies: ['node1'], acks: 1};
+  const content = JSON.stringify({life: 3, copies: {web: {record}}});
+  const whole = createSeal(keys).close(`${root}member/node2`, content);
+
+  function recordsIn(text: string): readonly unknown[] | undefined {
+    const etcd = answering(null);
+    const entry = {text, revision: 41, createdRevision: 2, writeCount: 9};
+    etcd.entries = new Map([['member/node2', entry]]);
+    return old.entryOf(etcd, 'node2')?.services.map((service) => service.record);
+  }
+
+  it('that is damaged makes up no record', () => {
+    expect(recordsIn(whole)).toEqual([record]);
+    play(spoiled([whole]), (text) => expect([[], [record]]).toContainEqual(recordsIn(text)));
   });
 });

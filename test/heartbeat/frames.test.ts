@@ -88,6 +88,16 @@ describe('a frame', () => {
     );
   });
 
+  test('says in its highest flag that the sender has a slot on the witness', () => {
+    const [without, flagged] = [{}, {usesWitnessSlots: true} as const].map((one) =>
+      given.bytesOf(one),
+    );
+    const flagsOf = (bytes: Uint8Array): number => Buffer.from(bytes).readUint16BE(at.flags);
+    expect(flagsOf(flagged!) ^ flagsOf(without!)).toBe(0x8000);
+    expect(decoded(flagged!)).toEqual(given.frameOf({usesWitnessSlots: true}));
+    expect(decoded(without!)).not.toHaveProperty('usesWitnessSlots');
+  });
+
   test('is byte for byte this', () => {
     const bytes = given.bytesOf({
       flags: {...given.noFlags, leaving: true, unfit: true},

@@ -64,7 +64,6 @@ beforeEach(() => {
       writeSlot: (disk) => void done.push(`slot ${disk}`),
       readSlots: (disk) => void done.push(`read ${disk}`),
     },
-    witness: {ask: (id) => void done.push(`ask ${id}`)},
     watchdog: {
       arm: ({device}) => void done.push(`arm ${device}`),
       feed: (untilMs) => void done.push(`feed ${untilMs}`),
@@ -113,7 +112,6 @@ describe('an effect', () => {
     [{type: 'switch-on', node: nodeName('node2'), level: 2}, ['on node2 2']],
     [{type: 'feed-watchdog', untilMs: 7}, ['feed 7']],
     [{type: 'release-watchdog'}, ['release']],
-    [{type: 'ask-witness', id: 3, question: {kind: 'read'}}, ['ask 3']],
   ])('%j is carried out', (effect, expected) => {
     performEffect(effect, ports);
     expect(done).toEqual(expected);

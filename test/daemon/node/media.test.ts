@@ -15,7 +15,7 @@ const log = createLog({
   place: 'file',
   format: () => 'json' as const,
 });
-const media = new Media({node: node1, give: (input) => told.push(input), log});
+const media = new Media({node: node1, keys: () => [], give: (input) => told.push(input), log});
 afterEach(() => media.close());
 
 function link(id: string, address: string): LinkConfig {

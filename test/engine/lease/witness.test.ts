@@ -1,280 +1,171 @@
-/** What the engine believes of a witness, and when it stops to. */
+/** What the engine concludes from the witness, and what it tells an operator about it. */
 
-import {beforeEach, describe, expect, it} from 'vitest';
-import type {WitnessOutcome, WitnessRow} from '../../../src/arbitration/witness.ts';
-import type {WitnessConfig} from '../../../src/config/types.ts';
+import {describe, expect, it} from 'vitest';
+import type {ClusterConfig} from '../../../src/config/types.ts';
+import {view} from '../../../src/engine/index.ts';
 import {witnessChecks} from '../../../src/engine/readiness/proofs.ts';
-import {
-  holdsWitnessLease,
-  takeoverClaimAgainst,
-  requestTakeoverClaim,
-} from '../../../src/ownership/witness.ts';
-import {Desk, clusterConfig, exchange, node1, node2} from '../rig.ts';
 import {naming} from '../../naming.ts';
+import {Site, siteWitness as witness, type Machine} from '../replication/copy-site.ts';
+import {clusterConfig, disk, node1, node2} from '../rig.ts';
 
-const witness: WitnessConfig = {
-  id: 'arbitrator#1',
-  kind: 'etcd',
-  endpoints: ['http://192.0.2.1:2379'],
-  prefix: '/understudy',
-  ttlMs: 10_000,
-  renewMs: 3_000,
-  timeoutMs: 2_000,
-  files: new Map(),
-  place: {file: 'cluster.conf', line: 1},
-};
-const config = clusterConfig({serviceClass: 'exclusive', change: {witness}});
-const rows: readonly WitnessRow[] = [node1, node2].map((node) => ({
-  node,
-  present: null,
-  member: null,
-  mark: null,
-}));
+const alone = clusterConfig({serviceClass: 'exclusive', change: {witness}});
+const besideDisk = clusterConfig({serviceClass: 'exclusive', disk: true, change: {witness}});
+const unreachable = {write: 'unreachable: no answer', read: 'unreachable: no answer'};
 
-let desk: Desk;
-let peer: Desk;
-
-beforeEach(() => {
-  desk = new Desk(config, {node: node2});
-  peer = new Desk(config, {node: node1});
-});
-
-type Said = Partial<WitnessOutcome & {readonly ok: true}>;
-
-/** Answers the question that is under way. `issuedMs`: when it was asked. */
-function answer(said: Said = {}, issuedMs = desk.nowMs): void {
-  const {asked} = desk.engine.witness;
-  if (asked === null) throw new Error('nothing is asked');
-  const good = {
-    ok: true,
-    done: true,
-    clusterId: '7',
-    revision: 5,
-    grantedMs: 10_000,
-    rows,
-  } as const;
-  desk.give({
-    type: 'witness-answer',
-    answer: {id: asked.id, issuedMs, outcome: {...good, ...said}},
-  });
+/** Returns a cluster in which node1 runs the service. */
+function pair(config: ClusterConfig): readonly [Site, Machine, Machine] {
+  const site = new Site(config);
+  const [one, two] = [...site.machines.values()] as [Machine, Machine];
+  expect(one.state).toBe('STARTED');
+  return [site, one, two];
 }
 
-/** Both nodes hear each other, and this one has its lease. */
-function holding(): void {
-  for (const endMs = 2_000; desk.nowMs < endMs;) {
-    const nowMs = desk.nowMs + 100;
-    desk.runUntil(nowMs);
-    peer.runUntil(nowMs);
-    exchange(peer, desk);
-    exchange(desk, peer);
-  }
-  answer(); // what is there
-  desk.runUntil(desk.nowMs + 10);
-  answer(); // our lease
-  expect(holdsWitnessLease(desk.engine)).toBe(true);
-}
+const viewOf = ({desk}: Machine) => view(desk!.engine, desk!.nowMs);
+const alarmsOf = (machine: Machine) =>
+  viewOf(machine).alarms.filter(({code}) => /^(ARBITER|WITNESS)_/.test(code));
+const readiness = ({desk}: Machine) => witnessChecks(desk!.engine).map(({word}) => word);
 
-/** The mark against node1 is asked for, and under way. */
-function asksForMark(): void {
-  desk.runUntil(desk.nowMs + 10);
-  requestTakeoverClaim(desk.engine, desk.engine.peers.get(node1)!);
-  for (let turn = 0; turn < 400 && desk.engine.witness.asked?.question.kind !== 'mark'; turn += 1) {
-    if (desk.engine.witness.asked !== null) answer();
-    desk.runUntil(desk.nowMs + 50);
-    requestTakeoverClaim(desk.engine, desk.engine.peers.get(node1)!);
-  }
-  expect(desk.engine.witness.asked?.question.kind).toBe('mark');
-}
+describe('a cluster with a disk and a witness', () => {
+  const groups = [
+    ['disk', disk, 'disk-unreadable'],
+    ['witness', witness.id, 'arbiter-unreachable'],
+  ] as const;
 
-const mark = (): unknown => takeoverClaimAgainst(desk.engine, node1);
-
-describe('an arbiter', () => {
-  it('gives no lease and no proof once its cluster id has changed', () => {
-    holding();
-    asksForMark();
-    answer();
-    expect(mark()).not.toBeNull();
-    desk.runUntil(desk.nowMs + 3_000);
-    answer({clusterId: '8'});
-    expect(holdsWitnessLease(desk.engine)).toBe(false);
-    expect(mark()).toBeNull();
-    expect(desk.engine.witness.fault?.kind).toBe('foreign');
+  it.each(groups)('takes nothing over until the %s works again', (_name, id, reason) => {
+    const [site, one, two] = pair(besideDisk);
+    two.faults.set(id, unreachable);
+    one.desk = null;
+    site.run(60_000);
+    expect(two.state).toBe(reason);
+    two.faults.clear();
+    site.run(30_000);
+    expect(two.state).toBe('STARTED');
   });
 
-  it('that has forgotten what it knew is not believed either', () => {
-    holding();
-    desk.runUntil(desk.nowMs + 3_000);
-    answer({revision: 4});
-    expect(holdsWitnessLease(desk.engine)).toBe(false);
-    expect(desk.engine.witness.fault).toEqual({kind: 'foreign', detail: naming('revision', 5, 4)});
-  });
-
-  it('that does not answer leaves the lease to run out by our own clock', () => {
-    holding();
-    desk.runUntil(desk.nowMs + 9_000);
-    expect(holdsWitnessLease(desk.engine)).toBe(true);
-    desk.runUntil(desk.nowMs + 1_500);
-    expect(holdsWitnessLease(desk.engine)).toBe(false);
-  });
-
-  it('counts a lease from when it was asked for, not from the answer', () => {
-    holding();
-    const issuedMs = desk.nowMs;
-    desk.runUntil(issuedMs + 3_000);
-    answer({}, issuedMs);
-    desk.runUntil(issuedMs + 10_100);
-    expect(holdsWitnessLease(desk.engine)).toBe(false);
+  it.each(groups)('keeps its lease without the link and the %s, but not without all', (_, id) => {
+    const [site, one] = pair(besideDisk);
+    one.hasLink = false;
+    one.faults.set(id, unreachable);
+    site.run(60_000);
+    expect([one.state, one.starts.length]).toEqual(['STARTED', 1]);
+    one.hasStore = false;
+    site.run(witness.leaseMs);
+    expect(one.isUp).toBe(false);
   });
 });
 
-describe('the test of a write', () => {
-  /** Answers so many renewals, and returns for each whether it had the test. */
-  function renewals(count: number, said: Said = {}): readonly boolean[] {
-    return Array.from({length: count}, () => {
-      desk.runUntil(desk.engine.witness.nextMs);
-      const {question} = desk.engine.witness.asked!;
-      answer('testsWrite' in question ? said : {});
-      return 'testsWrite' in question;
-    });
-  }
-  const words = () => witnessChecks(desk.engine).map(({word}) => word);
-
-  it('is made once in each ttl', () => {
-    holding();
-    expect(renewals(6)).toEqual([false, false, true, false, false, true]);
-    expect(words()).toEqual(['ready']);
+describe('the status of the witness', () => {
+  it('shows the leases, and does not list the witness among the links', () => {
+    const [site, one, two] = pair(alone);
+    const leases = () => viewOf(two).arbiter!.nodes.map(({lease}) => lease);
+    expect(viewOf(two).arbiter).toMatchObject({state: 'held', ttlMs: 10_000, revision: 1});
+    expect([leases(), alarmsOf(two), readiness(two)]).toEqual([['held', 'held'], [], ['ready']]);
+    expect(viewOf(two).media.map(({id}) => id)).toEqual(['hb#1']);
+    one.desk = null;
+    site.run(30_000);
+    expect([two.state, leases()]).toEqual(['STARTED', ['marked-out', 'held']]);
   });
 
-  it('that is refused raises an alarm, but keeps the lease', () => {
-    holding();
-    renewals(4, {writeFault: {isRefused: true, detail: 'database space exceeded'}});
-    expect([words(), holdsWitnessLease(desk.engine)]).toEqual([['not-ready'], true]);
-    expect(desk.alarms()).toContain('ARBITER_FAILED');
-    renewals(2);
-    expect(words()).toEqual(['ready']);
-    expect(desk.alarms()).not.toContain('ARBITER_FAILED');
+  it('has an alarm once it has been unreachable for half a lease, until it answers', () => {
+    const [site, one, two] = pair(alone);
+    one.faults.set(witness.id, unreachable);
+    site.run(witness.renewMs);
+    expect(viewOf(one).arbiter).toMatchObject({state: 'failed', detail: unreachable.read});
+    expect([alarmsOf(one), readiness(one)]).toEqual([[], ['ready']]);
+    site.run(2 * witness.leaseMs);
+    expect(alarmsOf(one)).toMatchObject([
+      {code: 'ARBITER_FAILED', severity: 'warning', text: naming('no answer')},
+    ]);
+    expect([readiness(one), viewOf(one).arbiter!.leftMs]).toEqual([['not-ready'], null]);
+    expect(viewOf(two).arbiter!.nodes[0]).toEqual({node: node1, lease: 'none'});
+    expect(viewOf(two).nodes[0]!.state).toBe('alive');
+    one.faults.clear();
+    site.run(2 * witness.renewMs);
+    expect([alarmsOf(one), viewOf(one).arbiter!.state]).toEqual([[], 'held']);
   });
 
-  it('that is late counts only the third time, and then as unknown', () => {
-    const late = {writeFault: {isRefused: false, detail: 'no answer'}};
-    holding();
-    renewals(4, late);
-    expect(words()).toEqual(['ready']);
-    renewals(1, late);
-    expect(words()).toEqual(['unknown']);
+  it('has a critical alarm at once if it refuses this node', () => {
+    const [site, one] = pair(alone);
+    const refusal = 'credentials: permission denied';
+    one.faults.set(witness.id, {write: refusal, read: refusal});
+    one.health = {...one.health, isRefused: true};
+    site.run(witness.renewMs);
+    expect(viewOf(one).arbiter).toMatchObject({state: 'failed', detail: refusal});
+    expect(alarmsOf(one)).toMatchObject([{severity: 'critical', text: naming(refusal)}]);
+    expect(readiness(one)).toEqual(['not-ready']);
   });
-});
 
-describe('a warning of the witness', () => {
-  it('is an alarm for as long as the answers have it, and costs no takeover', () => {
-    const renew = (said: Said): void => {
-      answer(said);
-      desk.runUntil(desk.engine.witness.nextMs);
+  it('has an alarm if it is full, and the witness then permits no takeover', () => {
+    const [site, one, two] = pair(alone);
+    const write = 'database space exceeded';
+    two.faults.set(witness.id, {write});
+    site.run(2 * witness.leaseMs);
+    expect(viewOf(two).arbiter).toMatchObject({state: 'none', detail: '', writeFault: write});
+    expect(alarmsOf(two)).toMatchObject([{text: naming('refuses writes', write)}]);
+    expect(readiness(two)).toEqual(['not-ready']);
+    one.desk = null;
+    site.run(60_000);
+    expect(two.state).toBe('arbiter-unreachable');
+  });
+
+  it('has an alarm for each warning while the answers have it, and stays ready', () => {
+    const [site, one] = pair(alone);
+    const codesAfter = (warnings: Machine['health']['warnings']) => {
+      one.health = {...one.health, warnings};
+      site.run(2 * witness.renewMs);
+      return alarmsOf(one)
+        .map(({code}) => code)
+        .toSorted();
     };
-    holding();
-    desk.runUntil(desk.engine.witness.nextMs);
-    renew({warnings: {space: 'little', version: 'old'}});
-    expect(desk.alarms()).toContain('WITNESS_SPACE');
-    expect(witnessChecks(desk.engine).map(({word}) => word)).toEqual(['ready']);
-    renew({warnings: {version: 'old'}});
-    expect(desk.alarms()).toContain('WITNESS_VERSION');
-    expect(desk.alarms()).not.toContain('WITNESS_SPACE');
+    expect(codesAfter({space: 'little', certificate: 'expiring', version: 'old'})).toEqual([
+      'WITNESS_CERTIFICATE',
+      'WITNESS_SPACE',
+      'WITNESS_VERSION',
+    ]);
+    expect(readiness(one)).toEqual(['ready']);
+    expect(codesAfter({version: 'old'})).toEqual(['WITNESS_VERSION']);
   });
 });
 
-describe('a reload that changes the arbiter', () => {
-  const longer = {...config, witness: {...witness, ttlMs: 60_000}};
-  const asked = () => desk.engine.witness.asked!;
-
-  it('asks for a lease of its own: the former one ends by its former time', () => {
-    holding();
-    const leaseId = desk.engine.witness.lease.id;
-    desk.give({type: 'reload', config: longer});
-    desk.runUntil(desk.nowMs + 10);
-    answer();
-    desk.runUntil(desk.nowMs + 10);
-    expect(asked().question).toMatchObject({kind: 'acquire', ttlMs: 60_000});
-    expect(asked().question).not.toMatchObject({leaseId});
-  });
-
-  it('takes no answer to a question of before for one to its own', () => {
-    desk.runUntil(10);
-    const {id} = asked();
-    desk.give({type: 'reload', config: longer});
-    desk.runUntil(20);
-    expect(asked().id).not.toBe(id);
-  });
-});
-
-describe('a node that leaves', () => {
-  const shutdown = {verb: 'shutdown', keep: false, keepMs: 0} as const;
-  const asked = (): string | undefined => desk.engine.witness.asked?.question.kind;
-
-  function leaves(change: Partial<typeof shutdown> | {keep: true} = {}): void {
-    desk.probe('down');
-    holding();
-    if (asked() !== undefined) answer();
-    desk.take();
-    desk.command({...shutdown, ...change});
-    desk.runUntil(desk.nowMs + 10);
+describe('a witness that was replaced', () => {
+  function replace(site: Site): void {
+    site.store(witness.id).identity = '2';
+    site.store(witness.id).slots.clear();
   }
+  const isReplaced = ({desk}: Machine) => desk!.engine.trust.get(witness.id)!.replaced !== null;
 
-  it('gives its lease back before it says goodbye, and asks for none again', () => {
-    leaves();
-    expect(asked()).toBe('release');
-    expect(holdsWitnessLease(desk.engine)).toBe(false);
-    expect(desk.take().filter((line) => /^(reply|exit)/.test(line))).toEqual([]);
-    answer({done: true});
-    desk.runUntil(desk.nowMs + 1_000);
-    expect(desk.take().filter((line) => /^(reply|exit|ask)/.test(line))).toMatchSnapshot();
+  it('grants no lease while the peer may use the original, until a reload accepts it', () => {
+    const [site, one, two] = pair(alone);
+    one.faults.set(witness.id, unreachable);
+    replace(site);
+    site.run(2 * witness.leaseMs);
+    const detail = naming('replaced', `ha hb --reset ${witness.id}`);
+    expect(viewOf(two).arbiter).toMatchObject({state: 'failed', detail, leftMs: null});
+    expect(alarmsOf(two)).toMatchObject([{severity: 'critical', text: detail}]);
+    two.desk!.give({type: 'reload', config: alone});
+    site.run(2 * witness.renewMs);
+    expect([viewOf(two).arbiter!.state, alarmsOf(two)]).toEqual(['held', []]);
   });
 
-  it('does not wait for an etcd that does not answer', () => {
-    leaves();
-    desk.runUntil(desk.nowMs + 10_000);
-    expect(desk.take()).toContain('exit 0');
+  it('is accepted by the reload of a node that runs a service only once the peer has left', () => {
+    const [site, one, two] = pair(alone);
+    two.faults.set(witness.id, unreachable);
+    replace(site);
+    site.run(witness.renewMs);
+    one.desk!.give({type: 'reload', config: alone});
+    expect([one.state, isReplaced(one)]).toEqual(['STARTED', true]);
+    two.desk!.command({verb: 'shutdown', keep: false, keepMs: 0});
+    site.run(1_000);
+    expect(isReplaced(one)).toBe(true);
+    one.desk!.give({type: 'reload', config: alone});
+    expect([one.state, isReplaced(one)]).toEqual(['STARTED', false]);
   });
 
-  it('keeps its lease where it keeps its services', () => {
-    leaves({keep: true});
-    expect(asked()).not.toBe('release');
-    expect(holdsWitnessLease(desk.engine)).toBe(true);
-  });
-});
-
-describe('a mark', () => {
-  it('counts where it was asked for after the last sign of life', () => {
-    holding();
-    asksForMark();
-    answer();
-    expect(mark()).not.toBeNull();
-  });
-
-  it('that was asked for before the last sign of life does not', () => {
-    holding();
-    asksForMark();
-    const issuedMs = desk.nowMs;
-    desk.nowMs += 1;
-    desk.runUntil(desk.nowMs);
-    peer.runUntil(issuedMs + 1_000);
-    exchange(peer, desk);
-    answer({}, issuedMs);
-    expect(mark()).toBeNull();
-  });
-
-  it('is gone with the next sign of life', () => {
-    holding();
-    asksForMark();
-    answer();
-    peer.runUntil(desk.nowMs + 1_000);
-    exchange(peer, desk);
-    expect(mark()).toBeNull();
-  });
-
-  it('that the arbiter refused is none', () => {
-    holding();
-    asksForMark();
-    answer({done: false});
-    expect(mark()).toBeNull();
+  it('is accepted without an operator once both nodes use it', () => {
+    const [site, one, two] = pair(alone);
+    replace(site);
+    site.run(witness.leaseMs);
+    expect([one, two].map((machine) => viewOf(machine).arbiter!.state)).toEqual(['held', 'held']);
+    expect(viewOf(one).arbiter!.nodes[1]).toEqual({node: node2, lease: 'held'});
   });
 });

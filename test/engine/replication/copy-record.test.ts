@@ -15,11 +15,10 @@ const node3 = nodeName('node3');
 const script = appResource({keepsCopy: true});
 const service = {resources: [script], monitorMs: 1_000};
 const stores = {
-  // The witness of `Site` grants only the long lease.
   witness: clusterConfig({
     serviceClass: 'exclusive',
     service,
-    change: {witness: siteWitness, lease: 'long'},
+    change: {witness: siteWitness},
   }),
   disk: clusterConfig({serviceClass: 'exclusive', service, disk: true}),
 };
@@ -39,7 +38,8 @@ function cut(machine: Machine, isCut = true): void {
 /** The machine loses its power, and an operator says so on the others. */
 function lose(site: Site, node = node1): void {
   site.machines.get(node)!.desk = null;
-  site.run(10_000);
+  // The confirmation is refused within the dead time of a store, which is 10 s for the witness.
+  site.run(15_000);
   for (const {desk} of site.machines.values()) desk?.command({verb: 'confirm-dead', node});
   site.run(10_000);
 }

@@ -1,34 +1,39 @@
 /** Engines of one service with copies, with links, a shared disk and a witness that can fail. */
 
-import type {WitnessQuestion, WitnessRow} from '../../../src/arbitration/witness.ts';
-import type {NodeName} from '../../../src/base/common/ids.ts';
-import type {WitnessConfig, ClusterConfig} from '../../../src/config/types.ts';
-import type {Effect, ServiceFacts} from '../../../src/engine/index.ts';
+import type {OldWitnessEntry, WitnessHealth} from '../../../src/arbitration/witness.ts';
+import type {DiskId, NodeName} from '../../../src/base/common/ids.ts';
+import type {ClusterConfig} from '../../../src/config/types.ts';
+import type {Effect, NodeFacts, ServiceFacts} from '../../../src/engine/index.ts';
 import type {ActionPlan, ProbeOutcome} from '../../../src/failover/types.ts';
-import {Desk, web} from '../rig.ts';
+import {recordBytes} from '../../../src/heartbeat/layout.ts';
+import {Desk, web, witnessOf} from '../rig.ts';
 
-export const siteWitness: WitnessConfig = {
-  id: 'arbitrator#1',
-  kind: 'etcd',
-  endpoints: ['http://192.0.2.1:2379'],
-  prefix: '/understudy',
-  ttlMs: 10_000,
-  renewMs: 3_000,
-  timeoutMs: 2_000,
-  files: new Map(),
-  place: {file: 'cluster.conf', line: 1},
-};
+export const siteWitness = witnessOf();
 
-type Row = {-readonly [Key in keyof WitnessRow]: WitnessRow[Key]} & {endMs: number};
+/** What a store holds. */
+export class Store {
+  readonly slots = new Map<NodeName, Uint8Array>();
+  /** The entries of release 0.6, which a node reads in place of a slot on the witness. */
+  readonly oldEntries = new Map<NodeName, OldWitnessEntry>();
+  identity = '1';
+}
 
 export class Machine {
   desk: Desk | null = null;
   facts: ServiceFacts | undefined;
+  /** What its next daemon finds as the saved state of the node. */
+  nodeFacts: Partial<NodeFacts> = {};
   life = 0;
   isUp = false;
   hasLink = true;
   /** Whether it reaches the disk and the witness. */
   hasStore = true;
+  /** The faults with which its accesses to a store end. */
+  readonly faults = new Map<DiskId, {readonly write?: string; readonly read?: string}>();
+  /** What it is told about the witness with each result. */
+  health: WitnessHealth = {revision: 1, warnings: {}, isRefused: false};
+  /** The nodes that it has begun to fence. */
+  readonly fenced: NodeName[] = [];
   /** What its resource reports while it is up. */
   says: Partial<ProbeOutcome> = {shared: true};
   refuses = false;
@@ -49,9 +54,7 @@ export class Site {
   readonly machines = new Map<NodeName, Machine>();
   config: ClusterConfig;
   #nowMs = 0;
-  #revision = 1;
-  readonly #rows = new Map<NodeName, Row>();
-  readonly #slots = new Map<NodeName, Uint8Array>();
+  readonly #stores = new Map<DiskId, Store>();
   readonly #edits: ReadonlyMap<NodeName, Partial<ClusterConfig>>;
 
   /** `edits` has the settings in which the cluster.conf of a node differs from `config`. */
@@ -60,10 +63,14 @@ export class Site {
     this.#edits = edits;
     for (const node of config.nodes) {
       this.machines.set(node, new Machine());
-      this.#rows.set(node, {node, present: null, member: null, mark: null, endMs: 0});
       this.boot(node);
     }
     this.run(15_000);
+  }
+
+  store(id: DiskId): Store {
+    if (!this.#stores.has(id)) this.#stores.set(id, new Store());
+    return this.#stores.get(id)!;
   }
 
   boot(node: NodeName): void {
@@ -75,6 +82,7 @@ export class Site {
     machine.desk = new Desk(config, {
       node,
       facts,
+      nodeFacts: machine.nodeFacts,
       incarnation: machine.life,
       nowMs: this.#nowMs,
     });
@@ -83,7 +91,6 @@ export class Site {
   run(ms: number, each = (): void => undefined): void {
     for (const endMs = this.#nowMs + ms; this.#nowMs < endMs;) {
       this.#nowMs += 100;
-      for (const row of this.#rows.values()) if (row.endMs <= this.#nowMs) row.present = null;
       for (const {desk} of this.machines.values()) desk?.runUntil(this.#nowMs);
       each();
       for (const [node, machine] of this.machines) {
@@ -96,8 +103,8 @@ export class Site {
   #perform(node: NodeName, effect: Effect): void {
     const machine = this.machines.get(node)!;
     const desk = machine.desk!;
-    const issuedMs = this.#nowMs;
     if (effect.type === 'persist-service') machine.facts = effect.facts;
+    else if (effect.type === 'fence') machine.fenced.push(effect.node);
     else if (effect.type === 'probe') this.#probe(machine, effect.alone === true);
     else if (effect.type === 'run-plan') this.#act(machine, effect.plan);
     else if (effect.type === 'arm-watchdog')
@@ -107,27 +114,41 @@ export class Site {
       for (const other of this.machines.values()) {
         if (other !== machine && other.hasLink) other.desk?.give({type: 'packet', ...packet});
       }
-    } else if (effect.type === 'write-slot' && machine.hasStore) {
-      const {disk, sequence} = effect;
-      this.#slots.set(node, effect.bytes);
-      desk.give({type: 'disk-state', disk, action: 'write', issuedMs, fault: null, sequence});
-      for (const [from, bytes] of this.#slots) desk.give({type: 'slot', disk, node: from, bytes});
-      desk.give({type: 'disk-state', disk, action: 'read', issuedMs, fault: null});
-    } else if (effect.type === 'ask-witness') {
-      const done = machine.hasStore && this.#ask(node, effect.question);
-      const rows = structuredClone([...this.#rows.values()]);
-      const outcome = machine.hasStore
-        ? ({
-            ok: true,
-            done,
-            clusterId: '1',
-            revision: this.#revision,
-            grantedMs: null,
-            rows,
-          } as const)
-        : ({ok: false, fault: 'unreachable', detail: 'cut'} as const);
-      desk.give({type: 'witness-answer', answer: {id: effect.id, issuedMs, outcome}});
+    } else if (effect.type === 'write-slot') this.#access(node, effect.disk, effect);
+    else if (effect.type === 'read-slots') this.#access(node, effect.disk, null);
+  }
+
+  /** Performs a round on a store. A lost disk hangs, whereas a lost witness reports a fault. */
+  #access(node: NodeName, disk: DiskId, write: (Effect & {type: 'write-slot'}) | null): void {
+    const {desk, hasStore, faults, health} = this.machines.get(node)!;
+    const isWitness = disk === this.config.witness?.id;
+    if (!hasStore && !isWitness) return;
+    const lost = {write: 'unreachable: cut', read: 'unreachable: cut'};
+    const failed = hasStore ? (faults.get(disk) ?? {}) : lost;
+    const {slots, oldEntries, identity} = this.store(disk);
+    const result = {
+      type: 'disk-state',
+      disk,
+      issuedMs: this.#nowMs,
+      ...(isWitness && {identity, witness: health}),
+    } as const;
+    if (write !== null) {
+      if (failed.write === undefined) slots.set(node, write.bytes);
+      desk!.give({
+        ...result,
+        action: 'write',
+        fault: failed.write ?? null,
+        sequence: write.sequence,
+      });
     }
+    for (const peer of failed.read === undefined ? desk!.engine.peers.keys() : []) {
+      const [bytes = new Uint8Array(recordBytes), oldEntry] = [
+        slots.get(peer),
+        oldEntries.get(peer),
+      ];
+      desk!.give({type: 'slot', disk, node: peer, bytes, ...(oldEntry && {oldEntry})});
+    }
+    desk!.give({...result, action: 'read', fault: failed.read ?? null});
   }
 
   #probe(machine: Machine, isAlone: boolean): void {
@@ -151,25 +172,5 @@ export class Site {
     if (isStart) machine.starts.push(plan);
     machine.isUp = isStart;
     machine.desk!.finish('done');
-  }
-
-  #ask(node: NodeName, question: WitnessQuestion): boolean {
-    const own = this.#rows.get(node)!;
-    const revision = ++this.#revision;
-    if (question.kind === 'read') return true;
-    if (question.kind === 'acquire') {
-      own.present = {...question.entry, leaseId: question.leaseId, revision};
-      own.mark = null;
-    }
-    if (own.present?.leaseId !== question.leaseId) return false;
-    if (question.kind === 'mark') {
-      const other = this.#rows.get(question.peer)!;
-      if (other.present === null) other.mark = {...question.entry, revision};
-      return other.present === null;
-    }
-    if (question.kind === 'term') return false;
-    if (question.member) own.member = {...question.member, revision};
-    own.endMs = question.kind === 'release' ? 0 : this.#nowMs + siteWitness.ttlMs;
-    return true;
   }
 }

@@ -351,13 +351,13 @@ describe('with the short lease', () => {
       order({}, {ask});
       return sent.splice(0).filter((one) => 'request' in one);
     };
-    expect([requests(), requests()]).toEqual([[{request: 'request a'}], []]);
+    expect([requests(), requests()]).toEqual([[{request: `request ${config.name}`}], []]);
     files.config = {...config};
-    expect(requests()).toEqual([{request: 'request a'}]);
-    files.leaseId = 'b';
+    expect(requests()).toEqual([{request: `request ${config.name}`}]);
+    files.config = {...config, name: 'b'};
     expect(requests()).toEqual([{request: 'request b'}]);
     supervisor.closed(line);
-    files.leaseId = 'c';
+    files.config = {...config, name: 'c'};
     expect(requests()).toEqual([]);
     begin(3);
     expect(requests()).toEqual([{request: 'request c'}]);

@@ -1,11 +1,12 @@
 import {describe, expect, it} from 'vitest';
 import {hashName} from '../../../src/base/common/hash.ts';
-import {nodeName, serviceName, type ServiceName} from '../../../src/base/common/ids.ts';
+import {nodeName, serviceName, type ServiceName, diskId} from '../../../src/base/common/ids.ts';
 import type {ServiceState} from '../../../src/base/common/words.ts';
 import {TakeoverLookout, type LookoutInstructions} from '../../../src/guard/takeover-lookout.ts';
 import {encodeSlot} from '../../../src/heartbeat/slot.ts';
 import {auth, reportsOf, disk, frameOf, node1, node2} from '../../heartbeat/cluster-of-frames.ts';
 import {web} from '../rig.ts';
+import {mediumHash} from '../../../src/heartbeat/medium-hash.ts';
 
 const [db, clone, node3] = [serviceName('db'), serviceName('clone'), nodeName('node3')];
 
@@ -22,10 +23,10 @@ const only = (name: ServiceName, state: ServiceState) => (one: ServiceName) =>
   one === name ? state : 'STOPPED';
 
 /** node2's slot, in which `web` runs. Its state is on a later page. */
-function slot(sequence: number): Uint8Array {
+function slot(sequence: number, store = disk): Uint8Array {
   const reports = reportsOf(60);
   reports[59] = {...reports[59]!, service: hashName(web), state: 'STARTED'};
-  const frame = frameOf({medium: hashName(disk), sequence, reports});
+  const frame = frameOf({medium: mediumHash(store), sequence, reports});
   return encodeSlot(frame, {slotBlocks: 4, auth}).bytes;
 }
 
@@ -72,16 +73,12 @@ describe('the lookout', () => {
     expect(taken).toEqual([web]);
   });
 
-  it('acts on a takeover claim only while no peer reports', () => {
-    const {lookout, world, taken} = site();
-    lookout.hearClaim();
-    world.nowMs = 4_000;
-    lookout.hearPeer(node2, () => 'STOPPED');
-    world.nowMs = 8_999;
-    lookout.hearClaim();
+  it('reads a slot on the witness in the same way', () => {
+    const {lookout, taken} = site();
+    const id = diskId('arbitrator#1');
+    lookout.hearSlot({id}, node2, slot(5, id));
     expect(taken).toEqual([]);
-    world.nowMs = 9_000;
-    lookout.hearClaim();
-    expect(taken).toEqual([web, db]);
+    lookout.hearSlot({id}, node2, slot(6, id));
+    expect(taken).toEqual([web]);
   });
 });
