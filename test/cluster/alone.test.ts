@@ -2,6 +2,8 @@
 
 import {setTimeout as delay} from 'node:timers/promises';
 import {describe, expect} from 'vitest';
+import {at} from '../../src/heartbeat/layout.ts';
+import {decodeObject} from '../../src/heartbeat/store/slot-object.ts';
 import {waitFor} from './harness/wait-for.ts';
 import {arbitratorSection, EtcdMembers} from './kit/etcd.ts';
 import {pulsing} from './kit/guarded.ts';
@@ -16,10 +18,10 @@ const media: Readonly<Record<string, PairOptions>> = {
 };
 
 async function alone(pair: Pair, {disk}: PairOptions): Promise<void> {
-  const members = disk === 'none' ? await EtcdMembers.start(pair.cluster) : null;
+  if (disk === 'none') await EtcdMembers.start(pair.cluster);
   await pair.start();
   await pair.untilRuns('node1', 'node2');
-  if (members !== null) await untilWitnessReady(pair, members);
+  if (disk === 'none') await untilWitnessReady(pair);
   // After a clean shutdown the long lease would keep the service, and not the lease watcher.
   pair.daemon('node2').signal('SIGKILL');
   await pair.daemon('node2').ended;
@@ -77,11 +79,12 @@ pairTest('the last node rides out an outage of etcd', media['etcd']!, async (pai
   const members = await EtcdMembers.start(pair.cluster);
   await pair.start();
   await pair.untilRuns('node1', 'node2');
-  await untilWitnessReady(pair, members);
+  await untilWitnessReady(pair);
   await pair.must('node2', 'daemon', 'stop', '--yes');
-  await waitFor('node1 has told etcd of its long lease', async () =>
-    (await members.entry('member/node1')).includes('extraMs'),
-  );
+  await waitFor("node1's slot announces a lease that outlasts the outage", async () => {
+    const {bytes} = decodeObject(await members.entry('slot/node1.slot'))!;
+    return Buffer.from(bytes).readUInt32BE(at.lease) > leasesMs;
+  });
   await members.killAll();
   await expectKept(pair);
 });

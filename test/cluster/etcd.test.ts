@@ -6,9 +6,9 @@ import {arbitratorSection, EtcdMembers} from './kit/etcd.ts';
 import {neverSuspended} from './kit/guarded.ts';
 import {pairTest, serviceName, type Pair, type PairOptions} from './kit/pair.ts';
 import {waitFor} from './harness/wait-for.ts';
-import {untilWitnessReady} from './kit/witness-ready.ts';
+import {untilWitnessReady, witnessLease} from './kit/witness-ready.ts';
 
-/** Longer than dead time, lease, and what etcd takes to end one: what could happen has happened. */
+/** This exceeds the dead time and the lease together, so whatever could happen has happened. */
 const quietMs = 15_000;
 const withTtl = (ttl: string): PairOptions => ({disk: 'none', sections: arbitratorSection(ttl)});
 const options = withTtl('5s');
@@ -17,7 +17,7 @@ async function running(pair: Pair): Promise<EtcdMembers> {
   const members = await EtcdMembers.start(pair.cluster);
   await pair.start();
   await pair.untilRuns('node1', 'node2');
-  await untilWitnessReady(pair, members);
+  await untilWitnessReady(pair);
   return members;
 }
 
@@ -78,10 +78,10 @@ describe('an etcd of three members', () => {
   });
 
   pairTest('gets its lease back from a node that leaves', withTtl('5m'), async (pair) => {
-    const members = await running(pair);
+    await running(pair);
     await pair.must('node1', 'daemon', 'stop', '--yes');
-    expect(await members.hasLease('node1')).toBe(false);
-    expect(await members.hasLease('node2')).toBe(true);
+    await expect.poll(() => witnessLease(pair, 'node2', 'node1')).toBe('none');
+    expect(await witnessLease(pair, 'node2', 'node2')).toBe('held');
     await pair.untilState('node2', 'STARTED');
     expect(pair.starts()).toEqual(['node1', 'node2']);
     expect(pair.doubleOwners()).toEqual([]);

@@ -10,6 +10,7 @@ import type {Trouble} from '../../src/witness/troubles.ts';
 import type {ClusterNode} from './harness/node.ts';
 import {waitFor} from './harness/wait-for.ts';
 import {pairTest, serviceName, type Pair} from './kit/pair.ts';
+import {untilWitnessReady} from './kit/witness-ready.ts';
 import {Witness, witnessAddress} from './kit/witness.ts';
 
 const options = {disk: 'none'} as const;
@@ -23,6 +24,7 @@ async function joined(pair: Pair, witness: Witness): Promise<void> {
   await pair.untilRuns('node1', 'node2');
   // The service may run before. But without an earlier lease nobody is proved to be gone.
   await witness.untilLeases('node1', 'node2');
+  await untilWitnessReady(pair);
 }
 
 describe('a witness', () => {
@@ -87,11 +89,12 @@ describe('a witness', () => {
       return witness.counts().renewals >= before.renewals + 2 * othersCount;
     });
     expect(witness.counts()).toMatchObject({lost: 0, holding: 2 * othersCount});
+    console.log(`the slowest renewal took ${witness.counts().slowestMs} ms`);
 
     const [own, other] = [grants[0]!, grants[1]!];
     const visitor = new Visitor(pair.node('node2'), pair.cluster.shared, own);
     const keyOf = (name: string): string =>
-      Buffer.from(`/${name}/ha/node/node1`).toString('base64');
+      Buffer.from(`/${name}/ha/slot/node1.slot`).toString('base64');
     await visitor.logIn();
     expect(await visitor.post('/v3/kv/range', {key: keyOf(own.name)})).toContain('"count":"1"');
     const foreign = {key: keyOf(other.name)};

@@ -74,7 +74,7 @@ for (const [medium, options, plug] of media) {
     await pair.powerOff('node1');
     await pair.untilPeer('node2', 'node1', 'silent');
     if (store instanceof EtcdMembers) {
-      await waitFor("node1's lease has expired", async () => !(await store.hasLease('node1')));
+      await waitFor("node1's lease has expired", async () => !(await store.hasOldLease('node1')));
     }
     await pair.untilRefuses('node2', 'config-skew');
     await untilRefused(pair);

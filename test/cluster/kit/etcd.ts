@@ -69,8 +69,8 @@ export class EtcdMembers {
     });
   }
 
-  /** The lease of that node stands in etcd. */
-  async hasLease(node: string): Promise<boolean> {
+  /** Returns true if the node holds a lease of etcd, as release 0.6 and older do. */
+  async hasOldLease(node: string): Promise<boolean> {
     return (await this.entry(`node/${node}`)) !== '';
   }
 

@@ -47,11 +47,11 @@ export async function runGuarded(
   pair: Pair,
   {lease = 'disk', loose = []}: {readonly lease?: Lease; readonly loose?: readonly string[]} = {},
 ): Promise<void> {
-  const etcd = lease === 'etcd' ? await EtcdMembers.start(pair.cluster) : null;
+  if (lease === 'etcd') await EtcdMembers.start(pair.cluster);
   const names = pair.cluster.nodes.map(({name}) => name);
   await pair.start();
   await pair.untilRuns('node1', ...names.slice(1));
-  if (etcd !== null) await untilWitnessReady(pair, etcd);
+  if (lease === 'etcd') await untilWitnessReady(pair);
   await expect.poll(async () => (await holdOf(pair))?.loose).toEqual(loose);
 }
 

@@ -1,87 +1,79 @@
 /**
- * The nodes of many clusters in one process. Each takes a lease from the witness, and renews it
- * with the requests and the interval of a daemon. FOLDER has the codes, and gets the counts.
+ * Runs the nodes of many clusters in one process. Each renews its lease on the witness with the
+ * client and the interval of a daemon. FOLDER contains the access codes, and receives the counts.
  */
 
-import {randomInt} from 'node:crypto';
+import {randomBytes, randomInt} from 'node:crypto';
 import {chmodSync, readFileSync, renameSync, writeFileSync} from 'node:fs';
 import {join} from 'node:path';
 import {setTimeout as delay} from 'node:timers/promises';
-import {EtcdWitness} from '../../../src/arbitration/io/etcd.ts';
-import {createSeal} from '../../../src/arbitration/io/seal.ts';
-import {nodeName} from '../../../src/base/common/ids.ts';
-import {accessText, readCode} from '../../../src/witness/code.ts';
+import {WitnessClient} from '../../../src/arbitration/io/witness-client.ts';
+import {diskId, nodeName, type NodeName} from '../../../src/base/common/ids.ts';
+import {witnessConfig} from '../../../src/config/cluster/arbitrator.ts';
+import type {WitnessConfig} from '../../../src/config/types.ts';
+import type {DiskState} from '../../../src/heartbeat/io/disk-client.ts';
+import {recordBytes} from '../../../src/heartbeat/layout.ts';
+import {accessText, readCode, type Grant} from '../../../src/witness/code.ts';
 import {prefixOf, witnessPort} from '../../../src/witness/record.ts';
 
 const [, , folder = ''] = process.argv;
 const nodes = ['node1', 'node2'].map((name) => nodeName(name));
 const ttlMs = 30_000;
-const renewMs = ttlMs / 4;
-const keys = [{id: 1, secret: new Uint8Array(32).fill(7)}];
-const member = {life: 1, ttlMs, watchdogMs: 0, keeping: false, held: []};
+const nowMs = (): number => performance.now();
 
-const holding = new Set<string>();
+/** When the lease of each node ends. */
+const untilMs = new Map<string, number>();
 const failures: string[] = [];
 let renewals = 0;
 let lost = 0;
 let slowestMs = 0;
 
-function fail(who: string, why: string): void {
-  failures.push(`${who}: ${why}`);
+function configOf(grant: Grant): WitnessConfig {
+  const {name, address} = grant;
+  const path = join(folder, `${name}.pem`);
+  writeFileSync(path, accessText(grant));
+  chmodSync(path, 0o600);
+  const files = {ca: path, cert: path, key: path, user: name, password: path};
+  const access = {
+    id: diskId('arbitrator#1'),
+    endpoints: [`https://${address}:${witnessPort}`],
+    prefix: prefixOf(name),
+    files: new Map(nodes.map((node) => [node, files])),
+    place: {file: 'cluster.conf', line: 1},
+  };
+  return witnessConfig(access, {ttlMs, timeoutMs: null}, 0.01);
 }
 
-async function hold(code: string, self: (typeof nodes)[number]): Promise<void> {
+function note(who: string, {action, issuedMs, fault}: DiskState): void {
+  if (fault !== null) failures.push(`${who}: ${fault}`);
+  if (fault !== null || action !== 'write') return;
+  const endMs = untilMs.get(who);
+  untilMs.set(who, issuedMs + ttlMs);
+  // The first round includes the login, so only the renewals are measured.
+  if (endMs === undefined) return;
+  slowestMs = Math.max(slowestMs, Math.round(nowMs() - issuedMs));
+  if (nowMs() > endMs) lost += 1;
+  else renewals += 1;
+}
+
+async function hold(code: string, node: NodeName): Promise<void> {
   const grant = readCode(code);
   if (!grant.ok) throw new Error(grant.error);
-  const {name, address} = grant.value;
-  const path = join(folder, `${name}.pem`);
-  writeFileSync(path, accessText(grant.value));
-  chmodSync(path, 0o600);
-  const witness = new EtcdWitness({
-    config: {
-      endpoints: [`https://${address}:${witnessPort}`],
-      prefix: prefixOf(name),
-      timeoutMs: ttlMs / 8,
-    },
-    files: {ca: path, cert: path, key: path, user: name, password: path},
-    cluster: 'ha',
-    self,
-    nodes,
-    seal: createSeal(() => keys),
-    nowMs: () => performance.now(),
-  });
-  const who = `${name}/${self}`;
-  const leaseId = String(randomInt(1, 2 ** 47));
-  await delay(randomInt(renewMs));
-  for (;;) {
-    const startMs = performance.now();
-    const question = holding.has(who)
-      ? ({kind: 'renew', leaseId, member: null} as const)
-      : ({
-          kind: 'acquire',
-          leaseId,
-          ttlMs,
-          entry: {life: 1, nonce: 1},
-          member,
-          nodeRevision: 0,
-          markRevision: 0,
-        } as const);
-    const {outcome} = await witness.ask(1, question);
-    slowestMs = Math.max(slowestMs, Math.round(performance.now() - startMs));
-    if (!outcome.ok) fail(who, outcome.detail);
-    else if (!outcome.done && question.kind === 'renew') lost += 1;
-    else if (!outcome.done) fail(who, 'another node has its lease');
-    else if (question.kind === 'renew') renewals += 1;
-    else holding.add(who);
-    await delay(renewMs);
-  }
+  const disk = configOf(grant.value);
+  await delay(randomInt(disk.renewMs));
+  const onState = (state: DiskState): void => note(`${grant.value.name}/${node}`, state);
+  const client = new WitnessClient({disk, node, cluster: 'ha', nowMs, onSlot: () => null, onState});
+  const renew = (): void => client.write(randomBytes(recordBytes));
+  setInterval(renew, disk.renewMs);
+  renew();
 }
 
 setInterval(() => {
-  const counts = {holding: holding.size, renewals, lost, failures: failures.slice(-20), slowestMs};
+  const holding = [...untilMs.values()].filter((endMs) => nowMs() < endMs).length;
+  const counts = {holding, renewals, lost, failures: failures.slice(-20), slowestMs};
   writeFileSync(join(folder, 'counts.new'), JSON.stringify(counts));
   renameSync(join(folder, 'counts.new'), join(folder, 'counts'));
 }, 200);
 
 const codes = readFileSync(join(folder, 'codes'), 'utf8').split('\n');
-await Promise.all(codes.flatMap((code) => nodes.map((self) => hold(code, self))));
+await Promise.all(codes.flatMap((code) => nodes.map((node) => hold(code, node))));
