@@ -1,6 +1,7 @@
 /**
  * A pair with the short lease is upgraded node by node, with each medium that can hold a lease.
- * While the versions differ, each of them must be able to take over from the other.
+ * While the versions differ, each of them must be able to take over from the other. A witness is
+ * the exception, because release 0.6 has no slot there.
  *
  * With `RECORD=0.7`, this file instead records what the last release stores, under that name.
  */
@@ -9,10 +10,11 @@ import {join} from 'node:path';
 import {beforeAll, expect} from 'vitest';
 import {waitFor} from '../cluster/harness/wait-for.ts';
 import {plugBucket, withBucket} from '../cluster/kit/bucket.ts';
-import {pairTest, type Pair} from '../cluster/kit/pair.ts';
+import {pairTest, serviceName, type Pair} from '../cluster/kit/pair.ts';
 import {askView} from '../cluster/kit/status.ts';
+import {witnessLease} from '../cluster/kit/witness-ready.ts';
 import {Witness, witnessAddress} from '../cluster/kit/witness.ts';
-import {replace, start, untilWell, versions} from './mixed-pair.ts';
+import {order, replace, start, untilWell, versions, type Version} from './mixed-pair.ts';
 import {recordMedia} from './record-media.ts';
 import {recordStored} from './record-stored.ts';
 import {builtVersion, neighbourCommit} from './version.ts';
@@ -54,6 +56,51 @@ async function upgrade(pair: Pair): Promise<void> {
   expect(pair.doubleOwners()).toEqual([]);
 }
 
+/** The survivor refuses to take over on the failed node's lease, until an operator confirms it. */
+async function confirmDead(pair: Pair, survivor: string, version: Version, failed: string) {
+  const before = pair.starts();
+  expect(pair.holders()).toEqual([]);
+  await waitFor(`${survivor} accepts that ${failed} is off`, () =>
+    order(pair, survivor, version, 'confirm-dead', failed, '--i-have-checked'),
+  );
+  await pair.untilState(survivor, 'STARTED');
+  expect(pair.starts()).toEqual([...before, survivor]);
+  await pair.node(failed).powerOn();
+  await start(pair, failed, version === 'old' ? 'new' : 'old');
+  await pair.untilRuns(survivor, failed);
+}
+
+/** The witness keeps running release 0.6. In postgresql.test.ts it has been upgraded first. */
+async function upgradeWithWitness(pair: Pair): Promise<void> {
+  const witness = await Witness.plug(pair.cluster, versions.old);
+  await witness.setUp('create', witnessAddress);
+  await witness.admit(pair.cluster.nodes);
+  await Promise.all([start(pair, 'node1', 'old'), start(pair, 'node2', 'old')]);
+  await pair.untilRuns('node1', 'node2');
+  await witness.untilLeases('node1', 'node2');
+  await replace(pair, 'node2', 'old', 'new');
+
+  await pair.powerOff('node1');
+  await waitFor("node1's lease has expired", async () => {
+    return (await witnessLease(pair, 'node2', 'node1')) === 'none';
+  });
+  await pair.untilRefuses('node2', 'arbiter-no-member');
+  expect((await pair.ha('node2', 'status')).stdout).toMatch(/node1\s+runs\s+release\s+0\.6/);
+  await confirmDead(pair, 'node2', 'new', 'node1');
+
+  await pair.powerOff('node2');
+  await pair.untilRefuses('node1', 'peer-maintenance');
+  await confirmDead(pair, 'node1', 'old', 'node2');
+
+  await order(pair, 'node2', 'new', 'switch', serviceName, '--to', 'node2');
+  await pair.untilRuns('node2', 'node1');
+  await order(pair, 'node1', 'old', 'switch', serviceName, '--to', 'node1');
+  await replace(pair, 'node1', 'old', 'new');
+  await crash(pair, 'node1');
+  expect(pair.starts()).toEqual(['node1', 'node2', 'node1', 'node2', 'node1', 'node2']);
+  expect(pair.doubleOwners()).toEqual([]);
+}
+
 function upgradeWithEachMedium(): void {
   pairTest('a pair with a disk is upgraded node by node', {...short, io: '1s'}, upgrade);
 
@@ -65,12 +112,7 @@ function upgradeWithEachMedium(): void {
   });
 
   const diskless = {...short, disk: 'none'} as const;
-  pairTest('a pair with a witness is upgraded node by node', diskless, async (pair) => {
-    const witness = await Witness.plug(pair.cluster, versions.old);
-    await witness.setUp('create', witnessAddress);
-    await witness.admit(pair.cluster.nodes);
-    await upgrade(pair);
-  });
+  pairTest('a pair with a witness is upgraded node by node', diskless, upgradeWithWitness);
 }
 
 const {RECORD: recorded} = process.env;
