@@ -68,7 +68,7 @@ export const copies: readonly Defect[] = [
     file: 'engine/replication/adopt-records.ts',
     find: 'replication.isSuperseded = true;',
     replace: 'replication.isSuperseded = false;',
-    by: {scenario: 'pause-with-stopped-clock-taken-over'},
+    by: {scenario: 'pause-with-stopped-clock-stopped-again'},
   },
   {
     name: 'a node that has lost its saved state counts as heard',
