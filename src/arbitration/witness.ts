@@ -37,6 +37,8 @@ export interface OldWitnessEntry {
   readonly revision: number;
   readonly incarnation: number;
   readonly holdsLease: boolean;
+  /** Set if release 0.5 or an older one has written the entry. */
+  readonly isTooOld?: true;
   readonly services: readonly {
     readonly name: string;
     readonly record: ReplicationRecord | null;

@@ -11,6 +11,7 @@ import type {PeerRuntime} from '../state/peer.ts';
 import type {Engine} from '../state/state.ts';
 import type {NodeName} from '../base/common/ids.ts';
 import {remember} from './epoch.ts';
+import {isTooOldOnWitness} from '../state/peer-release.ts';
 
 /**
  * Returns true if this node has never had any sign of the peer, for example because the peer is not
@@ -36,7 +37,7 @@ export function refreshSkew(engine: Engine, unheard: readonly NodeName[] = []): 
     // `assumesSkewUntilReport` (see `doubtUnheard`) lasts only until the next reload, so it is not
     // saved.
     const isSkewed = differs || (peer.configReport === null && change.assumesSkewUntilReport);
-    peer.isSkewed = isSkewed;
+    peer.isSkewed = isSkewed || isTooOldOnWitness(peer);
   }
   if (skewed.join() !== (facts.skewed ?? []).join()) remember(engine, {skewed});
 }

@@ -30,6 +30,11 @@ export function isTooOld({configDigest}: PeerRuntime): boolean {
   return configDigest.startsWith(tooOldMark);
 }
 
+/** Returns true if the peer has sent no heartbeat, and the witness shows that it is too old. */
+export function isTooOldOnWitness({configReport, oldWitnessEntry}: PeerRuntime): boolean {
+  return configReport === null && oldWitnessEntry?.isTooOld === true;
+}
+
 /** Returns true if this daemon has seen a heartbeat of the peer, and its release is not too old. */
 export function hasSupportedRelease(peer: PeerRuntime): boolean {
   return peer.configDigest !== '' && !isTooOld(peer);

@@ -58,7 +58,7 @@ export interface PeerRuntime {
   /** False if the peer's heartbeats show that it runs release 0.6, or has no witness. */
   usesWitnessSlots: boolean;
   /** Set while the witness has an entry of release 0.6 in place of the peer's slot. */
-  oldWitnessEntry: {readonly holdsLease: boolean} | null;
+  oldWitnessEntry: {readonly holdsLease: boolean; readonly isTooOld?: true} | null;
   /** For each shared disk, whether this peer's writes have been seen on it. */
   readonly slots: Map<DiskId, SlotTrust>;
   readonly fence: FenceRuntime;

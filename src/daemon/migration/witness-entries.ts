@@ -89,6 +89,8 @@ export class OldWitnessEntries {
       revision: member.revision,
       incarnation: numberIn(content, 'life') ?? 0,
       holdsLease: found.has(`node/${peer}`),
+      // Release 0.6 was the first to write `stamp`.
+      ...(content !== null && content['stamp'] === undefined && {isTooOld: true}),
       services: services.map(([service, {record = null, starts}]) => ({
         name: service,
         record,

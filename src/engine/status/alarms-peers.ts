@@ -14,7 +14,7 @@ import {healthOf, isToBlame} from './link-losses.ts';
 import {turnedAwayText} from '../../ownership/listening.ts';
 import {isExcludedAsDead} from '../../ownership/quorum.ts';
 import type {PeerRuntime} from '../../state/peer.ts';
-import {isTooOld} from '../../state/peer-release.ts';
+import {isTooOld, isTooOldOnWitness} from '../../state/peer-release.ts';
 import type {Engine} from '../../state/state.ts';
 import {disqualifiedFor} from '../../ownership/store-trust.ts';
 import {slotDoubt} from '../../ownership/slot-trust.ts';
@@ -44,7 +44,7 @@ export function addPeerAlarms(
   const mayHaveOtherConfig = alive
     ? !agreesOnFiles(engine, peer)
     : peer.state === 'silent' && peer.isSkewed;
-  if (mayHaveOtherConfig && isTooOld(peer)) {
+  if (mayHaveOtherConfig && (isTooOld(peer) || isTooOldOnWitness(peer))) {
     current.set(`skew/${peer.name}`, alarmOf('CONFIG_SKEW', tooOldText(peer.name), []));
   } else if (mayHaveOtherConfig) {
     const how =

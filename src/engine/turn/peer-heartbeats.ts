@@ -61,6 +61,8 @@ import type {Input} from '../../state/inputs.ts';
 import type {OldWitnessEntry} from '../../arbitration/witness.ts';
 import {noteVersion} from '../stores/history.ts';
 import {adoptOldEntry} from '../replication/old-witness-entry.ts';
+import {isTooOldOnWitness} from '../../state/peer-release.ts';
+import {refreshSkew} from '../../ownership/skew.ts';
 
 /** Handles a packet that has arrived on a network link. */
 export function onPacket(
@@ -104,7 +106,11 @@ export function onSlot(engine: Engine, slot: Omit<Input & {readonly type: 'slot'
   const peer = engine.peers.get(slot.node);
   if (!isConfigured(engine, slot.disk) || peer === undefined) return;
   const {oldEntry = null} = slot;
-  if (slot.disk === engine.config.witness?.id) peer.oldWitnessEntry = oldEntry;
+  if (slot.disk === engine.config.witness?.id) {
+    const wasTooOld = isTooOldOnWitness(peer);
+    peer.oldWitnessEntry = oldEntry;
+    if (isTooOldOnWitness(peer) !== wasTooOld) refreshSkew(engine);
+  }
   if (oldEntry !== null) return onOldWitnessEntry(engine, peer, oldEntry);
   const options = {draining: engine.stall.isDraining, ...outSince(engine, peer)};
   const result = engine.peerView.receiveSlot(slot, slot.bytes, engine.nowMs, options);

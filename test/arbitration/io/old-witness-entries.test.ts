@@ -63,6 +63,7 @@ describe.skipIf(!hasEtcd).each(['0.5', '0.6'])('the entries of release %s', (rel
     const before = (await member())!;
     const seen = {incarnation: before['life'], holdsLease: true};
     expect(await seenByPeer()).toMatchObject({...seen, services: []});
+    expect((await seenByPeer())?.isTooOld === true).toBe(release === '0.5');
     await rewrite({...before, extraMs: 9, left: true, copies: {db: {record, starts: true}}});
     const services = [{name: 'db', record, isStarting: true}];
     expect(await seenByPeer()).toMatchObject({...seen, services});

@@ -12,6 +12,8 @@ import {appResource} from '../../drivers/scripts.ts';
 import {bothFences} from '../fenced-pair.ts';
 import {Site, siteWitness as witness, type Machine} from '../replication/copy-site.ts';
 import {clusterConfig, Desk, node1, node2, web} from '../rig.ts';
+import {view} from '../../../src/engine/index.ts';
+import {naming} from '../../naming.ts';
 
 const plain = clusterConfig({serviceClass: 'exclusive', change: {witness}});
 const entry: OldWitnessEntry = {revision: 41, incarnation: 1, holdsLease: true, services: []};
@@ -195,4 +197,16 @@ describe('the history of the witness', () => {
     // The witness could also have lost the entry, so it proves nothing about earlier times.
     expect(trustOf(desk)).toMatchObject({replaced: null, brokenMs: desk.nowMs});
   });
+});
+
+it.each([
+  ['is refused if release 0.5 has written it', {isTooOld: true}, true],
+  ['is accepted if release 0.6 has written it', {}, false],
+] as const)('a peer that is known only by its entry %s', (_, mark, isRefused) => {
+  const desk = new Desk(plain);
+  read(desk, {...entry, ...mark});
+  desk.runUntil(desk.nowMs + 2 * plain.timing.deadMs);
+  expect(desk.engine.peers.get(node2)!.isSkewed).toBe(isRefused);
+  const skews = view(desk.engine, desk.nowMs).alarms.filter(({code}) => code === 'CONFIG_SKEW');
+  expect(skews).toMatchObject(isRefused ? [{text: naming(`${node2} to 0.6`)}] : []);
 });
