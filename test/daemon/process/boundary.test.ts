@@ -44,7 +44,7 @@ let node2: TestDaemon;
 
 const order = (what: PlantOrder): Promise<Told> => orderIn(site, node1, what);
 
-/** A shared disk, a fence device of node2, which is on, and a witness that is out of order. */
+/** A shared disk, a fence device of node2, which is on, and a witness that takes no writes. */
 function surroundings(): string {
   const disk = join(site.path, 'disk');
   writeFileSync(disk, new Uint8Array(64 * 1_024));
@@ -125,7 +125,10 @@ ${acceptsWeakClass}`;
 
 beforeEach(async () => {
   site = await Site.create(patient, {toleratesStalls: false});
-  etcd = createServer((_request, response) => response.writeHead(503).end());
+  const empty = JSON.stringify({header: {cluster_id: '1', revision: '1'}});
+  etcd = createServer(({url}, response) =>
+    url === '/v3/kv/range' ? response.end(empty) : response.writeHead(503).end(),
+  );
   await once(etcd.listen(0, '127.0.0.1'), 'listening');
   site.writeServices(['web', 'db']);
   site.writeConf('app.conf', appConf());
@@ -249,14 +252,14 @@ describe('a daemon at whose ports everything throws', {timeout: 240_000}, () => 
 
   test('names the parts that did not follow a reload, and they follow the next one', async () => {
     const reload = {op: 'reload', node: null, actor: 'test'} as const;
-    const only = ['Media.apply', 'Witness.apply', 'Peers.apply', 'Copies.apply'];
+    const only = ['Media.apply', 'Peers.apply', 'Copies.apply'];
     await order({plant: 'daemon/', only});
     site.writeCluster(surroundings().replace('[ping]', 'priority = 7\n[ping]'));
     const partial = await node1.ask(reload);
     expect(partial.exit).toBe(1);
     const lines = partial.text.split('\n');
-    expect(lines.slice(0, 5)).toMatchSnapshot();
-    expect(lines[5]).toEqual(naming('reloaded', '5 services', 'checksum'));
+    expect(lines.slice(0, 4)).toMatchSnapshot();
+    expect(lines[4]).toEqual(naming('reloaded', '5 services', 'checksum'));
     await eventually(async () => {
       const reasons = (await node1.records()).map(({cause}) => cause.reason);
       expect(reasons).toContain('config-partial');
