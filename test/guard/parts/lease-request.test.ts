@@ -1,4 +1,4 @@
-/** The guard's request for the long lease, with a helper, disks and a witness that the test plays. */
+/** The guard's request for the long lease, with a helper and stores that the test plays. */
 
 import {describe, expect, it} from 'vitest';
 import {LongLeaseRequester, storeRequest} from '../../../src/guard/lease-request.ts';

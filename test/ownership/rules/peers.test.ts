@@ -16,7 +16,7 @@ import {refuseAutomaticSiteStart, epochsUnheard} from '../../../src/ownership/ot
 import {unprovenPeers} from '../../../src/ownership/peers-stopped.ts';
 import {Holders} from '../../../src/state/holders.ts';
 import {mergeRows} from '../../../src/state/directive-record.ts';
-import {cases, node1, node2, node3, node4, now, sceneOf, web} from './scene.ts';
+import {cases, node1, node2, node3, node4, now, sceneOf} from './scene.ts';
 import type {Scene, Twist} from './scene.ts';
 import {ago, asked, report, confirmed, diskless, fence, fenced, freeze} from './twists.ts';
 import {heard, here, left, newOrders, noClaim, on, ordered} from './twists.ts';
