@@ -1,8 +1,8 @@
 /**
  * Looks for a sign that a peer is alive: a heartbeat on the network or on a store, a third node
- * that receives its heartbeats, or a second machine with its name. A single sign vetoes every proof that the peer has stopped, so this check comes
- * before any proof is considered. The rule numbers refer to docs/reference/rules.md. The *dead
- * time* is the heartbeat timeout of a link or disk.
+ * that receives its heartbeats, or a second machine with its name. A single sign vetoes every proof
+ * that the peer has stopped, so this check comes before any proof is considered. The rule numbers
+ * refer to docs/reference/rules.md. The *dead time* is the heartbeat timeout of a link or disk.
  */
 
 import {formatAge} from '../base/common/duration.ts';
