@@ -55,7 +55,9 @@ boot node3
 run 20s
 crash node1
 run 8s
-run 32s`,
+run 32s
+etcd node2 hang
+run 10s`,
   `cluster links=1 disks=0
 service web class=data monitor=2s
 boot node1
