@@ -2,11 +2,11 @@
  * Keeps this node's writes from filling etcd. etcd keeps every old value of a key until its history
  * is compacted, and by default nothing compacts it.
  *
- * After every 1,440 writes of its slot, which take an hour with the default `ttl`, the node compacts
- * the history up to its previous checkpoint, and then sets a new one. The checkpoint is the entry
- * `NODE.history`, so it survives a restart of the daemon. If etcd denies the compaction, the node
- * checks whether someone else has done it. If nobody has, the node warns, and at a limit it stops
- * writing.
+ * After every 1,440 writes of its slot, which take an hour with the default `ttl`, the node
+ * compacts the history up to its previous checkpoint, and then sets a new one. The checkpoint is
+ * the entry `NODE.history`, so it survives a restart of the daemon. If etcd denies the compaction,
+ * the node checks whether someone else has done it. If nobody has, the node warns, and at a limit
+ * it stops writing.
  */
 
 import {unlistedRequest} from '../etcd-answer.ts';

@@ -1,6 +1,6 @@
 /**
- * Reads and writes the keys of one cluster in etcd, through its JSON gateway. Within the deadline of
- * a request, it tries the etcd members in turn until one responds.
+ * Reads and writes the keys of one cluster in etcd, through its JSON gateway. Within the deadline
+ * of a request, it tries the etcd members in turn until one responds.
  */
 
 import type {WitnessConfig, WitnessFiles} from '../../config/types.ts';
@@ -93,7 +93,7 @@ export class Etcd {
     return this.#nextRead;
   }
 
-  /** Makes the change in one transaction. Returns its revision, or null if a condition has failed. */
+  /** Makes the change in one transaction. Returns its revision, or null if a condition fails. */
   async change({unchanged, write}: Change): Promise<number | null> {
     const compare = Object.entries(unchanged).map(([name, revision]) => ({
       target: 'MOD',

@@ -1,6 +1,6 @@
 /**
- * Runs the rounds of writes and reads on the witness, as `DiskClient` does on a disk or a bucket. It
- * needs no process of its own, because an HTTP request cannot block its caller.
+ * Runs the rounds of writes and reads on the witness, as `DiskClient` does on a disk or a bucket.
+ * It needs no process of its own, because an HTTP request cannot block its caller.
  */
 
 import type {NodeName} from '../../base/common/ids.ts';

@@ -11,8 +11,9 @@
  * `keeping` and removing the records. A peer of release 0.6 then neither takes over on this node's
  * lease, nor starts alone on its outdated records.
  *
- * In the other direction, a peer whose entry is not retired still runs release 0.6, or runs it again.
- * Its entry is passed to the engine in place of its slot (engine/replication/old-witness-entry.ts).
+ * In the other direction, a peer whose entry is not retired still runs release 0.6, or runs it
+ * again. Its entry is passed to the engine in place of its slot
+ * (engine/replication/old-witness-entry.ts).
  */
 
 import type {Entry, Etcd} from '../../arbitration/io/etcd.ts';
@@ -101,7 +102,7 @@ export class OldWitnessEntries {
   }
 }
 
-/** The fields that a retired entry sets or removes. Release 0.6 ignores `keeping` beside `extraMs`. */
+/** What a retired entry sets or removes. Release 0.6 ignores `keeping` beside `extraMs`. */
 const retirement = {
   retired: true,
   keeping: true,

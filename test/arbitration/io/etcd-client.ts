@@ -88,15 +88,15 @@ export class TestNode {
   }
 
   write(bytes = newSlot()): Promise<Round> {
-    return this.#round((client) => client.write(bytes));
+    return this.#round((opened) => opened.write(bytes));
   }
 
   read(): Promise<Round> {
-    return this.#round((client) => client.read());
+    return this.#round((opened) => opened.read());
   }
 
   /** Results of an earlier round, which may arrive after its timeout, are ignored. */
-  #round(begin: (client: WitnessClient) => void): Promise<Round> {
+  #round(begin: (opened: WitnessClient) => void): Promise<Round> {
     const startMs = nowMs();
     const states: DiskState[] = [];
     let peer: Uint8Array | null = null;
