@@ -42,8 +42,7 @@ describe.each(['disk', 'etcd', 'majority'] as const)('with a lease by %s', (leas
     pair.service.spoil('node1', 'stop', 'refuse');
     await cutOff(pair, lease);
     await pair.untilRefuses('node2', 'lease-unguarded');
-    // etcd has said all along that the service may stay, so its guard has let go of it.
-    if (lease !== 'etcd') await expect.poll(() => guardDeeds(pair)).toContain('guard-left');
+    await expect.poll(() => guardDeeds(pair)).toContain('guard-left');
     expect(await pair.runsOn('node1')).toBe(true);
     expect(pair.starts()).toEqual(['node1']);
     await pair.powerOff('node1');
