@@ -18,10 +18,9 @@ import type {DiskConfig} from '../config/types.ts';
 import {mediumOf, type Engine, type MediumRuntime} from '../state/state.ts';
 import type {PeerRuntime, SlotTrust} from '../state/peer.ts';
 import {cause, notice, record} from '../state/emit.ts';
-import {isMajority} from '../lease/majority.ts';
 import {disqualifiedFor, distrustOf} from './store-trust.ts';
 import {remember} from './epoch.ts';
-import {storesOf} from '../lease/groups.ts';
+import {storesOf, inAnyGroup} from '../lease/groups.ts';
 import {ignoresWitnessSlots} from '../state/peer-release.ts';
 import {mediumHash} from '../heartbeat/medium-hash.ts';
 import type {Frame} from '../heartbeat/types.ts';
@@ -63,7 +62,9 @@ function stuckSlotText({name, slots}: PeerRuntime, disk: DiskId): string | null 
   );
 }
 
-/** Returns a test that a store passes if its slot of the peer is trustworthy, and it passes `test`. */
+/**
+ * Returns a test that a store passes if its slot of the peer is trustworthy, and it passes `test`.
+ */
 export function trustedSlot(
   engine: Engine,
   peer: PeerRuntime,
@@ -95,7 +96,8 @@ export function forgetPeerWritesSeen({slots}: PeerRuntime): void {
 /**
  * Notes that the peer's slots are expected to change, and flags a change as overdue once it has
  * been expected for the disk's dead time. Call this for each current heartbeat that arrives on a
- * network link. Nothing is expected of a peer that reports failing writes, because that peer knows that it has no lease.
+ * network link. Nothing is expected of a peer that reports failing writes, because that peer knows
+ * that it has no lease.
  */
 export function expectSlots({config, nowMs}: Engine, peer: PeerRuntime, frame: Frame): void {
   for (const {id, deadMs} of storesOf(config)) {
@@ -139,12 +141,19 @@ export function noteSlotsRead(engine: Engine, disk: DiskId, issuedMs: number): v
 /**
  * Returns true if this node has shared disks, but has not recently written to a majority of them.
  */
-export function isDiskless({config, media, nowMs}: Engine): boolean {
-  const written = config.disks.filter(({id, renewMs, ioMs}) => {
-    const writeMs = media.find((medium) => medium.id === id)?.writeMs ?? -Infinity;
-    return nowMs - writeMs <= renewMs + 2 * ioMs;
-  });
-  return config.disks.length > 0 && !isMajority(written.length, config.disks.length);
+export function isDiskless(engine: Engine): boolean {
+  const {disks} = engine.config;
+  const isWritten = (disk: DiskConfig): boolean => isRecentlyWritten(engine, disk);
+  return disks.length > 0 && !inAnyGroup({disks, witness: null}, isWritten);
+}
+
+/** Returns true if this node's last write to the store is not overdue for renewal. */
+export function isRecentlyWritten(
+  {media, nowMs}: Engine,
+  {id, renewMs, ioMs}: DiskConfig,
+): boolean {
+  const writeMs = media.find((medium) => medium.id === id)?.writeMs ?? -Infinity;
+  return nowMs - writeMs <= renewMs + 2 * ioMs;
 }
 
 /** Returns what is known about the peer's slot on this disk, and creates the entry if needed. */

@@ -214,7 +214,7 @@ describe('a turn of the engine', () => {
     desk.runUntil(45_000);
     desk.finish('done');
     desk.runUntil(45_000 + witness.ioMs - 1);
-    expect(ends()).toEqual([expect.stringMatching(/^reply 0/)]);
+    expect(ends()).toEqual([expect.stringMatching(/^reply 0.* might not have been informed/)]);
     desk.runUntil(45_000 + witness.ioMs + 7_000);
     expect(ends()).toEqual(['exit 0']);
   });

@@ -14,6 +14,8 @@ import type {Engine} from '../../state/state.ts';
 import {guardExitWaitMs} from '../guard/guard-at-exit.ts';
 import {needsNoKeepNotice, peersUnawareOfKeep} from '../guard/takeover-risk.ts';
 import {watchdogDelaysExit} from '../guard/watchdog-at-exit.ts';
+import {hasStores, inAnyGroup} from '../../lease/groups.ts';
+import {isRecentlyWritten} from '../../ownership/slot-trust.ts';
 
 export interface LeaveWait {
   /** What the daemon is waiting for, as the object of "waiting for". */
@@ -48,6 +50,14 @@ export function arePeersInformed(engine: Engine): boolean {
   return [...engine.peers.values()].every(
     (peer) => isExcludedAsDead(engine, peer) || (isAlive(peer) && peer.proven),
   );
+}
+
+/**
+ * Returns true if the cluster has stores, but none of their groups can take an announcement now.
+ */
+export function areStoresFailing(engine: Engine): boolean {
+  const {config} = engine;
+  return hasStores(config) && !inAnyGroup(config, (store) => isRecentlyWritten(engine, store));
 }
 
 /** Names the nodes whose acknowledgement is missing. */

@@ -15,7 +15,13 @@ import {longestChildrenWaitMs} from '../../config/service/order.ts';
 import {longestStopMs, stopAllMs} from '../../failover/stop-time.ts';
 import {exitCodes} from '../../base/common/exit-codes.ts';
 import {formatAge} from '../../base/common/duration.ts';
-import {arePeersInformed, courtesyMs, hasEnded, unmetConditions} from './leave-waits.ts';
+import {
+  arePeersInformed,
+  courtesyMs,
+  hasEnded,
+  unmetConditions,
+  areStoresFailing,
+} from './leave-waits.ts';
 import {answer, cause, notice, record, reply} from '../../state/emit.ts';
 import {isOnlyWatched, sendEvent} from '../service/machine.ts';
 import {abortPlan} from '../service/plans.ts';
@@ -137,7 +143,8 @@ export function continueLeave(engine: Engine): void {
   engine.announce = true;
   const exit = !kept && failed.length > 0 ? exitCodes.failed : exitCodes.done;
   const names = failed.map((service) => `${service.config.name} is ${service.state}`).join(', ');
-  const isInDoubt = isOverdue || (unmet.length > 0 && !arePeersInformed(engine));
+  const isHindered = unmet.length > 0 || areStoresFailing(engine);
+  const isInDoubt = isOverdue || (isHindered && !arePeersInformed(engine));
   const informed = isInDoubt
     ? 'the daemon exits, but the other nodes might not have been informed'
     : 'the other nodes were informed, and the daemon exits';
