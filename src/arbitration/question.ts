@@ -6,13 +6,7 @@
 import {serviceClassNames} from '../base/common/proof.ts';
 import {err, ok, type Result} from '../base/common/result.ts';
 
-import type {
-  DiskEvidence,
-  JudgeInput,
-  LinkEvidence,
-  OwnEvidence,
-  PeerEvidence,
-} from '../judge/types.ts';
+import type {JudgeInput, LinkEvidence, OwnEvidence, PeerEvidence} from '../judge/types.ts';
 import {
   anyText,
   choice,
@@ -28,6 +22,7 @@ import {
   type Table,
 } from '../base/common/fields.ts';
 import {questionVersion, type KeptQuestion} from './kept-question.ts';
+import type {DiskEvidence} from '../lease/evidence.ts';
 
 /** The compiler reports a field of `Value` that the table lacks. */
 const fields = <Value>(table: Record<keyof Value, Table[string]>): Field<unknown> => object(table);

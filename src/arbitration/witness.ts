@@ -3,8 +3,8 @@
  * store like a heartbeat disk or a bucket. Its slots are etcd keys (io/etcd-objects.ts).
  */
 
-import type {ConfirmedPosition} from '../base/common/confirmed-position.ts';
-import type {ReplicationRecord} from '../base/common/replication-record.ts';
+import type {ConfirmedPosition} from '../replica/position.ts';
+import type {ReplicationRecord} from '../replica/record.ts';
 
 /**
  * Why there is no usable answer.

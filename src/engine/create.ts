@@ -44,11 +44,15 @@ import {refreshHolds} from './inventory/holds.ts';
 import {markOutdatedItems, restoreInventory, presumeHoldsOnPeers} from './inventory/on-reload.ts';
 import {addPeer, createPeerView, createMedia} from './create-peers.ts';
 import {savedFacts, addService} from './create-service.ts';
+import {Grants} from '../lease/grants.ts';
+import {termsOf} from '../config/times/terms.ts';
+import {enrolGrantors} from './lease/grants.ts';
 
 /** Returns a new engine with all configured peers and services, each marked for evaluation. */
 export function buildEngine(options: EngineOptions): Engine {
   const engine = emptyEngine(options);
   for (const name of options.config.nodes) if (name !== options.node) addPeer(engine, name);
+  enrolGrantors(engine);
   adoptStores(engine);
   recordStart(engine, options);
   addFirstServices(engine, options);
@@ -88,8 +92,7 @@ function emptyEngine(options: EngineOptions): Engine {
     dueMs: nowMs,
     peerView: createPeerView({...options, known: knownIncarnations(options.facts.node)}),
     viewSinceMs: nowMs,
-    leasesLeft: null,
-    lastLease: null,
+    grants: new Grants(termsOf(config, {isShort: false, isExtended: false})),
     ownLease: createOwnLease(),
     load: options.load ?? null,
     peers: new Map(),

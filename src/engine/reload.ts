@@ -25,7 +25,7 @@ import {withdrawStart} from './service/commands-in-progress.ts';
 import {asRemoved, mayStillRun, hasStandbyResourceUp} from './service/removed.ts';
 import {avoidTakenName, renameService} from './service/renamed.ts';
 import {knownIncarnations} from './turn/peer-memory.ts';
-import {captureLeaseExpiries} from '../ownership/lease-expiries.ts';
+import {announceTerms, enrolGrantors} from './lease/grants.ts';
 import type {Engine} from '../state/state.ts';
 import {isAlive} from '../state/peer.ts';
 import type {ServiceRuntime} from '../state/service.ts';
@@ -43,13 +43,7 @@ import {storesOf} from '../lease/groups.ts';
  */
 export function onReload(engine: Engine, config: ClusterConfig): void {
   const before = engine.config;
-  // End the extended lease of a last surviving node. Then remember when the current leases expire,
-  // before the new timings replace the old ones.
   if (config.digest !== before.digest) endLastLease(engine);
-  engine.leasesLeft = {
-    ...captureLeaseExpiries(engine),
-    proven: captureLeaseExpiries(engine, 'proven'),
-  };
   engine.config = config;
   // `contests` lists the resources that the configuration assigns to two services.
   engine.contests = contestsIn(config);
@@ -68,6 +62,8 @@ export function onReload(engine: Engine, config: ClusterConfig): void {
     });
   }
   reloadPeers(engine, config);
+  announceTerms(engine, {});
+  enrolGrantors(engine);
   // Match the tracked disks and witness to the configuration, accept a witness that was rebuilt or
   // restored, and test the fence devices again.
   adoptStores(engine);

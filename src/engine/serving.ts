@@ -19,6 +19,7 @@ import type {ServiceRuntime} from '../state/service.ts';
 import type {Engine} from '../state/state.ts';
 import {keepingMsMax} from './turn/peer-memory.ts';
 import {hasStalled} from './turn/stall.ts';
+import {isShort} from '../lease/terms.ts';
 
 /**
  * Returns the shortest time after our last heartbeat at which a peer can consider us unreachable.
@@ -71,10 +72,9 @@ export function servingNow(
     const untilMs = guardActsMs(engine, service, nodeLease) ?? defaultExpiryMs;
     // With `lease = short`, the guard may request the long lease, and the endpoint then extends the
     // report. `shortMs` is when the lease last became short, and only a request since then counts.
-    const {isShort, shortMs} = engine.ownLease;
-    return [
-      {service: name, word, untilMs, ...(isShort && willSuspend(engine, service) && {shortMs})},
-    ];
+    const {shortMs} = engine.ownLease;
+    const mayBeExtended = isShort(engine.grants.terms) && willSuspend(engine, service);
+    return [{service: name, word, untilMs, ...(mayBeExtended && {shortMs})}];
   });
 }
 

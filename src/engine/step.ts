@@ -30,7 +30,7 @@ import {onGuard} from './guard/guard-reports.ts';
 import {sendGuardDeadlines} from './lease/guard-updates.ts';
 import {updateLastNodeLease} from './lease/last-node.ts';
 import {checkDueMs, checkForLongLeaseRequests} from './lease/check-for-request.ts';
-import {noteLongLeaseRequestDelivery} from './lease/lease-request.ts';
+import {waiveDeadPeers} from './lease/grants.ts';
 import {ownLeaseDueMs, chooseLeaseLength} from './lease/own-lease.ts';
 import {onFenceReport} from './fencing/fencing.ts';
 import {newsDueMs, sendDue} from './turn/frames.ts';
@@ -288,7 +288,7 @@ function decideAndSend(engine: Engine): readonly ServiceRuntime[] {
   // rest of the step.
   endGraceEarly(engine);
   noteAnnouncedFreezeOrKeep(engine);
-  noteLongLeaseRequestDelivery(engine);
+  waiveDeadPeers(engine);
   updateLastNodeLease(engine);
   checkForLongLeaseRequests(engine);
   const evidence = new TurnEvidence(engine);

@@ -3,10 +3,10 @@
  * facts, a driver decides whether it may force a command, for example the import of a ZFS pool.
  */
 
-import type {ReplicationRecord} from '../base/common/replication-record.ts';
+import type {ReplicationRecord} from '../replica/record.ts';
 import type {NodeName} from '../base/common/ids.ts';
 import type {ProofClass} from '../base/common/proof.ts';
-import type {Roles} from '../base/common/roles.ts';
+import type {Roles} from '../replica/roles.ts';
 
 export interface Grounds {
   /**

@@ -11,7 +11,7 @@ import {actionMsMax} from '../base/common/ending.ts';
 import {familyOf} from '../base/common/families.ts';
 import {resourceId, type ResourceId} from '../base/common/ids.ts';
 import {plural} from '../base/common/plural.ts';
-import {instanceOf} from '../base/common/roles.ts';
+import {instanceOf} from '../replica/roles.ts';
 import {err, ok, type HaError, type Result} from '../base/common/result.ts';
 import type {Selection} from '../base/common/selection.ts';
 import {groundsOf, type Grounds} from './grounds.ts';

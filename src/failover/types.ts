@@ -4,9 +4,9 @@
  * a success.
  */
 
-import type {DataPosition} from '../base/common/confirmed-position.ts';
+import type {DataPosition} from '../replica/position.ts';
 import type {KeptCopy} from '../base/common/overwrite.ts';
-import type {ReplicationRecord, SyncSet} from '../base/common/replication-record.ts';
+import type {ReplicationRecord, SyncSet} from '../replica/record.ts';
 import type {ResourceConfig, ServiceConfig} from '../config/types.ts';
 import type {ProbeState, ResourceState} from '../base/common/words.ts';
 import type {Client} from '../base/common/clients.ts';

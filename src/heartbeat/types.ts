@@ -4,12 +4,12 @@
  * followed by further pages.
  */
 
-import type {ConfirmedPosition} from '../base/common/confirmed-position.ts';
+import type {ConfirmedPosition} from '../replica/position.ts';
 import type {NodeLoad} from '../base/common/node-load.ts';
 import type {Reach} from '../base/common/reach.ts';
 import type {ServiceState} from '../base/common/words.ts';
 import type {ReadinessReport} from '../base/common/readiness.ts';
-import type {Bid} from '../base/common/roles.ts';
+import type {Bid} from '../replica/roles.ts';
 import type {ProofClass} from '../base/common/proof.ts';
 
 export interface FrameFlags {

@@ -1,21 +1,7 @@
 /**
- * Decides whether an unreachable peer must have stopped its services, because its leases have
- * expired. All times are measured with this node's clock. A source that this node cannot use itself
- * proves nothing. A lease can come from two sources:
- * - Stores, which are the heartbeat disks, the buckets and the witness: a node that is cut off may
- *   run services only while it can write heartbeats to its own area there, its slot. So a slot that
- *   stays unchanged for long enough is a proof. Each group of stores must give that proof.
- * - Quorum: a node may run services only while a majority acknowledges its heartbeats. So it is a
- *   proof if a majority, including this node, has received no heartbeat from the peer for long
- *   enough.
- *
- * A lease has one of three lengths:
- * - The *long lease* is the ordinary one, with the configured duration.
- * - With `lease = short`, a healthy node has the *short lease*, which ends within the dead time
- *   (the heartbeat timeout), and requests the long lease only when it is in trouble. After the dead
- *   time, it is then enough to know that the peer has made no such request.
- * - A node takes an *extended lease*, which is longer than the configured one, when all other nodes
- *   have shut down.
+ * Turns the state of an unreachable peer's leases (lease/peer-lease.ts) into a decision with its
+ * reason and message. Every group of stores, and the quorum if it acts as a lease, must permit the
+ * takeover.
  *
  * An expired lease is a proof of level P2, which means that the peer must have stopped its
  * services. It becomes P3 once the peer's watchdog must have reset the peer. The `clauses` of a
@@ -23,10 +9,18 @@
  */
 
 import {formatAge} from '../base/common/duration.ts';
-import {isMajority} from '../lease/majority.ts';
 import {refusal, storeName, take} from './types.ts';
-import type {DiskEvidence, RuleDecision, PeerEvidence} from './types.ts';
+import type {RuleDecision, PeerEvidence} from './types.ts';
 import {groupsOf, inEveryGroup, type Stores} from '../lease/groups.ts';
+import type {DiskEvidence} from '../lease/evidence.ts';
+import {
+  isAccessible,
+  isUsable,
+  leaseOfQuorum,
+  leaseOnStores,
+  seenUnchangedMs,
+} from '../lease/peer-lease.ts';
+import {unreachable} from '../base/common/assert.ts';
 
 /**
  * Combines the decisions from each group of stores and from the quorum into one. The most
@@ -64,9 +58,9 @@ export function judgeLeases(peer: PeerEvidence): RuleDecision | null {
  * leases, because only one of two nodes can reach that conclusion. The result does not prove that
  * the peer has stopped its services, which only `judgeLeases` decides.
  *
- * The peer has lost a store if its short lease has ended, or if its slot has been unchanged both for
- * `leaseMs` and for the dead time of that store. Where quorum acts as the lease, it decides alone: a
- * majority must have received no heartbeat from the peer for `deadMs`.
+ * The peer has lost a store if its short lease has ended, or if its slot has been unchanged both
+ * for `leaseMs` and for the dead time of that store. Where quorum acts as the lease, it decides
+ * alone: a majority must have received no heartbeat from the peer for `deadMs`.
  */
 export function mayFenceWithoutDelay(
   peer: PeerEvidence,
@@ -98,15 +92,30 @@ function reasonsFor([first]: readonly DiskEvidence[]) {
 
 /** Decides from the peer's slots in one group of stores whether to take over, wait or refuse. */
 function judgeGroup(peer: PeerEvidence, group: readonly DiskEvidence[]): RuleDecision {
+  const lease = leaseOnStores(peer, group);
   const usable = group.filter(isUsable);
-  // A majority of the stores must be usable: two of three, both of two, or the only one.
-  if (!isMajority(usable.length, group.length))
-    return refuseWithoutSlot(peer, group[0]!) ?? refuseUnusable(peer, group);
-  // `short.onDisks` is true if the peer's short lease has ended, and the stores show no request for
-  // the long one.
-  if (peer.short?.onDisks !== true) return judgeLongLease(peer, usable);
-  const detail = `${shortEndedText(peer)}, and no extension was requested on ${names(usable)}`;
-  return take('P2', reasonsFor(group).take, detail, 'D27');
+  const reasons = reasonsFor(group);
+  switch (lease.state) {
+    case 'unknown':
+      return refuseWithoutSlot(peer, group[0]!) ?? refuseUnusable(peer, group);
+    case 'running':
+      return waitForStores(peer, usable, lease.restMs);
+    case 'short-expired': {
+      const detail = `${expiredText(peer)}, and no extension was requested on ${names(usable)}`;
+      return take('P2', reasons.take, detail, 'D27');
+    }
+    case 'expired': {
+      const silence = `no heartbeat on ${names(usable)} for ${formatAge(lease.quietMs)}`;
+      const detail = `${expiredText(peer)} (${silence})`;
+      // If the peer has announced a watchdog, the waiting time included its reset, which gives P3.
+      const isReset = usable.every(({watchdogMs}) => watchdogMs > 0);
+      return isReset
+        ? take('P3', reasons.take, detail, 'D6')
+        : take('P2', reasons.take, detail, 'D7');
+    }
+    default:
+      return unreachable(lease);
+  }
 }
 
 /**
@@ -131,64 +140,20 @@ function refuseUnusable({node}: PeerEvidence, group: readonly DiskEvidence[]): R
   return refusal('refuse', reasonsFor(group).unusable, detail, 'D9');
 }
 
-/** Returns the message that the peer's short lease has ended. */
-function shortEndedText({node}: PeerEvidence): string {
+function expiredText({node}: PeerEvidence): string {
   return `${node}'s lease has expired`;
 }
 
-/**
- * Decides about a long or extended lease on a group of stores. The takeover is permitted once each of the
- * peer's slots has been unchanged for the disk's *waiting time* (`disk.waitMs`). That time is
- * computed from the peer's lease and watchdog timeout, so that by its end the peer has stopped its
- * services or has been reset.
- */
-function judgeLongLease(peer: PeerEvidence, usable: readonly DiskEvidence[]): RuleDecision {
-  const waitMs = Math.max(
-    ...usable.map((disk) => disk.waitMs - unchangedMs(disk)),
-    ...usable.map((disk) => remainingRunTimeMs(peer, disk.stopMs)),
-  );
-  const isExtended = usable.some((disk) => disk.isLong);
-  const lease = isExtended ? 'extended lease' : 'lease';
-  const rest = `${peer.node}'s ${lease} on ${names(usable)} may still be valid`;
+function waitForStores(
+  {node}: PeerEvidence,
+  usable: readonly DiskEvidence[],
+  waitMs: number,
+): RuleDecision {
+  const lease = usable.some(({isLong}) => isLong) ? 'extended lease' : 'lease';
+  const rest = `${node}'s ${lease} on ${names(usable)} may still be valid`;
   const wait = {decision: 'wait', reason: reasonsFor(usable).wait, clauses: ['D5']} as const;
   if (waitMs > 0) return {...wait, detail: `${rest} for ${formatAge(waitMs)}`, waitMs};
-  if (usable.some((disk) => seenUnchangedMs(disk) < disk.waitMs)) {
-    return {...wait, detail: `${rest}, so this node waits for its next read there`};
-  }
-  // If the peer has announced a watchdog, the waiting time included its reset, which gives P3.
-  const attested = usable.every((disk) => disk.watchdogMs > 0);
-  return {
-    decision: 'take',
-    proof: attested ? 'P3' : 'P2',
-    reason: reasonsFor(usable).take,
-    detail:
-      `${peer.node}'s lease has expired (no heartbeat on ${names(usable)} for ` +
-      `${formatAge(Math.min(...usable.map(seenUnchangedMs)))})`,
-    clauses: [attested ? 'D6' : 'D7'],
-  };
-}
-
-/** Returns true if the store is accessible, and has shown a valid heartbeat of the peer. */
-function isUsable(store: DiskEvidence): boolean {
-  return isAccessible(store) && store.watchedMs > 0;
-}
-
-/** Returns true if this node has recently read and written the store, and trusts it. */
-function isAccessible({readAgeMs, writeAgeMs, deadMs, fault}: DiskEvidence): boolean {
-  return Math.max(readAgeMs ?? Infinity, writeAgeMs ?? Infinity) < deadMs && fault === null;
-}
-
-/**
- * How long the peer's disk heartbeat had been unchanged at this node's last read. The time since
- * that read is not counted, because the peer may have written since.
- */
-function seenUnchangedMs(disk: DiskEvidence): number {
-  return unchangedMs(disk) - (disk.readAgeMs ?? Infinity);
-}
-
-/** Returns how long ago the slot last changed, limited to how long we have been reading it. */
-function unchangedMs(disk: DiskEvidence): number {
-  return Math.min(disk.changeAgeMs ?? Infinity, disk.watchedMs);
+  return {...wait, detail: `${rest}, so this node waits for its next read there`};
 }
 
 function names(disks: readonly DiskEvidence[]): string {
@@ -201,56 +166,33 @@ function names(disks: readonly DiskEvidence[]): string {
  * `no_quorum` is `stop` or `self-fence`.
  */
 function judgeQuorum(peer: PeerEvidence): RuleDecision | null {
-  const {quorum} = peer;
+  const {quorum, node} = peer;
   if (quorum === null) return null;
-  const {needed, waitMs, stopMs, stepMs} = quorum;
-  if (peer.short?.byMajority === true) {
-    const unasked = `${needed} nodes have received no request to extend it`;
-    const detail = `${shortEndedText(peer)}, and ${unasked}`;
-    return {decision: 'take', proof: 'P2', reason: 'quorum-granted', detail, clauses: ['D27']};
-  }
-  // `quietMs` becomes the time for which a whole majority has had no heartbeat from the peer.
-  const longestFirst = quorum.quietMs.toSorted((left, right) => right - left);
-  const quietMs = longestFirst[needed - 1];
+  const {needed, quietMs, stepMs} = quorum;
+  const lease = leaseOfQuorum(peer, quorum);
   const wait = {decision: 'wait', reason: 'quorum-wait', clauses: ['D22']} as const;
-  if (quietMs === undefined) {
-    const count = longestFirst.length;
-    const detail =
-      `a takeover needs ${needed} nodes to confirm ` +
-      `that ${peer.node} is unreachable (so far: ${count})`;
-    return {...wait, detail};
+  switch (lease.state) {
+    case 'unknown': {
+      const missing = `a takeover needs ${needed} nodes to confirm that ${node} is unreachable`;
+      return {...wait, detail: `${missing} (so far: ${quietMs.length})`};
+    }
+    case 'running': {
+      const risk = `its services might run for another ${formatAge(lease.restMs)}`;
+      // Wait at least one heartbeat interval, because only new heartbeats from the other nodes can
+      // change the result.
+      const waitMs = Math.max(lease.restMs, stepMs);
+      return {...wait, detail: `${node} had quorum until recently, so ${risk}`, waitMs};
+    }
+    case 'short-expired': {
+      const unasked = `${needed} nodes have received no request to extend it`;
+      return take('P2', 'quorum-granted', `${expiredText(peer)}, and ${unasked}`, 'D27');
+    }
+    case 'expired': {
+      const silence = `${needed} nodes have had no heartbeat from ${node} for ${formatAge(lease.quietMs)}`;
+      const detail = `${silence}, so ${node} has lost quorum`;
+      return {...take('P2', 'quorum-granted', detail, 'D22'), clauses: ['D22', 'D7']};
+    }
+    default:
+      return unreachable(lease);
   }
-  const restMs = Math.max(waitMs - quietMs, remainingRunTimeMs(peer, stopMs));
-  if (restMs > 0) {
-    const age = formatAge(restMs);
-    const risk = `its services might run for another ${age}`;
-    const detail = `${peer.node} had quorum until recently, so ${risk}`;
-    // Wait at least one heartbeat interval, because only new heartbeats from the other nodes can
-    // change the result.
-    return {...wait, detail, waitMs: Math.max(restMs, stepMs)};
-  }
-  const detail =
-    `${needed} nodes have had no heartbeat from ${peer.node} for ${formatAge(quietMs)}, ` +
-    `so ${peer.node} has lost quorum`;
-  return {
-    decision: 'take',
-    proof: 'P2',
-    reason: 'quorum-granted',
-    detail,
-    clauses: ['D22', 'D7'],
-  };
-}
-
-/**
- * Returns for how many more ms the peer's services might still be running. By acknowledging the
- * peer's last heartbeat, this node promised not to take over for one dead time. Relying on that
- * promise, the peer keeps running its services for that long, even if it has lost its lease. It
- * then needs up to `stopMs` to stop them (rule I13 in docs/reference/rules.md). A short lease adds
- * no wait, because the peer then suspends its services within the dead time.
- */
-function remainingRunTimeMs(peer: PeerEvidence, stopMs: number): number {
-  if (peer.short !== undefined) return 0;
-  const silent = (link: PeerEvidence['links'][number]): number =>
-    Math.min(link.ageMs ?? Infinity, link.watchedMs);
-  return Math.max(0, ...peer.links.map((link) => link.deadMs + stopMs - silent(link)));
 }

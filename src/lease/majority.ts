@@ -20,6 +20,12 @@ export function isMajority(count: number, total: number): boolean {
  * result is -Infinity if too few are listed.
  */
 export function reachedByMajority(timesMs: readonly number[], total = timesMs.length): number {
-  const latestFirst = timesMs.toSorted((left, right) => right - left);
-  return latestFirst[majorityOf(total) - 1] ?? -Infinity;
+  return reachedBy(majorityOf(total), timesMs);
+}
+
+/**
+ * Returns the largest value that `count` of the values reach, or -Infinity if there are too few.
+ */
+export function reachedBy(count: number, values: readonly number[]): number {
+  return values.toSorted((left, right) => right - left)[count - 1] ?? -Infinity;
 }

@@ -6,9 +6,6 @@
  * the services when that lease expires. While all other nodes are off, nobody can take over. The
  * guard's lease watcher then postpones the deadlines in place of the daemon, for as long as it sees
  * no other node return on the stores.
- *
- * `ownLease.unaware` lists the peers and media that may still believe that this node has the short
- * lease (`lease = short`), because they have not confirmed its request for the long one.
  */
 
 import {hasShortLease} from '../config/times/short-lease.ts';
@@ -48,15 +45,12 @@ function mayAppearToHaveShortLease(engine: Engine): boolean {
   return (hasShortLease(config) && !isWritten) || storeMayShowShortLease(engine);
 }
 
-/**
- * Returns true if a store may still show this node's lease as short, because
- * it has not confirmed a request for the long lease.
- */
+/** Returns true if a store has not confirmed this node's request for the long lease. */
 export function storeMayShowShortLease({
   config,
-  ownLease,
-}: Pick<Engine, 'config' | 'ownLease'>): boolean {
-  return storesOf(config).some(({id}) => ownLease.unaware.has(id));
+  grants,
+}: Pick<Engine, 'config' | 'grants'>): boolean {
+  return storesOf(config).some(({id}) => grants.isShortFor(id));
 }
 
 /**

@@ -6,9 +6,6 @@
  * The deadlines follow from this node's lease (node-lease.ts). That is either the short lease,
  * which ends within the heartbeat timeout, or the long lease, which leaves time for a normal stop.
  *
- * `ownLease.unaware` lists the peers and stores that may still believe that the lease is
- * short, because they have not confirmed our request for the long one.
- *
  * A service of class `address` needs no lease, so its deadline follows from this node's last
  * heartbeat instead (`addressesEndMs`). The last function, `isReportStored`, computes no deadline.
  * It tells whether a node that takes over is certain to read what this node has announced.
@@ -18,9 +15,11 @@ import type {ServiceRuntime} from '../state/service.ts';
 import {mediumOf, type Engine} from '../state/state.ts';
 import {isAlive} from '../state/peer.ts';
 import type {NodeLease} from './node-lease.ts';
-import {guardStopMs, addressHoldMs} from '../config/times/inequalities.ts';
+import {addressHoldMs} from '../config/times/inequalities.ts';
 import {inAnyGroup, storesOf} from '../lease/groups.ts';
 import type {DiskConfig} from '../config/types.ts';
+import {guardStopMs} from '../lease/margins.ts';
+import {isShort} from '../lease/terms.ts';
 
 /**
  * Two views of this node's lease. `presumed` assumes that a new daemon obtained a lease when it
@@ -43,7 +42,7 @@ export interface BothLeases {
  * later deadline from the long lease.
  */
 export function deadlineOf(
-  {nowMs, ownLease}: Engine,
+  {nowMs, grants}: Engine,
   service: ServiceRuntime,
   {
     nodeLease: {presumed, proven},
@@ -61,7 +60,8 @@ export function deadlineOf(
   );
   // There is no such grace with the short lease, or for a first deadline while another node may
   // believe that the lease is short. Otherwise the grace applies, but never beyond `lastMs`.
-  const needsProvenLease = ownLease.isShort || (lastMs === Infinity && ownLease.unaware.size > 0);
+  const needsProvenLease =
+    isShort(grants.terms) || (lastMs === Infinity && grants.countShort() > 0);
   const endMs = needsProvenLease ? provenMs : Math.max(provenMs, Math.min(lastMs, graceMs));
   // If the deadline is not covered by a lease that was really obtained, the stop begins later than
   // usual. That gives a new daemon half of the time reserved for the stop to obtain its own lease.
@@ -92,20 +92,21 @@ export function addressesEndMs(engine: Engine, {config}: ServiceRuntime): number
 
 /**
  * Returns the stores for whose dead time the other nodes wait before they take an address over. A
- * store has that effect only if all stores show our lease as long, and if our slot there is current.
+ * store has that effect only if all stores show our lease as long, and if our slot there is
+ * current.
  */
 function storesAwaitedByPeers(engine: Engine): readonly DiskConfig[] {
   const stores = storesOf(engine.config);
-  if (stores.some(({id}) => engine.ownLease.unaware.has(id))) return [];
+  if (stores.some(({id}) => engine.grants.isShortFor(id))) return [];
   const working = stores.filter(({id}) => mediumOf(engine, id).fault === null);
   return engine.config.links.length === 0 ? stores : working;
 }
 
 /**
  * Returns true if a majority of some group of stores holds what our heartbeats have reported since
- * `sinceMs`. Another node must read at least one of these stores before it takes over. Writes in the
- * first half of a renewal interval after `sinceMs` do not count, because they may have been queued
- * with older data.
+ * `sinceMs`. Another node must read at least one of these stores before it takes over. Writes in
+ * the first half of a renewal interval after `sinceMs` do not count, because they may have been
+ * queued with older data.
  */
 export function isReportStored(engine: Engine, sinceMs: number): boolean {
   return inAnyGroup(

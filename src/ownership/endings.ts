@@ -24,11 +24,12 @@
 import {writable, type Engine} from '../state/state.ts';
 import type {NodeName} from '../base/common/ids.ts';
 import {isOff, type PeerRuntime} from '../state/peer.ts';
-import {hearsayOf, isExcludedAsDead, quorumLeaseEndMs} from './quorum.ts';
+import {hearsayOf, isExcludedAsDead} from './quorum.ts';
 import {leasesOf, promiseMs} from '../config/times/inequalities.ts';
 import {remember} from './epoch.ts';
 import type {Confirmation} from '../state/saved-state.ts';
 import {byAddition} from '../base/common/proof.ts';
+import {leaseOf} from './node-lease.ts';
 
 /**
  * Returns the initial state of a peer when this daemon starts. The peer begins as dead if a saved
@@ -129,11 +130,8 @@ export function discardStaleShutdown(
 export function cancelDeathConfirmation(engine: Engine, peer: PeerRuntime): void {
   if (peer.confirmedDead === null) return;
   if (isExcludedAsDead(engine, peer)) {
-    const quorumMs = quorumLeaseEndMs(engine, 'proven');
-    writable(peer).graceAfterReturn = {
-      promiseMs: engine.nowMs + promiseMs(engine.config),
-      quorumMs,
-    };
+    const quorumMs = leaseOf(engine, 'proven').quorumEndMs;
+    writable(peer).graceAfterReturn = {sinceMs: engine.nowMs, quorumMs};
   }
   writable(peer).confirmedDead = null;
   saveConfirmations(engine);

@@ -6,15 +6,7 @@
  */
 
 import {judge} from '../judge/judge.ts';
-import type {
-  DiskEvidence,
-  JudgeInput,
-  LinkEvidence,
-  OwnEvidence,
-  PeerEvidence,
-} from '../judge/types.ts';
-import {contenderWaitMs, ownerEndsMs} from '../config/times/inequalities.ts';
-import type {OwnersNumbers} from '../config/times/inequalities.ts';
+import type {JudgeInput, LinkEvidence, OwnEvidence, PeerEvidence} from '../judge/types.ts';
 import type {ServiceClass} from '../config/types.ts';
 import type {ServiceName, DiskId} from '../base/common/ids.ts';
 import type {Judged} from '../state/peer-verdicts.ts';
@@ -32,6 +24,8 @@ import {slotDoubt} from './slot-trust.ts';
 import {isFrozenThere} from './directives-rule.ts';
 import {storesOf} from '../lease/groups.ts';
 import {ignoresWitnessSlots} from '../state/peer-release.ts';
+import {contenderWaitMs, ownerEndsMs, type OwnersNumbers} from '../lease/margins.ts';
+import type {DiskEvidence} from '../lease/evidence.ts';
 
 /**
  * Caches the evidence on which the engine decides during one turn, such as this node's

@@ -1,160 +1,106 @@
 /**
- * Decides how long this node may keep running the services that other nodes can take over after its
- * lease has expired (docs/reference/rules.md).
- *
- * This node may run such a service while at least one of these conditions is true:
- * - It has recently written to a majority of the heartbeat disks, or to the witness.
- * - It has quorum, if the cluster uses quorum as the lease (`byMajority`).
- * - In any other cluster, every node that could take the service over (its `contenders`) has
- *   recently acknowledged our heartbeats. An acknowledgement is a *promise* not to take over for
- *   one dead time (the heartbeat timeout).
- *
- * lease-expiries.ts computes when each condition ends. From these times, `NodeLease` derives three
- * deadlines for each service, all of which lie before another node may take over (timing rules I5
- * and I13 in docs/reference/rules.md):
- * 1. `stopBeginsMs`: the daemon must begin the normal stop, for which some time is reserved.
- * 2. `mustBeStoppedMs`: the last condition has ended, and the service must have stopped.
- * 3. `guardDeadlineMs`: the guard, a separate process, suspends or kills the service. This time has
- *    its own margins, and can lie before or after the second.
- *
- * For example, node1 loses its heartbeat disk, but keeps running `db` because node2 acknowledges
- * its heartbeats. If the network fails too, node1 must end `db` when node2's last promise expires.
- *
- * With `lease = short`, a healthy node has only a short lease, which ends within one dead time. A
- * node in trouble requests the ordinary, long lease, which counts on each peer or store
- * once the request is confirmed there.
+ * Applies this node's lease to its services. lease/lease.ts has the rules, and this file gives them
+ * the facts from the engine: who can grant a lease, and who could take each service over.
  */
 
 import {
   isBoundByLease,
   isLeasedByMajority,
   leasesOf,
-  promiseMs,
-  promiseReserveMs,
-  stopReserveMs,
-  promiseSlackMs,
+  stopBudgetMs,
 } from '../config/times/inequalities.ts';
-import {shortLeaseMs} from '../config/times/short-lease.ts';
-import type {NodeName} from '../base/common/ids.ts';
-import type {Leases} from '../state/own-leases.ts';
+import {Lease, type Grantors, type LeaseBasis, type LeasedService} from '../lease/lease.ts';
 import type {ServiceRuntime} from '../state/service.ts';
-import {shortQuorumEndMs} from './quorum.ts';
 import type {Engine} from '../state/state.ts';
-import {
-  type LeaseBasis,
-  durationsBeforeReload,
-  storeLeaseEndMs,
-  promiseEndTimes,
-  quorumMs,
-} from './lease-expiries.ts';
 import {mayAttestP3, contenders} from './needs-lease.ts';
+import {isExcludedAsDead} from './quorum.ts';
+import {whyNoLease} from './store-trust.ts';
+import {reachedInAnyGroup} from '../lease/groups.ts';
+import type {DiskConfig} from '../config/types.ts';
+
+/** Returns this node's lease at the present moment. */
+export function leaseOf(engine: Engine, basis: LeaseBasis): Lease {
+  return new Lease(engine.grants, grantorsOf(engine), {nowMs: engine.nowMs, basis});
+}
 
 /**
- * Computes until when this node is allowed to run services, from its leases and from the heartbeats
- * that its peers have acknowledged. Each object of this class is valid for one engine turn.
+ * Returns the deadlines that this node would get by requesting the long lease on the disks
+ * (`diskMs`) or on the witness (`witnessMs`).
  */
+export function longLeaseDeadlines(engine: Engine): Record<'diskMs' | 'witnessMs', number> {
+  const {disks, witness} = engine.config;
+  const lease = leaseOf(engine, 'proven');
+  // A request on a store that was replaced may never reach the nodes that still use the original.
+  const endOf = ({id}: DiskConfig): number =>
+    whyNoLease(engine, id) === null ? lease.longEndOnMs(id) : -Infinity;
+  return {
+    diskMs: reachedInAnyGroup({disks, witness: null}, endOf),
+    witnessMs: reachedInAnyGroup({disks: [], witness}, endOf),
+  };
+}
+
+/**
+ * Even a peer that has shut down or was powered off must grant the lease, because it could have
+ * restarted without our knowledge. Only an operator's `ha confirm-dead` exempts it.
+ */
+function grantorsOf(engine: Engine): Grantors {
+  const {config, nowMs} = engine;
+  const peers = new Map<string, number>();
+  const voters: string[] = [];
+  let formerEndMs = -Infinity;
+  for (const peer of engine.peers.values()) {
+    const {name, graceAfterReturn} = peer;
+    const isExcluded = isExcludedAsDead(engine, peer);
+    peers.set(name, isExcluded ? nowMs : (graceAfterReturn?.sinceMs ?? -Infinity));
+    if (!isExcluded) voters.push(name);
+    formerEndMs = Math.max(formerEndMs, graceAfterReturn?.quorumMs ?? -Infinity);
+  }
+  const quorum = isLeasedByMajority(config) ? {voters, formerEndMs} : null;
+  return {stores: config, peers, quorum};
+}
+
+/** The lease as it applies to each service. An object of this class is valid for one turn. */
 export class NodeLease {
   readonly #engine: Engine;
+  readonly #lease: Lease;
   readonly #leaseCount: number;
   /**
    * True if other nodes may rely on our watchdog to reset this node after the lease has expired.
    */
   readonly #mayAttest: boolean;
-  readonly #byMajority: boolean;
-  /**
-   * The leases that limit the time reserved for stopping a service: `stopBeginsMs` reserves at most
-   * half of the shortest one. Besides the leases of the current configuration, the list includes
-   * those from before a reload, as long as they could still be in effect.
-   */
-  readonly #leases: Leases;
-  readonly #promiseDurationMs: number;
-  /** When the leases from the stores and the quorum expire. */
-  readonly #storeMs: number;
-  readonly #quorumMs: number;
-  /**
-   * When the short lease from a quorum ends. It is kept apart from `#quorumMs` because no time for
-   * a stop is subtracted from it.
-   */
-  readonly #shortQuorumMs: number;
   /** After a stall, the daemon leaves the stop of the services to the guard until this time. */
   readonly #leftToGuardUntilMs: number;
-  /**
-   * A peer that acknowledges our heartbeat promises not to take over for a while. This map holds
-   * the time when each peer's promise expires.
-   */
-  readonly #promisesMs: ReadonlyMap<NodeName, number>;
 
   constructor(engine: Engine, basis: LeaseBasis = 'presumed') {
     this.#engine = engine;
-    const leases = leasesOf(engine.config);
-    const former = durationsBeforeReload(engine);
-    this.#leaseCount = leases.length;
+    this.#lease = leaseOf(engine, basis);
+    this.#leaseCount = leasesOf(engine.config).length;
     this.#mayAttest = mayAttestP3(engine);
-    this.#byMajority = isLeasedByMajority(engine.config);
-    this.#leases = [...leases, ...former.leases];
-    this.#promiseDurationMs = Math.min(promiseMs(engine.config), former.promisedMs);
-    this.#storeMs = storeLeaseEndMs(engine, basis);
-    this.#quorumMs = quorumMs(engine, basis);
-    this.#shortQuorumMs = shortQuorumEndMs(engine);
     this.#leftToGuardUntilMs = basis === 'presumed' ? engine.guard.stallGraceUntilMs : -Infinity;
-    this.#promisesMs = promiseEndTimes(engine, basis);
   }
 
-  /** When the last of the leases from the stores and the quorum expires. */
-  get #leaseEndMs(): number {
-    return Math.max(this.#storeMs, this.#quorumMs);
-  }
-
-  /** Returns the time when this node must have stopped the service. */
   mustBeStoppedMs(service: ServiceRuntime): number {
-    return Math.max(this.#leaseEndMs, this.#firstPromiseEndMs(service, 0));
+    return this.#lease.mustBeStoppedMs(this.#leased(service));
   }
 
-  /**
-   * Returns the time when this node must begin to stop the service, so that the stop is complete
-   * before its permission to run the service expires (rule I4 in docs/reference/rules.md).
-   */
   stopBeginsMs(service: ServiceRuntime): number {
-    // At most half of the shortest lease can be reserved for the stop.
-    const stopMs = stopReserveMs(service.config, this.#leases);
-    const lease = this.#leaseEndMs - stopMs;
-    const promise = this.#firstPromiseEndMs(
-      service,
-      -promiseReserveMs(stopMs, this.#promiseDurationMs),
-    );
+    const beginsMs = this.#lease.stopBeginsMs(this.#leased(service));
     // After a stall of the daemon, the guard may have extended the lease. If the guard holds a
     // deadline for the service, the daemon therefore postpones its own stop.
-    const isLeftToGuard =
-      this.#leftToGuardUntilMs > lease && this.#engine.guard.deadlines.has(service.config.name);
-    return Math.max(isLeftToGuard ? this.#leftToGuardUntilMs : lease, promise, this.#shortQuorumMs);
+    const isGuarded = this.#engine.guard.deadlines.has(service.config.name);
+    return isGuarded ? Math.max(beginsMs, this.#leftToGuardUntilMs) : beginsMs;
   }
 
-  /** Returns how many ms before the end of the lease are reserved for stopping the service. */
   reserveMs(service: ServiceRuntime): number {
-    return stopReserveMs(service.config, this.#leases);
+    return this.#lease.reserveMs(this.#leased(service));
   }
 
-  /**
-   * Returns the deadline for the guard, the separate process that enforces the lease. This is the
-   * last moment at which the guard can suspend or kill the service before another node may start
-   * it.
-   */
   guardDeadlineMs(service: ServiceRuntime): number {
-    const shortestMs = Math.min(...this.#leases.map(({leaseMs}) => leaseMs));
-    const promisedMs = this.#firstPromiseEndMs(
-      service,
-      promiseSlackMs(shortestMs, this.#promiseDurationMs),
-    );
-    return Math.max(this.#leaseEndMs, promisedMs);
+    return this.#lease.guardDeadlineMs(this.#leased(service));
   }
 
-  /**
-   * A number that grows whenever the lease or a promise is extended: the sum of their expiry times.
-   * It is only meaningful in comparison with an earlier value.
-   */
-  get sumOfExpiries(): number {
-    const times = [this.#leaseEndMs, ...this.#promisesMs.values()];
-    return times.reduce((sum, ms) => (Number.isFinite(ms) ? sum + ms : sum), 0);
+  get sumOfRenewals(): number {
+    return this.#lease.sumOfRenewals;
   }
 
   /** True if this node must now begin to stop the service. */
@@ -163,31 +109,20 @@ export class NodeLease {
   }
 
   /**
-   * True if the service may only run with a lease. Same result as `isLeased`, but faster for many
-   * services, because the cluster-wide values are computed only once.
+   * True if the service may only run with a lease. The result is that of `isLeased`, but the
+   * cluster-wide values are computed only once for all services.
    */
   appliesTo(service: ServiceRuntime): boolean {
-    const {serviceClass} = service.config;
-    const leaseCount = this.#leaseCount;
-    const mayAttest = this.#mayAttest;
-    const byMajority = this.#byMajority;
-    const nodeCount = contenders(this.#engine, service).length;
-    return isBoundByLease({serviceClass, nodeCount, leaseCount, mayAttest, byMajority});
+    return isBoundByLease({
+      serviceClass: service.config.serviceClass,
+      nodeCount: contenders(this.#engine, service).length,
+      leaseCount: this.#leaseCount,
+      mayAttest: this.#mayAttest,
+      byMajority: isLeasedByMajority(this.#engine.config),
+    });
   }
 
-  /**
-   * Returns when the first promise expires among the peers that could take the service over.
-   * `longMs` is added to the promise of a peer that knows that we have the long lease. Any other
-   * peer grants only the short lease.
-   */
-  #firstPromiseEndMs(service: ServiceRuntime, longMs: number): number {
-    if (this.#byMajority) return -Infinity;
-    const {config, ownLease} = this.#engine;
-    let untilMs = Infinity;
-    for (const node of contenders(this.#engine, service)) {
-      const moreMs = ownLease.unaware.has(node) ? shortLeaseMs(config) - promiseMs(config) : longMs;
-      untilMs = Math.min(untilMs, (this.#promisesMs.get(node) ?? Infinity) + moreMs);
-    }
-    return untilMs;
+  #leased(service: ServiceRuntime): LeasedService {
+    return {contenders: contenders(this.#engine, service), stopMs: stopBudgetMs(service.config)};
   }
 }

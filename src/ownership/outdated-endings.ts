@@ -92,7 +92,8 @@ function mayHaveFencedThisNode(
 }
 
 /**
- * Returns true if this node would notice a new lease of the peer, because it has quorum, or reads the peer's heartbeat area (slot) on a majority of some group of stores.
+ * Returns true if this node would notice a new lease of the peer, because it has quorum, or reads
+ * the peer's heartbeat area (slot) on a majority of some group of stores.
  */
 function seesLease(engine: Engine, peer: PeerRuntime): boolean {
   const {config, media, peerView, nowMs} = engine;

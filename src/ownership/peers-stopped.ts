@@ -170,7 +170,8 @@ function refuseUnlessProven({engine, peer}: PeerQuestion, verdict: Verdict): Ref
 
 /**
  * Refuses if the service may still run on the peer despite a positive verdict. An expired lease or
- * a clean shutdown of the daemon proves nothing about a service that the peer does not stop, for example because its stop has failed.
+ * a clean shutdown of the daemon proves nothing about a service that the peer does not stop, for
+ * example because its stop has failed.
  */
 function refuseIfServiceOutlivesProof({service, peer}: PeerQuestion): Refusal | null {
   if (isOff(peer)) return null;

@@ -1,10 +1,9 @@
 /**
- * Tracks quorum: which nodes acknowledge our heartbeats, whose heartbeats each peer has received,
- * and how long quorum allows this node to run services. With `no_quorum = stop` or `self-fence`,
- * quorum acts as this node's lease.
+ * Tracks quorum: which nodes acknowledge our heartbeats, and whose heartbeats each peer has
+ * received. With `no_quorum = stop` or `self-fence`, quorum acts as this node's lease.
  *
  * Quorum is used in two directions. This node's own lease lasts while a majority acknowledges its
- * heartbeats (`quorumLeaseEndMs`). A peer's lease has expired when a majority has received no
+ * heartbeats (lease/lease.ts). A peer's lease has expired when a majority has received no
  * heartbeat from it for long enough (`quorumEvidence`). To establish that, the nodes tell each
  * other whose heartbeats they have received.
  *
@@ -14,7 +13,6 @@
  * have been unreachable for a shorter time than it really was, never for longer.
  */
 
-import {shortLeaseMs} from '../config/times/short-lease.ts';
 import type {PeerEvidence} from '../judge/types.ts';
 import {isAlive, type PeerRuntime, type ThirdNodeReport} from '../state/peer.ts';
 import type {Engine} from '../state/state.ts';
@@ -80,67 +78,6 @@ export function hasQuorum(engine: Engine): boolean | null {
   if (config.quorum === null) return null;
   const answering = [...peers.values()].filter((peer) => isAnswering(peer));
   return answering.length + 1 >= quorumSize(engine);
-}
-
-/**
- * Returns the time until which quorum allows this node to run services, or -Infinity if quorum does
- * not act as a lease. Each peer grants one lease period, counted from when we sent the last
- * heartbeat that it has acknowledged (`echoSentMs`).
- *
- * With `lease = short`, a node normally has a short lease, which ends within the dead time, and
- * must request the long one. A peer that is not known to have received that request (`unaware`)
- * grants only the short lease.
- *
- * With the basis `presumed`, a new daemon is assumed to have had quorum at its start. With
- * `proven`, only real acknowledgements count.
- */
-export function quorumLeaseEndMs(
-  engine: Engine,
-  basis: 'presumed' | 'proven' = 'presumed',
-): number {
-  const {config, peers, peerView, startedMs, nowMs, ownLease} = engine;
-  const leaseMs = config.quorum?.leaseMs;
-  if (leaseMs == null) return -Infinity;
-  const endsMs = [...peers.keys()].map(
-    (peer) =>
-      (peerView.echoSentMs(peer) ?? -Infinity) +
-      (ownLease.unaware.has(peer) ? shortLeaseMs(config) : leaseMs),
-  );
-  // When a confirmation that a peer is dead is cancelled, that peer counts as a voter again, so a
-  // majority may need more votes than before. The lease that this node had obtained with fewer
-  // votes stays valid (`graceAfterReturn`).
-  const sparedMs = [...peers.values()].map(
-    ({graceAfterReturn}) => graceAfterReturn?.quorumMs ?? -Infinity,
-  );
-  // A daemon that has just started has no quorum yet. It gets one lease period to establish quorum,
-  // and its services keep running meanwhile.
-  const isPresumed = basis === 'presumed' && ownLease.unaware.size === 0;
-  const graceMs = isPresumed ? startedMs + leaseMs : -Infinity;
-  return Math.max(ofMajority(engine, nowMs + leaseMs, endsMs), graceMs, ...sparedMs);
-}
-
-/**
- * Returns when the short lease that a quorum has granted ends. Returns -Infinity if all peers know
- * that this node has the long lease, or if quorum does not act as a lease.
- *
- * `NodeLease.stopBeginsMs` needs this time to decide when the daemon must begin to stop a service.
- * That is normally some time before the lease ends, to leave room for the stop. The short lease has
- * no such room, and relies on the guard to suspend the service, so no stop begins before this time.
- */
-export function shortQuorumEndMs(engine: Engine): number {
-  const {config, ownLease, peers, peerView, nowMs} = engine;
-  if (config.quorum?.leaseMs == null || ownLease.unaware.size === 0) return -Infinity;
-  const sentMs = [...peers.keys()].map((peer) => peerView.echoSentMs(peer) ?? -Infinity);
-  return ofMajority(engine, nowMs, sentMs) + shortLeaseMs(config);
-}
-
-/**
- * Takes one time for each node, and returns the latest time that a majority of them reaches or
- * exceeds. Raft computes its commit index from the match indexes in the same way.
- */
-function ofMajority(engine: Engine, ownMs: number, othersMs: readonly number[]): number {
-  const latestFirst = othersMs.toSorted((left, right) => right - left);
-  return [ownMs, ...latestFirst][quorumSize(engine) - 1] ?? -Infinity;
 }
 
 /**

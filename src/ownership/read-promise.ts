@@ -33,6 +33,7 @@ import type {Engine} from '../state/state.ts';
 import {hasSlot, isDiskless, trustedSlot} from './slot-trust.ts';
 import {inAnyGroup} from '../lease/groups.ts';
 import {ignoresWitnessSlots} from '../state/peer-release.ts';
+import {schemeOf} from '../state/service.ts';
 
 /**
  * Returns true if this node, as a standby, announces in its heartbeats that it will read the stored
@@ -121,7 +122,7 @@ function canReadRecord(engine: Engine, service: ServiceRuntime, peer: PeerRuntim
   const isWritten = (id: string): boolean =>
     id === config.witness?.id ? hasSlot(engine, peer, id) : !isDiskless(engine);
   // The kind `awaited` means that commits wait for the standbys.
-  if (service.replica.schemeOf(service.config)?.kind !== 'awaited') return false;
+  if (schemeOf(service)?.kind !== 'awaited') return false;
   if (!leavesByStore(config, service.config)) return false;
   return inAnyGroup(
     config,

@@ -4,8 +4,8 @@
  * nothing of what happens meanwhile. So it is not enough that no other node runs the service now:
  * no other node may have run it at any time since the suspension.
  *
- * A node that takes over on an expired lease first writes a takeover claim to the stores. So the absence of a claim shows that even an unreachable node
- * has not taken over.
+ * A node that takes over on an expired lease first writes a takeover claim to the stores. So the
+ * absence of a claim shows that even an unreachable node has not taken over.
  *
  * Each exported function is one rule, and returns a refusal or null. After a permanent refusal, the
  * processes are killed and the service goes through an ordinary start.
@@ -23,13 +23,13 @@ import type {ServiceRuntime} from '../state/service.ts';
 import {reportOf, type Engine, type MediumRuntime} from '../state/state.ts';
 import {isMajority} from '../lease/majority.ts';
 import {findsNoClaim, hasRunSince} from './takeover-claim.ts';
-import {hasLostSavedState} from './doubts.ts';
 import type {TurnEvidence} from './evidence.ts';
 import {peersOf} from './instance.ts';
 import {contenders} from './needs-lease.ts';
 import {NodeLease} from './node-lease.ts';
 import {checkPeerStopped} from './peers-stopped.ts';
 import {no, type Refusal} from './refusal.ts';
+import {mayHaveForgottenWrites} from './promotion.ts';
 
 interface ResumeCheck {
   readonly engine: Engine;
@@ -208,7 +208,10 @@ function isClearedDespiteOneWay(
  */
 function refuseIfPeerMayHaveForgotten(question: ResumeCheck, peer: PeerRuntime): Refusal | null {
   const {engine, service} = question;
-  if (reportOf(service, peer)?.unseen === true || hasLostSavedState(engine, service, peer.name))
+  if (
+    reportOf(service, peer)?.unseen === true ||
+    mayHaveForgottenWrites(engine, service, peer.name)
+  )
     return no('outcome-unknown', `${peer.name} has lost its saved state, and may have run it`);
   const {endMs} = service.lease.suspension!;
   const isRestarted = peer.incarnation > 0 && !hasRunSince(engine, peer, endMs);

@@ -19,8 +19,8 @@
  * `sequence` is the number of a heartbeat. A `ThirdNodeReport` holds what a third node says about
  * the last heartbeat that it has received from the peer.
  *
- * The *guard* is the process that enforces a node's lease, and it makes the request if the daemon fails
- * to.
+ * The *guard* is the process that enforces a node's lease, and it makes the request if the daemon
+ * fails to.
  */
 
 import {isLeasedByMajority, leasesOf, promiseMs} from '../config/times/inequalities.ts';
@@ -32,6 +32,7 @@ import {endsWithCleanShutdown} from './endings.ts';
 import {isAnswering, isLaterThanOurs, quorumSize} from './quorum.ts';
 import {hasSlot, trustedSlot} from './slot-trust.ts';
 import {inEveryGroup, storesOf} from '../lease/groups.ts';
+import {isShort} from '../lease/terms.ts';
 
 /**
  * Returns the time from which this node may look for the peer's request for the long lease, because
@@ -59,7 +60,8 @@ export function shortEndMs(engine: Engine, peer: PeerRuntime): number {
  *
  * Half a lease is enough, because an acknowledgement does not grant a whole lease. It lets the peer
  * run its services for one dead time, which `shortEndMs` already includes, and then stop them, for
- * which at most half a lease is allowed (`stopReserveMs`). A long lease from the stores or a majority is ruled out separately, by looking for the request there.
+ * which at most half a lease is allowed (`stopReserveMs`). A long lease from the stores or a
+ * majority is ruled out separately, by looking for the request there.
  */
 function uncertaintyWaitMs(engine: Engine, peer: PeerRuntime): number {
   if (peer.lease !== 'short' || peer.incarnation < peer.latestIncarnation) return Infinity;
@@ -83,17 +85,17 @@ export function shortEvidence(engine: Engine, peer: PeerRuntime): Pick<PeerEvide
 }
 
 /**
- * Returns true if a majority of every group was read after `endMs`, and no store holds a request from
- * the peer for the long lease. This node must have written its own request before the read. So if
- * two nodes lose contact, at most one of them can find no request.
+ * Returns true if a majority of every group was read after `endMs`, and no store holds a request
+ * from the peer for the long lease. This node must have written its own request before the read. So
+ * if two nodes lose contact, at most one of them can find no request.
  */
 function findsNoRequest(engine: Engine, peer: PeerRuntime, endMs: number): boolean {
-  const {ownLease, config} = engine;
+  const {ownLease, grants, config} = engine;
   // `peer.askedOn` lists the stores on which the peer's guard has stored a request. A read counts
   // only if our own slot already held our own request, that is, if the heartbeat in that slot
   // (`readSequence`) was not older than our first request (`askedSequence`).
   const stores = storesOf(config);
-  if (stores.length === 0 || ownLease.isShort || stores.some(({id}) => peer.askedOn.has(id)))
+  if (stores.length === 0 || isShort(grants.terms) || stores.some(({id}) => peer.askedOn.has(id)))
     return false;
   const isRead = ({id, readMs, readSequence = 0}: MediumRuntime): boolean =>
     hasSlot(engine, peer, id) &&

@@ -20,28 +20,22 @@
  * the opposite promise, with which a standby undertakes to read the record.
  */
 
-import type {ReplicationRecord} from '../base/common/replication-record.ts';
-import type {NodeName} from '../base/common/ids.ts';
 import {isLeasedByMajority, leavesByStore} from '../config/times/inequalities.ts';
 import type {PeerRuntime} from '../state/peer.ts';
 import type {ServiceRuntime} from '../state/service.ts';
 import {mediumOf, type Engine} from '../state/state.ts';
 import {inEveryGroup} from '../lease/groups.ts';
+import {schemeOf} from '../state/service.ts';
 
 /** Returns true if the service replicates synchronously, and stores its records on a store. */
 export function usesStorePromise({config}: Engine, service: ServiceRuntime): boolean {
-  const isAwaited = service.replica.schemeOf(service.config)?.kind === 'awaited';
+  const isAwaited = schemeOf(service)?.kind === 'awaited';
   return isAwaited && leavesByStore(config, service.config) && !isLeasedByMajority(config);
 }
 
 /** Returns true if this node can currently write to a majority of every group of stores. */
 export function canStoreRecord(engine: Engine): boolean {
   return inEveryGroup(engine.config, ({id}) => mediumOf(engine, id).fault === null);
-}
-
-/** Returns true if the record names the node as the primary or as a replica. */
-export function namesNode(record: ReplicationRecord | null, node: NodeName): boolean {
-  return record !== null && (record.writer === node || record.copies.includes(node));
 }
 
 /**

@@ -51,7 +51,7 @@ export function findsNoClaim(engine: Engine, service: ServiceRuntime, peer: Peer
   const showsSlot = trustedSlot(engine, peer, ({id, readMs, writeMs}, {leaseMs}) => {
     // Our last write must be later than the suspension, and in the last half of a lease period.
     const isRenewed = writeMs !== null && writeMs > Math.max(endMs, engine.nowMs - leaseMs / 2);
-    const isLong = !engine.ownLease.unaware.has(id);
+    const isLong = !engine.grants.isShortFor(id);
     const isRead = isRenewed && (readMs ?? -Infinity) >= writeMs;
     return isRead && isLong && hasSlot(engine, peer, id) && isUnbrokenSince(engine, id, endMs);
   });

@@ -25,8 +25,8 @@ import type {RunAs} from '../base/common/run-as.ts';
 import type {Cause} from '../base/common/words.ts';
 import type {NodeFacts, ServiceFacts} from './saved-state.ts';
 import type {OwnLink} from '../config/cluster/own-link.ts';
-import type {Roles} from '../base/common/roles.ts';
-import type {ReplicationRecord} from '../base/common/replication-record.ts';
+import type {Roles} from '../replica/roles.ts';
+import type {ReplicationRecord} from '../replica/record.ts';
 import type {Answer} from './commands.ts';
 
 /** One decision of the engine, which the daemon carries out. */

@@ -33,7 +33,7 @@ import type {DiskId, LinkId, NodeName, ResourceId, ServiceName} from '../base/co
 import type {NodeLoad} from '../base/common/node-load.ts';
 import type {AgedCheck, Check, Transfers} from '../base/common/readiness.ts';
 import type {DiskAccess} from './store-trust.ts';
-import type {Copied} from '../base/common/replication-record.ts';
+import type {Copied} from '../replica/record.ts';
 import type {Command} from './commands.ts';
 
 /** One event that the daemon passes to the engine. */

@@ -1,11 +1,9 @@
 /**
- * Holds the state that determines whether this node may run services: its leases, the watchdog, the
- * ping targets, and the leases from the previous configuration.
+ * Holds the state that determines whether this node may run services: the choice of its lease, the
+ * watchdog and the ping targets.
  */
 
-import type {leasesOf} from '../config/times/inequalities.ts';
 import type {WatchdogConfig} from '../config/types.ts';
-import type {NodeName, DiskId} from '../base/common/ids.ts';
 
 /** The state of this node's watchdog device. */
 export interface WatchdogRuntime {
@@ -48,58 +46,17 @@ export interface WatchdogRuntime {
   withdrawnSequence: number;
 }
 
-/** The leases that a configuration gives a node. */
-export type Leases = ReturnType<typeof leasesOf>;
-
 /**
- * A snapshot, taken at a reload, of when this node's leases and the peers' acknowledgements expire.
- * After these times the peers may take over, even if the new configuration has longer timeouts. So
- * each old expiry time applies until that lease or acknowledgement is renewed under the new
- * configuration.
- */
-export interface LeasesLeft {
-  readonly atMs: number;
-  /** When the lease on each store expires. */
-  readonly disksMs: ReadonlyMap<DiskId, number>;
-  /** Until when each peer has promised not to take over, by acknowledging our heartbeats. */
-  readonly promisesMs: ReadonlyMap<NodeName, number>;
-  /**
-   * `promisedMs` and `leases` come from the configuration before the reload. `promisedMs` is how
-   * long a peer promises not to take over after it has acknowledged a heartbeat. `leases` lists the
-   * leases of that configuration.
-   */
-  readonly promisedMs: number;
-  readonly leases: Leases;
-  /** Until when quorum allows this node to run services. */
-  readonly quorumMs: number;
-  /**
-   * A newly started daemon is presumed to hold a lease until it has obtained one. These are the
-   * same times without that presumption, so that a reload does not turn a presumed lease into a
-   * real one. Absent if nothing was presumed.
-   */
-  readonly proven?: LeasesLeft;
-}
-
-/**
- * Whether this node has the short or the long lease (engine/lease/own-lease.ts). With `lease =
+ * The facts from which engine/lease/own-lease.ts chooses the short or the long lease. With `lease =
  * short`, a healthy node's lease ends within the heartbeat timeout, and a node that is in trouble
  * requests the long one. If the daemon fails to do so, the guard process requests it.
  */
 export interface OwnLease {
-  isShort: boolean;
   /** Why the lease is long. Empty if it is short, or if no short lease is configured. */
   why: string;
-  /**
-   * The peers and stores that have not received our request for the long lease, and so
-   * grant only the short one. While the lease is short there is no request, so all are listed.
-   */
-  readonly unaware: Set<string>;
-  /**
-   * When the lease last became short (`shortMs`), when the long lease was last requested
-   * (`askedMs`), and the sequence number of the first heartbeat with that request.
-   */
+  /** When the lease last became short. */
   shortMs: number;
-  askedMs: number;
+  /** The sequence number of the first heartbeat with the last request for the long lease. */
   askedSequence: number;
   /** When a peer's acknowledgement of our heartbeats was last overdue. */
   overdueMs: number;
@@ -107,19 +64,6 @@ export interface OwnLease {
   guardAsksMs: number;
   /** The sequence number of the last heartbeat that overwrote a request of the guard on a disk. */
   clearedSequence: number;
-}
-
-/**
- * The extended lease that a node takes when all other nodes have shut down
- * (engine/lease/last-node.ts).
- */
-export interface LastLease {
-  /** The sequence number of our first heartbeat that announces the extended lease. */
-  readonly sequence: number;
-  /**
-   * When the extended lease expires on each store, counted from the last write that announced it.
-   */
-  readonly disksMs: Map<DiskId, number>;
 }
 
 /** The answers of the ping targets. */

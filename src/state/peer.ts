@@ -18,13 +18,13 @@ import type {ServiceClass} from '../config/types.ts';
 import type {LinkId, NodeName, ServiceName, DiskId} from '../base/common/ids.ts';
 import type {NodeLoad} from '../base/common/node-load.ts';
 import type {ServiceState} from '../base/common/words.ts';
-import type {NodeState} from './view-nodes.ts';
 import type {Confirmation} from './saved-state.ts';
 import type {ConfigReport} from './change.ts';
 import type {Means} from '../config/times/takeover.ts';
 import type {FenceRuntime} from './peer-fencing.ts';
 import type {JudgedRuntime} from './peer-verdicts.ts';
 import type {ForecastReport} from '../heartbeat/types.ts';
+import type {NodeState} from '../base/common/words.ts';
 
 /** Another node: what it reports about itself, and what is known about it. */
 export interface PeerRuntime {
@@ -39,8 +39,9 @@ export interface PeerRuntime {
   incarnation: number;
   /**
    * The peer's highest incarnation that any source has shown: its heartbeats, a third node, or
-   * a store. A clean shutdown, a fencing and an operator's confirmation only count until this number
-   * grows. Only ownership/endings.ts changes this field, `left`, `confirmedDead` and `graceAfterReturn`.
+   * a store. A clean shutdown, a fencing and an operator's confirmation only count until this
+   * number grows. Only ownership/endings.ts changes this field, `left`, `confirmedDead` and
+   * `graceAfterReturn`.
    */
   readonly latestIncarnation: number;
   /** True if the peer's last daemon has announced a clean shutdown. */
@@ -51,10 +52,11 @@ export interface PeerRuntime {
   readonly confirmedDead: Confirmation | null;
   /**
    * Set when a peer that was confirmed dead comes back. While it was dead, this node ran services
-   * without its acknowledgements and without its vote in the quorum. This node may continue to do
-   * so until `promiseMs` and `quorumMs`, so that the peer has time to acknowledge our heartbeats.
+   * without its acknowledgements and without its vote in the quorum. The peer now needs time to
+   * acknowledge our heartbeats, so it counts as having done so at its return (`sinceMs`), and the
+   * lease from the smaller quorum stays valid until `quorumMs`.
    */
-  readonly graceAfterReturn: {readonly promiseMs: number; readonly quorumMs: number} | null;
+  readonly graceAfterReturn: {readonly sinceMs: number; readonly quorumMs: number} | null;
   /** False if the peer's heartbeats show that it runs release 0.6, or has no witness. */
   usesWitnessSlots: boolean;
   /** Set while the witness has an entry of release 0.6 in place of the peer's slot. */

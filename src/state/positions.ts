@@ -1,13 +1,9 @@
 /**
  * Holds the confirmed positions that this node knows for the databases of one service
- * (base/common/confirmed-position.ts). engine/replication/confirmed-positions.ts collects them.
+ * (replica/position.ts). engine/replication/confirmed-positions.ts collects them.
  */
 
-import {
-  isLaterPosition,
-  type ConfirmedPosition,
-  type KnownPositions,
-} from '../base/common/confirmed-position.ts';
+import {isLaterPosition, type ConfirmedPosition, type KnownPositions} from '../replica/position.ts';
 import {hashName} from '../base/common/hash.ts';
 import type {ResourceId} from '../base/common/ids.ts';
 import type {ServiceConfig} from '../config/types.ts';

@@ -10,7 +10,7 @@
 import type {NodeName, ResourceId} from '../base/common/ids.ts';
 import {canBlockSwitchover, readinessReportOf, weakestOf} from '../base/common/readiness.ts';
 import type {AgedCheck, Check, ReadinessReport, Transfers} from '../base/common/readiness.ts';
-import type {Bid, Roles} from '../base/common/roles.ts';
+import type {Bid, Roles} from '../replica/roles.ts';
 
 /** The readiness checks of one service on this node, and the peers' results. */
 export interface ReadyRuntime {

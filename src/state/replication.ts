@@ -1,5 +1,5 @@
 /**
- * Describes how a service replicates its data, and holds what the nodes report about that.
+ * Holds the replication state of a service, and what the nodes report about their replicas.
  *
  * The replication record (`ReplicationRecord`) names the last primary and the replicas that have
  * its confirmed writes, and only a replica that it lists as up to date is promoted automatically.
@@ -16,85 +16,13 @@
  *    (ownership/read-promise.ts).
  */
 
-import type {ReplicationRecord, SyncSet} from '../base/common/replication-record.ts';
+import type {ReplicationRecord, SyncSet} from '../replica/record.ts';
 import type {NodeName, ResourceId} from '../base/common/ids.ts';
 import type {ReplicaReport} from '../heartbeat/types.ts';
 import type {Positions} from './positions.ts';
-import type {Check} from '../base/common/readiness.ts';
-
-/**
- * The kinds of replication:
- * - `awaited`: a commit waits for the synchronous standbys, until the daemon allows the driver to
- *   drop one. PostgreSQL works this way.
- * - `mirror`: a write waits for the connected replicas, as with DRBD or HAST. A start fetches any
- *   newer data from a reachable node.
- * - `agent`: a write is confirmed first, and reaches the standbys of a promotable resource agent
- *   soon afterwards.
- * - `scheduled`: periodic transfers, such as rsync, carry the writes. A start compares its replica
- *   with that of a reachable node.
- */
-export type ReplicationKind = 'awaited' | 'mirror' | 'agent' | 'scheduled';
-
-/** A resource that replicates writes to other nodes. */
-export interface Feed {
-  readonly kind: ReplicationKind;
-  readonly rid: ResourceId;
-  /**
-   * Set if the replicas count as outdated until the resource reports that they are up to date. This
-   * applies to replication by a script.
-   */
-  readonly isDoubted?: true;
-  /**
-   * Set if the resource never waits for a replica at the other site (primary or disaster recovery),
-   * so that no record lists such a replica.
-   */
-  readonly staysOnSite?: true;
-  /** Set if the program may lose confirmed writes when it crashes and restarts. */
-  readonly losesInCrash?: true;
-  /**
-   * Returns true if node `to` depends on this feed for the writes made on node `from`. Returns
-   * false if the two nodes share their storage.
-   */
-  reaches(from: NodeName, to: NodeName): boolean;
-}
-
-/** How one service replicates its data. */
-export interface ReplicationScheme {
-  /** The kind of the feed that gives the strongest guarantee. */
-  readonly kind: ReplicationKind;
-  /**
-   * True if the replication is synchronous, so that an up-to-date replica has every confirmed
-   * write.
-   */
-  readonly isSynchronous: boolean;
-  readonly feeds: readonly Feed[];
-}
-
-/** Returns true if any feed of the service may lose confirmed writes in a crash. */
-export function losesInCrash(scheme: ReplicationScheme | null): boolean {
-  return scheme?.feeds.some((feed) => feed.losesInCrash === true) === true;
-}
-
-/** What a peer reports about a service's replicas in its heartbeats. */
-export interface HeardReplica {
-  /** The newest record that the peer knows. */
-  readonly record: ReplicationRecord | null;
-  /** True if the record names the peer, but the peer's saved state was lost or restored since. */
-  readonly isUnsure: boolean;
-  /** True if the peer's standby replicates from the current primary. */
-  readonly follows: boolean;
-  /** Set if the peer's instance may have lost writes in a crash (see `ReplicationRuntime`). */
-  readonly isReloaded?: true;
-  /**
-   * Set if the peer promises to read the primary's stored record before it takes over. The promise
-   * counts only if the peer is known to have sent it after this daemon started.
-   */
-  readonly readsStore?: true | undefined;
-  /** Set if the peer promises to store its record before it continues without another node. */
-  readonly storesFirst?: true;
-  /** Set if the peer's next daemon may rely on that promise of the other nodes. */
-  readonly reliesOnStore?: true;
-}
+import type {ServiceConfig} from '../config/types.ts';
+import type {HeardReplica} from '../replica/facts.ts';
+import type {ReplicationScheme} from '../replica/scheme.ts';
 
 /** Both sides of the promise to store the record first (ownership/store-promise.ts). */
 export interface StorePromise {
@@ -113,8 +41,10 @@ export interface StorePromise {
   excluded: {readonly nodes: readonly NodeName[]; readonly version: number};
 }
 
-/** The replication state of one service on this node, apart from the record (replica.ts). */
+/** The replication state of one service on this node, apart from the record (src/replica). */
 export interface ReplicationRuntime {
+  /** Returns how a service replicates its data, or null if it has no replicas. */
+  readonly schemeOf: (config: ServiceConfig) => ReplicationScheme | null;
   /** The last report of each peer. */
   readonly heard: Map<NodeName, HeardReplica>;
   /** What this node reports to its peers. Null if the service has no replicas. */
@@ -204,17 +134,4 @@ export interface ReplicationRuntime {
    * left the replicas.
    */
   isInterrupted: boolean;
-}
-
-/**
- * Returns the detail of a node's readiness check that has found data which cannot reach that node,
- * such as that of a local volume. Returns null if there is no such check.
- */
-export function whyDataStaysBehind(
-  scheme: ReplicationScheme | null,
-  checks: readonly Check[],
-): string | null {
-  const isBarring = ({about, bars}: Check): boolean =>
-    bars === true && !!scheme?.feeds.some(({kind, rid}) => kind === 'scheduled' && rid === about);
-  return checks.find(isBarring)?.detail ?? null;
 }

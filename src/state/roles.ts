@@ -4,7 +4,7 @@
  */
 
 import type {NodeName} from '../base/common/ids.ts';
-import {hasRoles, type Roles} from '../base/common/roles.ts';
+import {hasRoles, type Roles} from '../replica/roles.ts';
 import type {ServiceState} from '../base/common/words.ts';
 import {isAlive, type PeerRuntime} from './peer.ts';
 import type {ServiceRuntime} from './service.ts';

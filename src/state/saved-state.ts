@@ -10,8 +10,8 @@ import type {NodeName, ResourceId, ServiceName, DiskId} from '../base/common/ids
 import type {OwnLink} from '../config/cluster/own-link.ts';
 import type {HoldElsewhere} from './inventory.ts';
 import type {StoreFacts} from './store-trust.ts';
-import type {KnownPositions} from '../base/common/confirmed-position.ts';
-import type {ReplicationRecord} from '../base/common/replication-record.ts';
+import type {KnownPositions} from '../replica/position.ts';
+import type {ReplicationRecord} from '../replica/record.ts';
 
 /** A freeze as it is stored and shown: who set it, why, since when and until when. */
 export interface FreezeInfo {

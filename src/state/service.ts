@@ -25,7 +25,7 @@ import type {TrackingRuntime} from './tracking.ts';
 import type {ReadyRuntime} from './readiness.ts';
 import type {FreezeInfo} from './saved-state.ts';
 import type {ReplicationRuntime} from './replication.ts';
-import type {Replica} from './replica.ts';
+import type {Replica} from '../replica/replica.ts';
 import type {LeaseHold} from './lease-hold.ts';
 import type {Announcement} from './announcement.ts';
 import type {Holders} from './holders.ts';
@@ -37,6 +37,7 @@ import type {RunningPlan, SidePlan, LeftoverRuntime} from './running-plans.ts';
 import type {HealthCheckState, Ailing, Restarts, ResourceFault} from './resource-health.ts';
 import type {ReachRuntime} from './client-reach.ts';
 import type {RetryRuntime} from './retries.ts';
+import type {ReplicationScheme} from '../replica/scheme.ts';
 
 /** The settings that a renamed service keeps on this host until it is down. */
 export interface StartedAs extends Pick<ServiceConfig, 'name' | 'triggers'> {
@@ -273,4 +274,9 @@ export interface ServiceRuntime {
    * operator has stopped it.
    */
   autostarted: boolean;
+}
+
+/** Returns how the service replicates its data, or null if it has no replicas. */
+export function schemeOf({replication, config}: ServiceRuntime): ReplicationScheme | null {
+  return replication.schemeOf(config);
 }

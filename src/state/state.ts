@@ -17,7 +17,7 @@ import type {PeerView} from '../heartbeat/peer-view.ts';
 import type {DiskId, LinkId, NodeName, ServiceName} from '../base/common/ids.ts';
 import type {NodeLoad} from '../base/common/node-load.ts';
 import type {Cause} from '../base/common/words.ts';
-import type {WatchdogRuntime, LeasesLeft, PingRuntime, LastLease, OwnLease} from './own-leases.ts';
+import type {WatchdogRuntime, PingRuntime, OwnLease} from './own-leases.ts';
 import type {OwnDevice} from './peer-fencing.ts';
 import type {PeerReport, PeerRuntime} from './peer.ts';
 import type {ServiceRuntime} from './service.ts';
@@ -34,6 +34,7 @@ import type {StoreTrust} from './store-trust.ts';
 import type {Hold} from './inventory.ts';
 import type {Frame} from '../heartbeat/types.ts';
 import type {WitnessHealth} from '../arbitration/witness.ts';
+import type {Grants} from '../lease/grants.ts';
 
 /** After a change, the new state is sent three times: at once, after 5 ms and after 20 ms. */
 export const announceRepeats = 3;
@@ -92,10 +93,7 @@ export interface MediumRuntime {
   isCramped?: boolean;
   /** For the witness, what it has reported about itself. */
   witness?: WitnessHealth;
-  /**
-   * When this daemon began to use the link or disk. A disk lease normally counts from the last
-   * successful write. Before the first such write, it counts from this time.
-   */
+  /** When this daemon began to use the link or disk. */
   readonly bornMs: number;
   /** Since when this node has watched the link or disk without interruption. */
   watchedSinceMs: number;
@@ -190,17 +188,9 @@ export interface Engine {
   load: NodeLoad | null;
   /** When `peerView` was created: at the start or by a reload. */
   viewSinceMs: number;
-  /**
-   * The expiry times of the leases that this node held at the last reload. Null if the
-   * configuration has not changed since the daemon started.
-   */
-  leasesLeft: LeasesLeft | null;
-  /** The extended lease that this node takes when all other nodes have shut down, or null. */
-  lastLease: LastLease | null;
-  /**
-   * Whether this node currently has the short or the long lease. With `lease = short`, a healthy
-   * node's lease ends within the heartbeat timeout, and a node in trouble requests the long one.
-   */
+  /** The terms of this node's lease, and what each peer and store has confirmed. */
+  readonly grants: Grants;
+  /** Why and since when this node has the short or the long lease. */
   readonly ownLease: OwnLease;
   readonly peers: Map<NodeName, PeerRuntime>;
   readonly peersByHash: Map<number, PeerRuntime>;
@@ -475,7 +465,8 @@ export interface Preparation {
     | (Command & {readonly verb: 'restart'})
     | (Accepting & {readonly verb: 'drain'});
   /**
-   * What the command is waiting for. A move passes through both phases, and a restart only through `databases`. A phase with nothing to wait for is skipped.
+   * What the command is waiting for. A move passes through both phases, and a restart only through
+   * `databases`. A phase with nothing to wait for is skipped.
    * - `readiness`: the other nodes check whether they could start the services.
    * - `databases`: the drivers of the services in `pausing` prepare them for their stop.
    */

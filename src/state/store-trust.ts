@@ -1,6 +1,7 @@
 /**
  * Holds what this node has found out about each lease store, that is, each shared disk, S3 bucket
- * or witness (etcd) on which the nodes store their leases. Each node writes its heartbeats to its own slot there.
+ * or witness (etcd) on which the nodes store their leases. Each node writes its heartbeats to its
+ * own slot there.
  *
  * To test a store, a peer sends a receipt for its last confirmed write in a network heartbeat, and
  * this node's next read must return that write or a newer one. The files in engine/stores change
@@ -10,33 +11,19 @@
 import type {DiskId, NodeName} from '../base/common/ids.ts';
 import type {Receipt} from '../heartbeat/types.ts';
 import type {WitnessHealth} from '../arbitration/witness.ts';
+import type {StoreAccess} from '../heartbeat/store/store-access.ts';
 
 /** The result of a read or write of a store. */
-export interface DiskAccess {
+export interface DiskAccess extends StoreAccess {
   readonly disk: DiskId;
-  readonly action: 'read' | 'write';
-  /** When the access began. */
-  readonly issuedMs: number;
-  /** The error. Null if the access has succeeded. */
-  readonly fault: string | null;
-  /** The sequence number of the heartbeat that was written. */
-  readonly sequence?: number;
-  /**
-   * Set if, after this write, the slot still holds a request for the long lease that this node's
-   * guard process has made on behalf of the daemon.
-   */
-  readonly isAsked?: true;
-  /** The identifier that the store reports for itself, if it has one. */
-  readonly identity?: string;
-  /** Set if this node's slot no longer held its last confirmed write. */
-  readonly isRolledBack?: true;
   /** Set if the store is the witness. */
   readonly witness?: WitnessHealth;
 }
 
 /**
  * How far one node's entry on a store has advanced. For a slot, these are the incarnation (the
- * daemon's start number) and the sequence number of its heartbeat. For the entry that release 0.6 keeps on the witness, the incarnation is 0 and the sequence is an etcd revision.
+ * daemon's start number) and the sequence number of its heartbeat. For the entry that release 0.6
+ * keeps on the witness, the incarnation is 0 and the sequence is an etcd revision.
  */
 export interface Version {
   readonly incarnation: number;

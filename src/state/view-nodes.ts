@@ -7,13 +7,7 @@
  */
 
 import type {DiskId, LinkId, NodeName} from '../base/common/ids.ts';
-
-/**
- * The state of a node. `alive` and `degraded` mean reachable, the latter with failed links or
- * disks. `silent` means unreachable, `left` shut down cleanly, and `dead` known to be off.
- * `joining` means that this daemon is still waiting for the node's first heartbeats.
- */
-export type NodeState = 'alive' | 'degraded' | 'silent' | 'left' | 'dead' | 'joining';
+import type {NodeState} from '../base/common/words.ts';
 
 /** One node, as this node sees it. */
 export interface NodeView {

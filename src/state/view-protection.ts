@@ -86,7 +86,8 @@ export interface WitnessView {
   readonly nodes: readonly {
     readonly node: NodeName;
     /**
-     * `marked-out` means that the node has no lease, and that this node has taken a service over from it. `never-seen` means that the node has never written to the witness.
+     * `marked-out` means that the node has no lease, and that this node has taken a service over
+     * from it. `never-seen` means that the node has never written to the witness.
      */
     readonly lease: 'held' | 'none' | 'marked-out' | 'never-seen';
   }[];

@@ -2,15 +2,14 @@
 
 import {judge} from '../../src/judge/judge.ts';
 import type {
-  DiskEvidence,
   JudgeInput,
   LinkEvidence,
   OwnEvidence,
   PeerEvidence,
-  QuorumEvidence,
   Verdict,
 } from '../../src/judge/types.ts';
 import {nodeName, serviceName} from '../../src/base/common/ids.ts';
+import type {DiskEvidence, QuorumEvidence} from '../../src/lease/evidence.ts';
 
 export const silentLink: LinkEvidence = {
   medium: 'hb#1',

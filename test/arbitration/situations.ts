@@ -1,7 +1,7 @@
 /** Situations, each with the verdict that it must lead to. */
 
 import {witness, expiredDisk, freshLink, majority, silentLink, type Change} from './question.ts';
-import type {DiskEvidence} from '../../src/judge/types.ts';
+import type {DiskEvidence} from '../../src/lease/evidence.ts';
 
 const cutOff = {pingReachable: false, carrier: true};
 /** How long each node of three has not heard the peer, this one first. */

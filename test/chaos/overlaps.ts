@@ -4,8 +4,8 @@
  */
 
 import {existsSync, readFileSync} from 'node:fs';
-import {waitMarginMs} from '../../src/config/times/inequalities.ts';
 import type {Stall} from '../cluster/harness/stall-witness.ts';
+import {waitMarginMs} from '../../src/lease/margins.ts';
 
 /** Its times are on the same clock as those of a stall. */
 export interface Overlap {

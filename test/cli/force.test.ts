@@ -1,7 +1,7 @@
 /** `ha start --force` of a service with copies: which node it takes, what it says, when it asks. */
 
 import {describe, expect, test} from 'vitest';
-import {allOf} from '../../src/base/common/replication-record.ts';
+import {allOf} from '../../src/replica/record.ts';
 import {exitCodes} from '../../src/base/common/exit-codes.ts';
 import type {DaemonView} from '../../src/operator/control/daemon-view.ts';
 import {naming} from '../naming.ts';

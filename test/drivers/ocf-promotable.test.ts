@@ -3,7 +3,7 @@
 import {mkdir, rm} from 'node:fs/promises';
 import {afterEach, beforeEach, expect, test} from 'vitest';
 import {nodeName, type NodeName} from '../../src/base/common/ids.ts';
-import type {Roles} from '../../src/base/common/roles.ts';
+import type {Roles} from '../../src/replica/roles.ts';
 import {Board} from '../../src/drivers/app/ocf/board.ts';
 import {createOcfDriver} from '../../src/drivers/app/ocf/driver.ts';
 import type {OcfResource} from '../../src/drivers/app/ocf/type.ts';

@@ -1,9 +1,11 @@
-/** The rules for a standby of an agent whose server is queried, on states that the test supplies. */
+/**
+ * The rules for a standby of an agent whose server is queried, on states that the test supplies.
+ */
 
 import {beforeEach, expect, test} from 'vitest';
 import {nodeName, type NodeName} from '../../src/base/common/ids.ts';
 import type {Room} from '../../src/base/common/overwrite.ts';
-import type {Roles} from '../../src/base/common/roles.ts';
+import type {Roles} from '../../src/replica/roles.ts';
 import {Board} from '../../src/drivers/app/ocf/board.ts';
 import type {Agent} from '../../src/drivers/app/ocf/promotable/agent.ts';
 import type {Candidate} from '../../src/drivers/app/ocf/promotable/candidate.ts';

@@ -3,13 +3,13 @@
 import {describe, expect, test} from 'vitest';
 import type {WatchdogReport} from '../../src/arbitration/watchdog.ts';
 import type {ClusterConfig, ServiceClass} from '../../src/config/types.ts';
-import {watchedWaitMs} from '../../src/config/times/inequalities.ts';
 import {peerEvidence} from '../../src/ownership/evidence.ts';
 import {nextDueMs} from '../../src/engine/index.ts';
 import {announcedWatchdogMs} from '../../src/engine/guard/watchdog.ts';
 import {buildView} from '../../src/engine/status/view-builder.ts';
 import {naming} from '../naming.ts';
 import {clusterConfig, Desk, disk, freeze, node1, node2, run, web} from './rig.ts';
+import {watchedWaitMs} from '../../src/lease/margins.ts';
 
 const watchdog = {
   mode: 'automatic',

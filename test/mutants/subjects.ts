@@ -25,11 +25,16 @@ const subjects: readonly Subject[] = [
   subject(
     'the verdict',
     '{judge/{judge,enough-proof,when-to-fence,evidence-summary,leases,signs-of-life},' +
-      'arbitration/question}',
+      'lease/peer-lease,arbitration/question}',
     '{arbitration/{judge,rules,short-lease,kept-question},ownership/{signs,rules/verdicts}}',
     97,
   ),
-  subject('ownership', 'ownership/*', 'ownership/rules/*', 95),
+  subject(
+    'ownership',
+    '{ownership/*,lease/{grants,lease,terms},replica/{doubts,last-record,promotion}}',
+    '{ownership/rules/*,lease/lease}',
+    95,
+  ),
   subject('the groups of stores', 'lease/groups', 'lease/groups'),
   subject('the guard', 'guard/*', 'guard/{guard,suspension,renewals,parts/*}', 95),
   ...['etcd-answer', 'etcd-wire', 'icmp-echo', 'watchdog'].map((name) =>

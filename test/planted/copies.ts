@@ -2,7 +2,7 @@
 
 import type {Defect} from './defect.ts';
 
-const file = 'ownership/doubts.ts';
+const file = 'replica/doubts.ts';
 const restoredTest = 'test/sim/restored-data.test.ts';
 
 export const copies: readonly Defect[] = [
@@ -30,7 +30,7 @@ export const copies: readonly Defect[] = [
   },
   {
     name: 'a node that boots alone trusts the medium although its peer was released',
-    file,
+    file: 'ownership/promotion.ts',
     find: 'service.replication.storePromise.isRelied && usesStorePromise',
     replace: 'usesStorePromise',
     by: {scenario: 'blackout-after-withdrawn-promise'},
@@ -44,8 +44,8 @@ export const copies: readonly Defect[] = [
   },
   {
     name: 'an agent goes by a record that no other node has learned',
-    file,
-    find: ' && isAlone && replication.earlierSyncSets.length === 0;',
+    file: 'replica/doubts.ts',
+    find: ' && isAlone && earlierSyncSets.length === 0;',
     replace: ' && isAlone;',
     by: {scenario: 'copy-of-agent-alone-unheard'},
   },
@@ -58,8 +58,8 @@ export const copies: readonly Defect[] = [
   },
   {
     name: 'a primary that wakes up commits alone although its standby is taking over',
-    file: 'engine/replication/earlier-sets.ts',
-    find: ' && !isTakingOver(service, peer);',
+    file: 'replica/earlier-sets.ts',
+    find: ' && !isTakingOver(peer);',
     replace: ';',
     by: {scenario: 'copy-primary-wakes-in-takeover'},
   },
@@ -87,16 +87,16 @@ export const copies: readonly Defect[] = [
   },
   {
     name: 'a witness or a disk that was replaced is asked for the last record',
-    file: 'ownership/last-record.ts',
-    find: 'if (viewSinceMs > sinceMs)',
-    replace: 'if (viewSinceMs < sinceMs - Infinity)',
+    file: 'replica/last-record.ts',
+    find: 'if (storage.inUseSinceMs > sinceMs)',
+    replace: 'if (storage.inUseSinceMs < sinceMs - Infinity)',
     by: {test: 'test/ownership/rules/copies.test.ts', title: 'came later'},
   },
   {
     name: 'a lone primary trusts its saved state after a reboot, although that may be restored',
-    file: 'ownership/doubts.ts',
-    find: 'service.replication.primaryBoot === engine.bootId',
-    replace: 'service.replication.primaryBoot !== null',
+    file: 'ownership/promotion.ts',
+    find: 'replication.primaryBoot === engine.bootId',
+    replace: 'replication.primaryBoot !== null',
     by: {test: restoredTest, title: 'but not after a reboot'},
   },
   {

@@ -56,16 +56,16 @@ export const memory: readonly Defect[] = [
   },
   {
     name: 'a promise survives too long',
-    file: 'ownership/lease-expiries.ts',
-    find: 'const untilMs = (echoMs ?? engine.viewSinceMs) + deadMs;',
-    replace: 'const untilMs = (echoMs ?? engine.viewSinceMs) + 3 * deadMs;',
+    file: 'lease/lease.ts',
+    find: ': terms.ackMs + marginMs',
+    replace: ': 3 * terms.ackMs + marginMs',
     by: {scenario: 'total-partition'},
   },
   {
     name: 'a reload begins each lease anew',
-    file: 'engine/reload.ts',
-    find: 'engine.leasesLeft = {',
-    replace: 'void {',
+    file: 'lease/grants.ts',
+    find: 'this.#grants.get(one) ?? none',
+    replace: 'none',
     by: {scenario: 'reload-without-disk'},
   },
   {

@@ -6,8 +6,8 @@ export const relatives: readonly Defect[] = [
   {
     name: 'a primary is bound by no lease, like its standby (S19)',
     file: 'ownership/node-lease.ts',
-    find: 'const leaseCount = this.#leaseCount;',
-    replace: 'const leaseCount = service.config.resources[0]?.standby ? 0 : this.#leaseCount;',
+    find: 'leaseCount: this.#leaseCount,',
+    replace: 'leaseCount: service.config.resources[0]?.standby ? 0 : this.#leaseCount,',
     by: {scenario: 'one-primary'},
   },
   {

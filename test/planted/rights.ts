@@ -5,14 +5,14 @@ import type {Defect} from './defect.ts';
 export const rights: readonly Defect[] = [
   {
     name: 'a node that boots ignores the long lease in a slot',
-    file: 'config/times/inequalities.ts',
+    file: 'lease/margins.ts',
     find: 'return Math.max(configuredMs, ownersMs);',
     replace: 'return Math.min(configuredMs, ownersMs);',
     by: {scenario: 'last-node-disk-unheard'},
   },
   {
     name: 'a node that boots ignores the long lease in etcd',
-    file: 'config/times/inequalities.ts',
+    file: 'lease/margins.ts',
     find: 'return Math.max(configuredMs, ownersMs);',
     replace: 'return Math.min(configuredMs, ownersMs);',
     by: {scenario: 'last-node-etcd-unheard'},
@@ -26,9 +26,9 @@ export const rights: readonly Defect[] = [
   },
   {
     name: 'a write that has hung gives the long lease',
-    file: 'engine/lease/last-node.ts',
-    find: 'Math.max(issuedMs + leaseMs / 2,',
-    replace: 'Math.max(issuedMs + leaseMs * 2,',
+    file: 'lease/grants.ts',
+    find: 'terms.storeMs.get(store)! / 2',
+    replace: 'terms.storeMs.get(store)! * 2',
     by: {test: 'test/engine/lease/long-lease.test.ts'},
   },
   {

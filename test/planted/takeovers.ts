@@ -42,9 +42,9 @@ export const takeovers: readonly Defect[] = [
   },
   {
     name: 'a takeover on a disk lease is 10 s late',
-    file: 'judge/leases.ts',
-    find: 'disk.waitMs - unchangedMs(disk)',
-    replace: 'disk.waitMs + 10_000 - unchangedMs(disk)',
+    file: 'lease/peer-lease.ts',
+    find: 'store.waitMs - unchangedMs(store)',
+    replace: 'store.waitMs + 10_000 - unchangedMs(store)',
     by,
     knownSeed: 31,
   },

@@ -16,7 +16,7 @@ export interface Search {
   readonly untaken: readonly number[];
 }
 
-type Model = 'takeover' | 'ownership' | 'lease' | 'medium' | 'commits';
+type Model = 'takeover' | 'ownership' | 'lease' | 'terms' | 'medium' | 'commits';
 
 const pathOf = (model: Model): string => join(projectRoot, 'model', `${model}.pml`);
 /** Megabytes that a search may take: it fails rather than take more. */

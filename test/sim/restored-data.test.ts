@@ -54,9 +54,9 @@ describe('an advancing position', () => {
     const stage = pair('witness');
     const counts = countsIn(stage);
     const withoutPosition = countsIn(pair('witness', '2s', 'service db'));
-    expect(counts.send).toBe(withoutPosition.send);
+    expect(counts['send']).toBe(withoutPosition['send']);
     expect(counts['write-slot']).toBe(withoutPosition['write-slot']);
-    expect(counts.record).toBeUndefined();
+    expect(counts['record']).toBeUndefined();
     expect(counts['check-ready'] ?? 0).toBeLessThanOrEqual(
       Math.ceil(forMs / readyIntervalMs(stage.engine(node).services[0]!.config)),
     );

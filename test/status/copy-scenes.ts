@@ -1,6 +1,6 @@
 /** The service `db` with a copy on three nodes. node1 wrote last, and node2 is asked. */
 
-import type {SyncSet} from '../../src/base/common/replication-record.ts';
+import type {SyncSet} from '../../src/replica/record.ts';
 import {nodeName} from '../../src/base/common/ids.ts';
 import type {AgedCheck} from '../../src/base/common/readiness.ts';
 import {compareReplicas, type ReplicaFacts} from '../../src/engine/status/compare-replicas.ts';

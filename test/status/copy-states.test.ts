@@ -1,7 +1,7 @@
 /** What the status says about each copy. */
 
 import {describe, expect, test} from 'vitest';
-import {allOf} from '../../src/base/common/replication-record.ts';
+import {allOf} from '../../src/replica/record.ts';
 import {newestNode} from '../../src/operator/status/copy-states.ts';
 import {statusJson} from '../../src/operator/status/json.ts';
 import {status} from '../../src/operator/web/status-schema/status.ts';

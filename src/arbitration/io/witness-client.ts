@@ -8,7 +8,7 @@ import {messageOf} from '../../base/common/result.ts';
 import {promised, type Timers} from '../../base/common/work.ts';
 import {hostRuntime} from '../../base/host/runtime.ts';
 import type {WitnessConfig} from '../../config/types.ts';
-import type {DiskClientOptions, StoreClient} from '../../heartbeat/io/disk-client.ts';
+import type {DiskClientOptions, DiskState, StoreClient} from '../../heartbeat/io/disk-client.ts';
 import {recordBytes} from '../../heartbeat/layout.ts';
 import {ObjectSlots} from '../../heartbeat/store/object-slots.ts';
 import {RoundQueue, type AccessResult} from '../../heartbeat/store/round-queue.ts';
@@ -16,8 +16,15 @@ import {behindText, Rounds, type RoundReport} from '../../heartbeat/store/round.
 import {EtcdHistory, historyLimits, type HistoryLimits} from './etcd-history.ts';
 import {objectsIn} from './etcd-objects.ts';
 import {Etcd} from './etcd.ts';
+import type {WitnessHealth} from '../witness.ts';
 
-export interface WitnessClientOptions extends Omit<DiskClientOptions, 'disk' | 'onNote'> {
+/** The result of a read or write, with what the witness has reported about itself. */
+export type WitnessAccess = DiskState & {readonly witness: WitnessHealth};
+
+type SharedOptions = Omit<DiskClientOptions, 'disk' | 'onNote' | 'onState'>;
+
+export interface WitnessClientOptions extends SharedOptions {
+  readonly onState: (state: WitnessAccess) => void;
   readonly disk: WitnessConfig;
   readonly cluster: string;
   /** Runs before each round. If it throws, the round fails without a write or a read. */

@@ -54,3 +54,10 @@ export const activeStates: readonly ServiceState[] = [
   'STOP_FAILED',
   'FROZEN_START',
 ];
+
+/**
+ * The state of a node. `alive` and `degraded` mean reachable, the latter with failed links or
+ * disks. `silent` means unreachable, `left` shut down cleanly, and `dead` known to be off.
+ * `joining` means that this daemon is still waiting for the node's first heartbeats.
+ */
+export type NodeState = 'alive' | 'degraded' | 'silent' | 'left' | 'dead' | 'joining';

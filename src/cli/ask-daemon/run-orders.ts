@@ -8,7 +8,7 @@ import type {Command} from '../../state/commands.ts';
 import {exitCodes} from '../../base/common/exit-codes.ts';
 import type {NodeName} from '../../base/common/ids.ts';
 import {plainStates} from '../../base/common/words.ts';
-import {stepWords} from '../../base/common/roles.ts';
+import {stepWords} from '../../replica/roles.ts';
 import {withoutRepeatedTries} from '../../operator/status/fencing.ts';
 import {printable, printableLines} from '../../operator/status/text.ts';
 import {ask, explainFailure, askPart, viewOf} from './ask.ts';

@@ -5,9 +5,10 @@
 
 import type {DiskId, NodeName} from '../../base/common/ids.ts';
 import {slotBlocksMax} from '../findings/limits.ts';
-import {diskDeadMsMin, leaseWaitMs} from '../times/inequalities.ts';
+import {diskDeadMsMin} from '../times/inequalities.ts';
 import type {Place} from '../findings/place.ts';
 import type {DiskConfig} from '../types.ts';
+import {leaseWaitMs} from '../../lease/margins.ts';
 
 /** The configured values. Null means the default. */
 export interface DiskNumbers {

@@ -9,13 +9,13 @@
  */
 
 import type {Report} from '../findings/findings.ts';
-import {leaseWaitMs} from '../times/inequalities.ts';
 import {mainNodes} from '../times/sites.ts';
 import type {Place} from '../findings/place.ts';
 import type {ClusterConfig, QuorumConfig} from '../types.ts';
 import type {clusterKeys} from '../options/cluster-keys.ts';
 import type {KeyValue} from '../read/key-spec.ts';
 import {majorityOf} from '../../lease/majority.ts';
+import {leaseWaitMs} from '../../lease/margins.ts';
 
 /**
  * The duration of the majority lease, in dead times. A node may keep running services of class

@@ -1,7 +1,7 @@
 /** The properties that all types of resources have. */
 
 import type {ResourceId} from '../../base/common/ids.ts';
-import type {Part} from '../../base/common/roles.ts';
+import type {Part} from '../../replica/roles.ts';
 import type {UrlCheck} from '../../base/common/check-url.ts';
 import type {Place} from '../findings/place.ts';
 import type {Condition} from '../read/key-spec.ts';

@@ -12,7 +12,7 @@ import {kindOf, type ResourceConfig} from '../../drivers/types.ts';
 import {withSourcesFirst} from './bind-order.ts';
 import {startRank, traitsOf} from '../../drivers/traits.ts';
 import {heedTags} from '../declare/read-base.ts';
-import {primaryRid} from '../../base/common/roles.ts';
+import {primaryRid} from '../../replica/roles.ts';
 import {isStorage, judgeStandby, type StandbyAround} from './own-disks.ts';
 
 /** A parsed section, together with its resource type. */
@@ -205,7 +205,7 @@ function disabledWithContainer(resources: readonly ResourceConfig[]): readonly R
   return resources.map((one) => (isOff(one) ? {...one, disabled: true} : one));
 }
 
-/** Makes the two resources of a promotable section: see base/common/roles.ts. */
+/** Makes the two resources of a promotable section: see replica/roles.ts. */
 function withPrimaries(
   resources: readonly ResourceConfig[],
   report: Report,

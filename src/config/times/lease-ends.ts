@@ -3,16 +3,11 @@
  * cut off, or because its daemon hangs or is dead. All times count from that fault.
  */
 
-import {
-  leasesOf,
-  promiseMs,
-  promiseReserveMs,
-  stopReserveMs,
-  promiseSlackMs,
-} from './inequalities.ts';
+import {leasesOf, promiseMs, stopReserveMs} from './inequalities.ts';
 import {shortLeaseMs} from './short-lease.ts';
 import type {ClusterConfig, ServiceConfig} from '../types.ts';
 import {storesOf} from '../../lease/groups.ts';
+import {promiseReserveMs, promiseSlackMs} from '../../lease/margins.ts';
 
 /** The earliest and the latest time, ms. They depend on the last renewal before the fault. */
 export type Range = readonly [number, number];

@@ -15,13 +15,12 @@ import {
   leasesOf,
   renewalsTolerated,
   stopReserveMs,
-  waitMarginMs,
-  watchedWaitMs,
 } from './inequalities.ts';
 import type {TimedConfig} from './inequalities.ts';
 import type {Place} from '../findings/place.ts';
 import type {DiskConfig, ServiceConfig} from '../types.ts';
 import {storesOf} from '../../lease/groups.ts';
+import {waitMarginMs, watchedWaitMs} from '../../lease/margins.ts';
 
 /**
  * The result of a rule for one link, disk, node or service. rules.ts adds the id, the formula and

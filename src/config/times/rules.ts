@@ -7,7 +7,7 @@
 
 import {formatDuration as time} from '../../base/common/duration.ts';
 import {fenceMsMax} from './fence-time.ts';
-import {ruleIds, waitMarginMs} from './inequalities.ts';
+import {ruleIds} from './inequalities.ts';
 import type {Inequality, RuleId, TimedConfig} from './inequalities.ts';
 import {
   witnessRows,
@@ -23,6 +23,7 @@ import {
   watchdogRows,
   type Row,
 } from './rule-rows.ts';
+import {waitMarginMs} from '../../lease/margins.ts';
 
 /** One timing rule. */
 export interface SafetyRule {

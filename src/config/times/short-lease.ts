@@ -7,7 +7,8 @@ import {formatDuration} from '../../base/common/duration.ts';
 import {lastStepsMs} from '../../base/common/ending.ts';
 import {requestBlocks} from '../../base/common/lease-request.ts';
 import type {ClusterConfig, DiskConfig} from '../types.ts';
-import {heldMs, leasesOf, promiseMs} from './inequalities.ts';
+import {leasesOf, promiseMs} from './inequalities.ts';
+import {heldMs} from '../../lease/margins.ts';
 
 /** The daemon's own request has this long before the guard makes one, ms. */
 const precedenceMs = 100;

@@ -7,11 +7,13 @@
  *   fault, and each disk read takes the maximum time.
  */
 
-import type {DiskEvidence, JudgeInput, LinkEvidence, QuorumEvidence} from '../../judge/types.ts';
-import {contenderWaitMs, ownerEndsMs, promiseMs} from './inequalities.ts';
+import type {JudgeInput, LinkEvidence} from '../../judge/types.ts';
+import {promiseMs} from './inequalities.ts';
 import type {ClusterConfig, DiskConfig, ServiceConfig} from '../types.ts';
 import type {NodeName} from '../../base/common/ids.ts';
 import {storesOf} from '../../lease/groups.ts';
+import {contenderWaitMs, ownerEndsMs} from '../../lease/margins.ts';
+import type {DiskEvidence, QuorumEvidence} from '../../lease/evidence.ts';
 
 export type Phase = 'early' | 'late';
 

@@ -7,15 +7,17 @@ import {serviceName, type NodeName} from '../../base/common/ids.ts';
 import {proofNeeded as needs, proofRank, type ProofClass} from '../../base/common/proof.ts';
 import {searchMsMax} from './address-search.ts';
 import {fenceMsMax, turnSpan} from './fence-time.ts';
-import {isLeasedByMajority, watchedWaitMs} from './inequalities.ts';
+import {isLeasedByMajority} from './inequalities.ts';
 import {hasShortLease} from './short-lease.ts';
 import type {ClusterConfig, DiskConfig, ServiceClass} from '../types.ts';
 import {healthyMs, questionAt, rereadMs} from './silence.ts';
 import {usualCallMs, usualFencingMs, usualLeaseMs, usualReadingMs} from './usual-time.ts';
 import {usualLinkSilenceMs, usualSilenceMs, type UsualFencing} from './usual-time.ts';
 import {judge} from '../../judge/judge.ts';
-import type {DiskEvidence, JudgeInput, PeerEvidence} from '../../judge/types.ts';
+import type {JudgeInput, PeerEvidence} from '../../judge/types.ts';
 import {storesOf} from '../../lease/groups.ts';
+import {watchedWaitMs} from '../../lease/margins.ts';
+import type {DiskEvidence} from '../../lease/evidence.ts';
 
 /**
  * How well a configuration protects data, judged by what it can prove about a silent node:

@@ -9,8 +9,9 @@ import type {ProofClass} from '../../base/common/proof.ts';
 import type {ClusterConfig, FenceConfig} from '../types.ts';
 import {probeCount, searchTimes} from './address-search.ts';
 import {biasMs, lateBeats, powerDeviceOf, promptMs, secondLookMs} from './fence-time.ts';
-import {leasesOf, ownerEndsMs, watchedWaitMs} from './inequalities.ts';
+import {leasesOf} from './inequalities.ts';
 import {storesOf} from '../../lease/groups.ts';
+import {ownerEndsMs, watchedWaitMs} from '../../lease/margins.ts';
 
 /** What is known of the fencing of `node` by `by`. */
 export interface UsualFencing {

@@ -13,7 +13,7 @@ import {
   stopsAlone,
   type Started,
 } from '../../config/service/as-started.ts';
-import {hasRoles} from '../../base/common/roles.ts';
+import {hasRoles} from '../../replica/roles.ts';
 import {restartPlan} from '../../failover/restart-plan.ts';
 import {successorsAfter, type Successor} from '../../config/service/successors.ts';
 

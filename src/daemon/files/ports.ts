@@ -5,12 +5,12 @@ import type {DriverRegistry} from '../../drivers/registry.ts';
 import type {Admission} from '../../engine/index.ts';
 import type {ApplyCode} from '../../base/common/error-codes.ts';
 import type {PeerClient} from '../../operator/control/io/peer-client.ts';
-import type {NodeState} from '../../state/view-nodes.ts';
 import {exitCodes} from '../../base/common/exit-codes.ts';
 import type {NodeName, ServiceName} from '../../base/common/ids.ts';
 import type {Conf} from './read-conf.ts';
 import type {Place} from './stage.ts';
 import type {TreeWatch} from './tree.ts';
+import type {NodeState} from '../../base/common/words.ts';
 
 export interface ApplyPorts {
   readonly node: NodeName;

@@ -1,6 +1,6 @@
 /** Converts the entry of one service in `facts.json` or in its change log. */
 
-import {allOf} from '../../base/common/replication-record.ts';
+import {allOf} from '../../replica/record.ts';
 import {isObject, parseJson} from '../../base/common/fields.ts';
 import {retriesOfMemory} from '../../config/older-keys.ts';
 import type {StoredEntry} from '../saved-state/facts-format.ts';

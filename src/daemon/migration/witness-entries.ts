@@ -20,10 +20,7 @@ import type {Entry, Etcd} from '../../arbitration/io/etcd.ts';
 import {numberIn, parsed, type Json} from '../../arbitration/etcd-wire.ts';
 import type {OldWitnessEntry} from '../../arbitration/witness.ts';
 import {choice, entries, object, optional, readOrNull} from '../../base/common/fields.ts';
-import {
-  confirmedPositionField,
-  replicationRecordField,
-} from '../../base/common/replication-record-field.ts';
+import {confirmedPositionField, replicationRecordField} from '../../replica/record-field.ts';
 import {createSeal, type Seal, type SealKey} from './witness-seal.ts';
 
 const recordsField = entries(

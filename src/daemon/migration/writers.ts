@@ -5,7 +5,7 @@
 
 import {unlink} from 'node:fs/promises';
 import {join} from 'node:path';
-import {allOf} from '../../base/common/replication-record.ts';
+import {allOf} from '../../replica/record.ts';
 import {anyText, count, isObject, object, parseJson, readOrNull} from '../../base/common/fields.ts';
 import {nodeName, serviceName, type NodeName, type ServiceName} from '../../base/common/ids.ts';
 import {err, messageOf, ok, type HaError, type Result} from '../../base/common/result.ts';

@@ -15,11 +15,12 @@ import type {DiskId, LinkId, NodeName} from '../../base/common/ids.ts';
 import {heartbeatIn, slotKey} from '../../guard/lease-watcher.ts';
 import {beginDrill, Outages} from './drills.ts';
 import type {Log} from '../log/log.ts';
-import {diskCode, etcdCode} from '../process/optional-code.ts';
+import {diskCode} from '../process/optional-code.ts';
 import {storesOf} from '../../lease/groups.ts';
 import {fitsSlot} from '../../heartbeat/slot.ts';
 import type {SealKey} from '../migration/witness-seal.ts';
 import type {OldWitnessEntry} from '../../arbitration/witness.ts';
+import {etcdCode} from '../reload/witness-code.ts';
 
 export interface MediaOptions {
   readonly node: NodeName;

@@ -5,10 +5,6 @@ import {lazy, type Lazy} from '../../base/common/lazy.ts';
 import type {ClusterConfig} from '../../config/types.ts';
 import {upgradeRemedy} from './start-failure.ts';
 
-export const etcdCode = lazy('the client for etcd', async () => ({
-  ...(await import('../../arbitration/io/witness-client.ts')),
-  ...(await import('../migration/witness-entries.ts')),
-}));
 export const diskCode = lazy(
   'the code for disks',
   () => import('../../heartbeat/io/disk-client.ts'),

@@ -11,19 +11,13 @@ import {loadDrivers} from '../../drivers/load.ts';
 import {urlCode} from '../../drivers/url/lazy.ts';
 import type {ServiceFacts} from '../../state/saved-state.ts';
 import {exitCodes} from '../../base/common/exit-codes.ts';
-import {
-  alertCode,
-  diskCode,
-  etcdCode,
-  fenceCode,
-  pingCode,
-  webCode,
-} from '../process/optional-code.ts';
+import {alertCode, diskCode, fenceCode, pingCode, webCode} from '../process/optional-code.ts';
 import {upgradeRemedy, type StartFailure} from '../process/start-failure.ts';
 import {roundCode} from '../rounds/lazy.ts';
-import {hasRoles} from '../../base/common/roles.ts';
+import {hasRoles} from '../../replica/roles.ts';
 import {loadCopies} from '../sync/lazy.ts';
 import {readItems} from '../../state/inventory.ts';
+import {etcdCode} from './witness-code.ts';
 
 /** Resolves to null if all is loaded. `saved` may have resources that no configuration has. */
 export async function loadCode(

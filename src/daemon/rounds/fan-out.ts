@@ -5,11 +5,10 @@
 
 import type {Command} from '../../state/commands.ts';
 import type {EngineView} from '../../state/view.ts';
-import type {NodeState} from '../../state/view-nodes.ts';
 import type {ServiceView} from '../../state/view-services.ts';
 import {exitCodes} from '../../base/common/exit-codes.ts';
 import type {NodeName, ServiceName} from '../../base/common/ids.ts';
-import {activeStates} from '../../base/common/words.ts';
+import {activeStates, type NodeState} from '../../base/common/words.ts';
 
 export interface FanOut {
   /**

@@ -9,7 +9,7 @@ import {setTimeout as delay} from 'node:timers/promises';
 import {exitCodes} from '../../base/common/exit-codes.ts';
 import type {NodeName, ResourceId} from '../../base/common/ids.ts';
 import {Deadline} from '../../base/os/deadline.ts';
-import {hasRoles} from '../../base/common/roles.ts';
+import {hasRoles} from '../../replica/roles.ts';
 import {readyOn} from '../../engine/placement/ready-nodes.ts';
 import {moveBudgetMs} from '../../engine/service/commands-in-progress.ts';
 import {rolesOf} from '../../state/roles.ts';

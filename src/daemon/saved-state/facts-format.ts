@@ -33,10 +33,7 @@ import {
   orNull,
   readOrNull,
 } from '../../base/common/fields.ts';
-import {
-  confirmedPositionField,
-  replicationRecordField,
-} from '../../base/common/replication-record-field.ts';
+import {confirmedPositionField, replicationRecordField} from '../../replica/record-field.ts';
 
 /** The content of `facts.json`. */
 export interface StoredFacts {

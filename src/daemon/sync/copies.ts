@@ -39,7 +39,7 @@ import type {TimedCopy} from './timed-copies.ts';
 import {isDataCopy} from '../../drivers/traits.ts';
 import {loadForCommand} from '../process/optional-code.ts';
 import type {Effect} from '../../state/effects.ts';
-import type {Copied} from '../../base/common/replication-record.ts';
+import type {Copied} from '../../replica/record.ts';
 
 type CopyOp = 'sync' | 'postsync' | 'trial' | `copy-${string}` | 'node-news';
 export type CopyRequest = Extract<Request, {op: CopyOp | `config-${'sums' | 'entries'}`}>;

@@ -30,11 +30,11 @@ import {launchFault} from '../../base/host/run-as.ts';
 import {urgency} from '../../base/os/urgency.ts';
 import {isTracked, type ResourceGroups, type Role} from './resource-groups.ts';
 import {copyVariables} from './script-copy.ts';
-import {instanceOf, type Roles} from '../../base/common/roles.ts';
+import {instanceOf, type Roles} from '../../replica/roles.ts';
 import type {AgentNews} from '../../base/common/agent-news.ts';
 import type {ActContext} from './context.ts';
 import type {Ran} from './outcome.ts';
-import type {Copied} from '../../base/common/replication-record.ts';
+import type {Copied} from '../../replica/record.ts';
 
 /** What drivers need to know about this node. */
 export interface DriverHost {

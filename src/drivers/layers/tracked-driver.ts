@@ -28,7 +28,7 @@ import {
   type Subject,
 } from '../kit/resource-groups.ts';
 import {endFrozen, frozenVerdict} from '../kit/frozen.ts';
-import {instanceOf} from '../../base/common/roles.ts';
+import {instanceOf} from '../../replica/roles.ts';
 import {emptiedText} from './presence.ts';
 import {traitsOf} from '../traits.ts';
 import {factoryOf, loadDrivers} from '../load.ts';

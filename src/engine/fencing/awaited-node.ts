@@ -7,7 +7,6 @@
  * that an operator has taken out of service must stay off, because somebody may be working on it.
  */
 
-import {namesNode} from '../../ownership/store-promise.ts';
 import {nodeDirectives} from '../../state/directive-record.ts';
 import {isAlive, type PeerRuntime} from '../../state/peer.ts';
 import type {ServiceRuntime} from '../../state/service.ts';
@@ -15,6 +14,7 @@ import type {Engine} from '../../state/state.ts';
 import {isFrozenPeer} from '../../ownership/directives-rule.ts';
 import {trustedDevices} from './power-check.ts';
 import {switchOn} from './switch-on.ts';
+import {namesNode} from '../../replica/record.ts';
 
 /** Updates whether the peer is supposed to be running. Call this once per step. */
 export function noteExpectedPower({standing}: Engine, peer: PeerRuntime): void {

@@ -30,8 +30,7 @@ import type {LeaseRequestTimes, ServiceDeadline} from '../../guard/types.ts';
 import type {ServiceName} from '../../base/common/ids.ts';
 import {storeMayShowShortLease, isAlone} from '../../ownership/alone.ts';
 import type {TurnEvidence} from '../../ownership/evidence.ts';
-import {longLeaseDeadlines} from '../../ownership/lease-expiries.ts';
-import {NodeLease} from '../../ownership/node-lease.ts';
+import {longLeaseDeadlines, NodeLease} from '../../ownership/node-lease.ts';
 import {isDown} from '../../state/reports.ts';
 import type {Engine} from '../../state/state.ts';
 import {noteAnnouncedFreezeOrKeep} from './spared.ts';
@@ -53,11 +52,11 @@ export function sendGuardDeadlines(engine: Engine, reading: TurnEvidence, beat: 
   if (guard.state === 'off') return;
   const {beatMs, stallMs} = engine.config.timing;
   // Check whether a renewal has extended the lease by at least half a heartbeat interval since the
-  // last full update. This compares sums of expiry times, which grow with each renewal. The check
+  // last full update. This compares sums of times, which grow with each renewal. The check
   // is skipped if no deadline depends on the lease (`followsLeases`).
   let proven = guard.followsLeases ? new NodeLease(engine, 'proven') : null;
   const isRenewed =
-    proven !== null && Math.abs(proven.sumOfExpiries - guard.lastLeaseSum) >= beatMs / 2;
+    proven !== null && Math.abs(proven.sumOfRenewals - guard.lastLeaseSum) >= beatMs / 2;
   // The guard must be told whether all other nodes are off, so a change requires a full update.
   const alone = guard.state === 'holding' && isAlone(engine);
   if (alone !== guard.isAlone) guard.needsFullUpdate = true;
@@ -75,7 +74,7 @@ export function sendGuardDeadlines(engine: Engine, reading: TurnEvidence, beat: 
     : [...guard.changed].flatMap((name) => engine.byName.get(name) ?? []);
   const {terms, released} = refreshAndGroupDeadlines(engine, covered, nodeLease);
   if (isFullUpdate) forgetRemoved(engine);
-  if (isFullUpdate) guard.lastLeaseSum = proven.sumOfExpiries;
+  if (isFullUpdate) guard.lastLeaseSum = proven.sumOfRenewals;
   guard.needsFullUpdate = false;
   guard.changed.clear();
   const aloneFlag = alone && guard.deadlines.size > 0 ? {isAlone: true as const} : {};

@@ -3,22 +3,17 @@
  * (docs/reference/rules.md). The extended lease lets that node's services survive an outage of the
  * heartbeat disk or of the witness, or a pause of the machine.
  *
- * The node announces the extended lease in its slots, which another node must read before it takes over. So safety does not depend on whether
- * the other nodes are really off. This node relies on the extension only after a write has
- * announced it, and stops relying on it before it announces the ordinary lease again.
+ * The node announces the extended lease in its slots, which another node must read before it takes
+ * over. So safety does not depend on whether the other nodes are really off.
  *
  * The extension is added to the ordinary lease, and can last up to a minute. It is unrelated to the
  * choice between the short and the long lease that `lease = short` introduces.
  *
  * A node that shuts down has a part in this too. It saves how far the other nodes' slots had
  * advanced (`rememberSlots`), so that a restored disk cannot hide an extended lease from it later.
- *
- * `engine.lastLease` is set while the extension is announced, and holds when it expires on each store.
  */
 
 import {formatDuration} from '../../base/common/duration.ts';
-import type {DiskId} from '../../base/common/ids.ts';
-import {extraLeaseMs} from '../../config/times/inequalities.ts';
 import {isLeased} from '../../ownership/needs-lease.ts';
 import {NodeLease} from '../../ownership/node-lease.ts';
 import {remember} from '../../ownership/epoch.ts';
@@ -26,45 +21,54 @@ import {isDown} from '../../state/reports.ts';
 import {cause, notice, record} from '../../state/emit.ts';
 import {isAlive, type PeerRuntime} from '../../state/peer.ts';
 import type {Engine} from '../../state/state.ts';
-import {hasStores, storesOf} from '../../lease/groups.ts';
+import {hasStores} from '../../lease/groups.ts';
+import {longestStoreLeaseMs} from '../../config/times/terms.ts';
+import {announceTerms} from './grants.ts';
 
 /**
  * Begins or ends the extended lease. The engine calls this in each step, before anything reads this
  * node's lease.
  */
 export function updateLastNodeLease(engine: Engine): void {
-  const {config, services} = engine;
+  const isExtended = hasExtendedLease(engine);
   if (!needsExtendedLease(engine)) {
-    if (engine.lastLease === null) return;
-    // Keep the extension while a running service has no ordinary lease. This happens if a peer
-    // returns during an outage of the disk or witness, and has not acknowledged our heartbeats yet.
-    // With `proven`, only a lease that was really obtained counts.
-    const ordinary = new NodeLease({...engine, lastLease: null}, 'proven');
-    if (!services.some((one) => !isDown(one.state) && ordinary.mustBeginStop(one)))
-      endLastLease(engine);
+    if (isExtended && !reliesOnExtension(engine)) endLastLease(engine);
     return;
   }
-  if (engine.lastLease !== null || !hasStores(config)) return;
-  engine.lastLease = {sequence: engine.sequence + 1, disksMs: new Map()};
+  if (isExtended || !hasStores(engine.config)) return;
+  announceTerms(engine, {isExtended: true});
   const detail = `this node's lease now lasts ${formatDuration(announcedLeaseMs(engine))}`;
   notify(engine, `all other nodes have shut down, so ${detail}`);
 }
 
-/** Returns to the ordinary lease, and has all deadlines recomputed. */
+function hasExtendedLease({grants}: Engine): boolean {
+  return grants.terms.extendedMs > 0;
+}
+
+/**
+ * Returns true if a running service has no ordinary lease. This happens if a peer returns during an
+ * outage of the stores, and has not acknowledged our heartbeats yet.
+ */
+function reliesOnExtension(engine: Engine): boolean {
+  const grants = engine.grants.copy();
+  grants.announce({...grants.terms, extendedMs: 0}, {sequence: Infinity, atMs: Infinity});
+  const ordinary = new NodeLease({...engine, grants}, 'proven');
+  return engine.services.some((one) => !isDown(one.state) && ordinary.mustBeginStop(one));
+}
+
+/** Returns to the ordinary lease. */
 export function endLastLease(engine: Engine): void {
-  if (engine.lastLease === null) return;
-  engine.lastLease = null;
-  engine.guard.needsFullUpdate = true;
+  if (!hasExtendedLease(engine)) return;
+  announceTerms(engine, {isExtended: false});
   notify(engine, "this node's lease has its normal length again");
 }
 
-/** Logs and records a change of the lease's length, and sends a heartbeat at once. */
+/** Logs and records a change of the lease's length. */
 function notify(engine: Engine, detail: string): void {
   const why = cause('last-node', detail);
-  const data = {isLong: engine.lastLease !== null};
+  const data = {isLong: hasExtendedLease(engine)};
   record(engine, {kind: 'daemon', service: null, cause: why, data});
   notice(engine, 'info', null, why);
-  engine.announce = true;
 }
 
 /** Returns true if all peers have shut down and a service that needs a lease runs here. */
@@ -92,28 +96,8 @@ function hasShutDown(peer: PeerRuntime): boolean {
  * Returns the duration of the lease that our heartbeats announce. Peers of every release wait
  * for the announced duration before they take over (rule I5 in docs/reference/rules.md).
  */
-export function announcedLeaseMs({config, lastLease}: Engine): number {
-  const leaseMs = storesOf(config).reduce((most, disk) => Math.max(most, disk.leaseMs), 0);
-  return lastLease === null ? leaseMs : leaseMs + extraLeaseMs(leaseMs);
-}
-
-/**
- * Renews the extended lease on a store after a successful write of our slot, the area to which this
- * node writes its heartbeats. `sequence` is the number of the heartbeat that was written.
- */
-export function noteSlotWritten(
-  engine: Engine,
-  write: {readonly disk: DiskId; readonly issuedMs: number; readonly sequence?: number},
-): void {
-  const {lastLease, config, nowMs} = engine;
-  const {disk, issuedMs, sequence = 0} = write;
-  // A heartbeat before `lastLease.sequence` did not announce the extension yet.
-  if (lastLease === null || sequence < lastLease.sequence) return;
-  const {leaseMs = 0} = storesOf(config).find(({id}) => id === disk) ?? {};
-  // Ignore a write that took too long, because it may have reached the disk after another node had
-  // finished waiting for our lease.
-  if (nowMs >= Math.max(issuedMs + leaseMs / 2, lastLease.disksMs.get(disk) ?? 0)) return;
-  lastLease.disksMs.set(disk, issuedMs + announcedLeaseMs(engine));
+export function announcedLeaseMs({config, grants}: Engine): number {
+  return Math.max(longestStoreLeaseMs(config), grants.terms.extendedMs);
 }
 
 /**

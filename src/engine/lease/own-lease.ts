@@ -10,8 +10,8 @@
  * 3. At any sign of trouble (`whyLong`), or if the guard would be unable to suspend (pause) one of
  *    the services, the node requests the long lease. It sends the request in its heartbeats, and
  *    writes it to its slots on the stores.
- * 4. Each peer and store grants the long lease once it has the request. Until then it is
- *    listed in `unaware` (lease-request.ts).
+ * 4. Each peer and store grants the long lease once it has the request. Until then the short
+ *    terms apply there (lease/grants.ts).
  *
  * For example, node1 loses its network. node2's acknowledgement becomes overdue, so node1 writes
  * its request to the disk. node2 finds it there, and does not take over. Had node1 crashed, there
@@ -31,13 +31,18 @@ import type {ServiceRuntime} from '../../state/service.ts';
 import {sendBeatAtOnce, type Engine} from '../../state/state.ts';
 import {willSuspend} from '../guard/guard-abilities.ts';
 import {announcedWatchdogMs} from '../guard/watchdog.ts';
-import {storesOf} from '../../lease/groups.ts';
+import {isShort} from '../../lease/terms.ts';
+import {announceTerms} from './grants.ts';
 
-/** Returns the initial state, in which this node has the long lease. */
 export function createOwnLease(): OwnLease {
-  const never = {shortMs: 0, askedMs: -Infinity, overdueMs: -Infinity, guardAsksMs: 0};
-  const unwritten = {askedSequence: 1, clearedSequence: 0};
-  return {isShort: false, why: '', unaware: new Set(), ...never, ...unwritten};
+  return {
+    why: '',
+    shortMs: 0,
+    askedSequence: 1,
+    overdueMs: -Infinity,
+    guardAsksMs: 0,
+    clearedSequence: 0,
+  };
 }
 
 /**
@@ -45,10 +50,11 @@ export function createOwnLease(): OwnLease {
  * after the services have been evaluated and before the guard is given its deadlines.
  */
 export function chooseLeaseLength(engine: Engine, beat: boolean): void {
-  const {ownLease, config, guard, nowMs} = engine;
+  const {ownLease, grants, config, guard, nowMs} = engine;
+  const wasShort = isShort(grants.terms);
   if (!hasShortLease(config)) {
     ownLease.why = '';
-    return ownLease.isShort ? requestLongLease(engine) : undefined;
+    return wasShort ? requestLongLease(engine) : undefined;
   }
   // Record whether a peer's acknowledgement is overdue. If this daemon hangs, the guard process
   // requests the long lease for it at the time `ownLease.guardAsksMs`, so each new acknowledgement
@@ -59,19 +65,21 @@ export function chooseLeaseLength(engine: Engine, beat: boolean): void {
   // All services are examined at a regular heartbeat (`beat`) or when all deadlines must be
   // recomputed, and otherwise only the changed ones. Only a full examination can shorten the lease.
   const isAll = beat || guard.needsFullUpdate;
-  if (!isAll && !ownLease.isShort) return;
+  if (!isAll && !wasShort) return;
   const changed = () => [...guard.changed].flatMap((name) => engine.byName.get(name) ?? []);
   const why = whyLong(engine) ?? whyUnsuspendable(engine, isAll ? engine.services : changed());
-  if (why !== null && ownLease.isShort) requestLongLease(engine);
-  else if (why === null && !ownLease.isShort && mayShorten(engine)) switchToShortLease(engine);
-  ownLease.why = ownLease.isShort ? '' : (why ?? ownLease.why);
+  if (why !== null && wasShort) requestLongLease(engine);
+  else if (why === null && !wasShort && mayShorten(engine)) switchToShortLease(engine);
+  ownLease.why = isShort(grants.terms) ? '' : (why ?? ownLease.why);
 }
 
 /**
  * Returns when a peer's acknowledgement will be overdue, so that the long lease must be requested.
  */
 export function ownLeaseDueMs(engine: Engine): number {
-  return engine.ownLease.isShort ? lastAcknowledgedMs(engine) + overdueMs(engine.config) : Infinity;
+  return isShort(engine.grants.terms)
+    ? lastAcknowledgedMs(engine) + overdueMs(engine.config)
+    : Infinity;
 }
 
 /**
@@ -134,42 +142,31 @@ function whyUnsuspendable(engine: Engine, services: readonly ServiceRuntime[]): 
  * lease is still in effect, and that all earlier disk writes have finished. A write that finished
  * late could erase the next request for the long lease.
  */
-function mayShorten({ownLease, media, peers, leasesLeft, lastLease, nowMs}: Engine): boolean {
+function mayShorten({ownLease, media, peers, grants, nowMs}: Engine): boolean {
   // A longer lease may remain from the time when a peer was confirmed dead (`graceAfterReturn`),
-  // from before a reload (`leasesLeft`), or from being the last running node (`lastLease`).
+  // or from being the last running node.
   const sparedMs = [...peers.values()].map(
     ({graceAfterReturn}) => graceAfterReturn?.quorumMs ?? -Infinity,
   );
-  if (lastLease !== null || nowMs < Math.max(leasesLeft?.quorumMs ?? 0, ...sparedMs)) return false;
+  if (grants.terms.extendedMs > 0 || nowMs < Math.max(...sparedMs)) return false;
   // Each disk must have finished the write that carried our last request (`askedSequence`), and the
   // one that erased the guard's request (`clearedSequence`).
   const sequence = Math.max(ownLease.clearedSequence, ownLease.askedSequence);
   return media.every(({kind, writeSequence = 0}) => kind === 'link' || writeSequence >= sequence);
 }
 
-/**
- * Switches to the short lease. Every peer and store is added to `unaware`, the set of those
- * that will grant the long lease only after they have received a new request.
- */
 function switchToShortLease(engine: Engine): void {
-  const {ownLease, config, peers, nowMs} = engine;
-  const stores = storesOf(config).map(({id}) => id);
-  for (const id of [...peers.keys(), ...stores]) ownLease.unaware.add(id);
-  ownLease.isShort = true;
-  ownLease.shortMs = nowMs;
-  engine.guard.needsFullUpdate = engine.announce = true;
+  engine.ownLease.shortMs = engine.nowMs;
+  announceTerms(engine, {isShort: true});
 }
 
 /** Requests the long lease, by making a heartbeat and the writes that carry it due at once. */
 function requestLongLease(engine: Engine): void {
-  const {ownLease, nowMs} = engine;
-  ownLease.isShort = false;
-  ownLease.askedMs = nowMs;
-  ownLease.askedSequence = engine.sequence + 1;
-  // Force a heartbeat in this step. Ordinary changes may be batched and sent later, but `askedMs`
-  // and `askedSequence` must describe the first heartbeat that carries the request.
+  engine.ownLease.askedSequence = engine.sequence + 1;
+  announceTerms(engine, {isShort: false});
+  // Ordinary changes may be batched and sent later, but this heartbeat must be sent in this step.
   sendBeatAtOnce(engine);
-  engine.guard.needsFullUpdate = engine.announce = engine.readsAgain = true;
+  engine.readsAgain = true;
 }
 
 /**
@@ -177,8 +174,8 @@ function requestLongLease(engine: Engine): void {
  * nothing running reports the short lease, because it no longer relies on any.
  */
 export function leaseFlags(engine: Engine): Pick<Frame, 'lease'> {
-  const {config, ownLease, leaving, services} = engine;
+  const {config, grants, leaving, services} = engine;
   if (!hasShortLease(config)) return {};
   const hasLeft = leaving === 'gone' && services.every(({state}) => isDown(state));
-  return {lease: ownLease.isShort || hasLeft ? 'short' : 'long'};
+  return {lease: isShort(grants.terms) || hasLeft ? 'short' : 'long'};
 }

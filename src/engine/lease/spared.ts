@@ -63,7 +63,8 @@ export function allPeersRespectFreeze({peers}: Engine): boolean {
 
 /**
  * Returns true if the service's other nodes know what we first announced in heartbeat number
- * `sequence`, at the time `atMs`. It is also enough that the announcement is on the stores, because a node must read those before it takes over.
+ * `sequence`, at the time `atMs`. It is also enough that the announcement is on the stores, because
+ * a node must read those before it takes over.
  */
 export function isAnnouncementKnown(
   engine: Engine,

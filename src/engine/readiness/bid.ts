@@ -11,20 +11,21 @@
  */
 
 import type {NodeName} from '../../base/common/ids.ts';
-import {hasRoles, isSameBid, isVacant, type Bid, type Roles} from '../../base/common/roles.ts';
+import {hasRoles, isSameBid, isVacant, type Bid, type Roles} from '../../replica/roles.ts';
 import {wakeRelated} from '../placement/relations.ts';
 import {isDead} from '../resources/dead-resources.ts';
 import {restartsOf} from '../resources/restart-limits.ts';
 import {probesOfPart} from '../resources/stray-primary.ts';
 import {probeAfterRunning} from '../service/plans.ts';
 import {announceService} from '../../state/reports.ts';
-import {losesInCrash} from '../../state/replication.ts';
 import {persistChanged} from '../../state/emit.ts';
 import type {Election} from '../../state/readiness.ts';
 import {rolesOf} from '../../state/roles.ts';
 import type {ServiceRuntime} from '../../state/service.ts';
 import {markDirty, type Engine} from '../../state/state.ts';
 import {updateStandbyHealth} from './standby-health.ts';
+import {losesInCrash} from '../../replica/scheme.ts';
+import {schemeOf} from '../../state/service.ts';
 
 /**
  * Recomputes this node's bid, together with what is known about the local replica, and announces
@@ -69,7 +70,7 @@ function noteFollowing(engine: Engine, service: ServiceRuntime, {roles, measured
   // Both the current roles and those under which the last check ran (`measured`) must match the
   // record.
   const follows =
-    replica.schemeOf(config)?.kind === 'agent' &&
+    schemeOf(service)?.kind === 'agent' &&
     roles.primary !== engine.node &&
     matchesRecord(roles) &&
     matchesRecord(measured?.roles) &&
@@ -99,7 +100,7 @@ function notePossibleDataLoss(engine: Engine, service: ServiceRuntime, {primary}
   // replicates from the primary again, or is the primary.
   const hasAllWrites = replication.follows || isPrimary;
   const isReloaded =
-    losesInCrash(replica.schemeOf(config)) && (isLost || (replication.isReloaded && !hasAllWrites));
+    losesInCrash(schemeOf(service)) && (isLost || (replication.isReloaded && !hasAllWrites));
   if (isReloaded === replication.isReloaded) return;
   replication.isReloaded = isReloaded;
   persistChanged(engine, service);

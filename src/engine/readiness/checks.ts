@@ -19,6 +19,7 @@ import {changesOf, isFlapping, type Answered} from '../../state/readiness.ts';
 import type {ServiceRuntime} from '../../state/service.ts';
 import type {Engine} from '../../state/state.ts';
 import {roundOverdueMs} from './rounds.ts';
+import {schemeOf} from '../../state/service.ts';
 
 /**
  * Returns the current results of all checks on whether this node could start the service. It only
@@ -155,7 +156,7 @@ function replicaChecks({node}: Engine, service: ServiceRuntime): readonly AgedCh
   // `ahead` names the node that has writes which the local replica lacks.
   const {ahead} = replica;
   // Scheduled replication is always behind, and a planned move brings it up to date.
-  if (ahead === null || (replica.schemeOf(config)?.kind ?? 'scheduled') === 'scheduled') return [];
+  if (ahead === null || (schemeOf(service)?.kind ?? 'scheduled') === 'scheduled') return [];
   const detail = `its replica lacks the last writes of ${ahead}`;
   return [{about: 'copy', word: 'behind', detail, ageMs: 0}];
 }

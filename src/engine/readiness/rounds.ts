@@ -26,7 +26,7 @@ import {isFlapping, withCheckResult, type Question} from '../../state/readiness.
 import {positionsOf} from '../../state/roles.ts';
 import type {ServiceRuntime} from '../../state/service.ts';
 import type {Engine} from '../../state/state.ts';
-import {isVacant} from '../../base/common/roles.ts';
+import {isVacant} from '../../replica/roles.ts';
 import {readyIntervalMs} from '../../config/times/ready-interval.ts';
 import {setFailureMark} from '../service/failed-start.ts';
 

@@ -9,7 +9,7 @@
 
 import {standbysOf} from '../../config/options/placement.ts';
 import {weakestOf} from '../../base/common/readiness.ts';
-import type {Part} from '../../base/common/roles.ts';
+import type {Part} from '../../replica/roles.ts';
 import {plainStates} from '../../base/common/words.ts';
 import {countsAtAll} from '../../failover/merge-probes.ts';
 import {wakeRelated} from '../placement/relations.ts';

@@ -14,7 +14,7 @@
  * There are two different reasons why this node may be unable to rely on its record:
  * - A *doubt* concerns one peer, which may have made a newer record that we have not seen. A new
  *   daemon begins with such doubts (`unheard`), and `replica.lapse` raises them when this node
- *   loses its lease. A doubt can block a promotion here (ownership/doubts.ts), and is not saved.
+ *   loses its lease. A doubt can block a promotion here (replica/doubts.ts), and is not saved.
  * - `isUnsure` concerns this node itself. It has missed so many records that its saved state, and
  *   perhaps its data, may have been restored from a backup. The flag is saved, and blocks a
  *   promotion even if the newest record lists our replica.
@@ -33,16 +33,14 @@
  * learns that its own replica must not be promoted.
  */
 
-import {allOf, isNewer, isRival} from '../../base/common/replication-record.ts';
-import type {ReplicationRecord} from '../../base/common/replication-record.ts';
+import {allOf, isNewer, isRival} from '../../replica/record.ts';
+import type {ReplicationRecord} from '../../replica/record.ts';
 import type {NodeName} from '../../base/common/ids.ts';
 import {isLeasedByMajority} from '../../config/times/inequalities.ts';
 import type {ServiceReport} from '../../heartbeat/types.ts';
-import {hasLostSavedState} from '../../ownership/doubts.ts';
 import {mayContinueWithoutUs, promisesToRead} from '../../ownership/read-promise.ts';
 import {NodeLease} from '../../ownership/node-lease.ts';
 import {announceService} from '../../state/reports.ts';
-import type {HeardReplica} from '../../state/replication.ts';
 import {persistChanged} from '../../state/emit.ts';
 import type {PeerRuntime} from '../../state/peer.ts';
 import type {ServiceRuntime} from '../../state/service.ts';
@@ -50,6 +48,10 @@ import {markDirty, type Engine} from '../../state/state.ts';
 import {hearPositions} from './confirmed-positions.ts';
 import {runs, otherNodes, updateReplicaReport, fromWire} from './replica-reports.ts';
 import {hearStorePromise} from './store-promises.ts';
+import type {HeardReplica} from '../../replica/facts.ts';
+import {mayHaveForgottenWrites} from '../../ownership/promotion.ts';
+import {schemeOf} from '../../state/service.ts';
+import {suggestsRestoredState} from '../../replica/restored-state.ts';
 
 /**
  * Processes the replication part of a peer's report on a service. Call this for each report, BEFORE
@@ -74,7 +76,7 @@ export function onPeerReplicaReport(
   const report = decodeReport(engine, service, arrived);
   const doubtUpdate = doubtUpdateFor(engine, service, peer, report);
   // A service without replication needs only step 3.
-  if (replica.schemeOf(config) === null)
+  if (schemeOf(service) === null)
     return isNewHeartbeat ? replica.hear(peer.name, doubtUpdate) : undefined;
   // Step 1: remember the report.
   if (report === undefined) replication.heard.delete(peer.name);
@@ -87,7 +89,7 @@ export function onPeerReplicaReport(
   if (record !== null && reported.confirmed)
     hearPositions(engine, service, record, reported.confirmed);
   // Step 3: update the doubt, unless the peer has forgotten which records it may have made.
-  if (isNewHeartbeat && !hasLostSavedState(engine, service, peer.name))
+  if (isNewHeartbeat && !mayHaveForgottenWrites(engine, service, peer.name))
     replica.hear(peer.name, doubtUpdate);
   // Step 4: let the running primary confirm our record.
   const wasUnsure = replica.isUnsure;
@@ -161,7 +163,10 @@ export function adoptIfNewer(
   const own = replica.record;
   if (!isNewer(record, own) || isRival(record, own)) return;
   // A gap is not held against this node if the running primary itself reports the record.
-  const isUnsure = replica.isUnsure || (!isLive && suggestsRestoredState(engine, service, record));
+  const storesForQuorum =
+    isLeasedByMajority(engine.config) && schemeOf(service)?.kind === 'awaited';
+  const ownState = {node: engine.node, replica, storesForQuorum};
+  const isUnsure = replica.isUnsure || (!isLive && suggestsRestoredState(ownState, record));
   replica.believe({record, isUnsure});
   const replacesOwn = own?.writer === engine.node && record.writer !== engine.node;
   if (replacesOwn && service.state === 'STARTED' && new NodeLease(engine).appliesTo(service))
@@ -177,53 +182,6 @@ export function adoptIfNewer(
   // Announce the record at once, because the primary waits until this node sends it too.
   if (updateReplicaReport(engine, service)) announceService(engine, service);
   markDirty(engine, service);
-}
-
-/**
- * Returns true if the gap between our record and the newer `record` suggests that this node's saved
- * state, and perhaps its data, was restored from a backup. A power failure can lose the last
- * record, but not more than one.
- */
-function suggestsRestoredState(
-  engine: Engine,
-  service: ServiceRuntime,
-  record: ReplicationRecord,
-): boolean {
-  const {record: own, doubts} = service.replica;
-  // Nothing was written under the record of a failed first start (`isBlank`).
-  if (isDirectSuccessor(engine, own, record) || record.isBlank === true) return false;
-  // The gap counts only while this daemon is still catching up after its start.
-  if (![...doubts.values()].some(({cause}) => cause === 'unheard')) return false;
-  const listsThisNode = record.writer === engine.node || record.copies.includes(engine.node);
-  // If records are stored by a majority of the nodes, a node without any record may have lost one
-  // for which it was part of that majority.
-  const mayHaveLostStoredRecord =
-    own === null && isLeasedByMajority(engine.config) && hasSynchronousStandbys(service);
-  return listsThisNode || mayHaveLostStoredRecord;
-}
-
-/**
- * Returns true if `record` directly follows `own`, so that this node has missed nothing. The result
- * is false if the record is of a start on this very node, because the node has then forgotten a run
- * in which it may have written data.
- */
-function isDirectSuccessor(
-  {node}: Engine,
-  own: ReplicationRecord | null,
-  record: ReplicationRecord,
-): boolean {
-  if (own === null) return false;
-  // Version 0 marks a record that the primary did not make itself, so it shows no gap.
-  if (record.version === 0 && record.writer === own.writer) return true;
-  if (record.epoch === own.epoch) return record.version <= own.version + 1;
-
-  const isNextStart = record.epoch === own.epoch + 1 && record.version === own.version + 1;
-  return isNextStart && record.writer !== node;
-}
-
-/** Returns true if commits wait for synchronous standbys, as with PostgreSQL. */
-function hasSynchronousStandbys({replica, config}: ServiceRuntime): boolean {
-  return replica.schemeOf(config)?.kind === 'awaited';
 }
 
 /**

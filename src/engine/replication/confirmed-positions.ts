@@ -1,6 +1,6 @@
 /**
  * Collects and saves the confirmed positions of replicated databases, by which their drivers
- * recognize restored data (base/common/confirmed-position.ts). The engine compares no data with
+ * recognize restored data (replica/position.ts). The engine compares no data with
  * them. A position travels with the replication record:
  * 1. The primary's driver reports it in a probe, and the primary adds the epoch of its record.
  * 2. Each node sends the newest position that it knows in its regular heartbeats, and so in its
@@ -16,15 +16,14 @@
  * no journal record and, while there is a primary, no evaluation of the service.
  */
 
-import type {ConfirmedPosition} from '../../base/common/confirmed-position.ts';
-import {confirmedPositionField} from '../../base/common/replication-record-field.ts';
-import {isRival, type ReplicationRecord} from '../../base/common/replication-record.ts';
+import type {ConfirmedPosition} from '../../replica/position.ts';
+import {confirmedPositionField} from '../../replica/record-field.ts';
+import {isRival, type ReplicationRecord, namesNode} from '../../replica/record.ts';
 import {readOrNull} from '../../base/common/fields.ts';
 import {hashName} from '../../base/common/hash.ts';
-import {isVacant, primaryRid} from '../../base/common/roles.ts';
+import {isVacant, primaryRid} from '../../replica/roles.ts';
 import type {ResourceProbe} from '../../failover/types.ts';
 import type {PositionReport} from '../../heartbeat/types.ts';
-import {namesNode} from '../../ownership/store-promise.ts';
 import {isDown} from '../../state/reports.ts';
 import {persistChanged} from '../../state/emit.ts';
 import {trackedInstances} from '../../state/positions.ts';

@@ -9,13 +9,13 @@ import {copyReceivers} from '../../base/common/copy-receivers.ts';
 import type {NodeName} from '../../base/common/ids.ts';
 import type {ResourceConfig, ServiceConfig} from '../../config/types.ts';
 import {traitsOf} from '../../drivers/traits.ts';
-import {losesInCrash, type ReplicationScheme, type Feed} from '../../state/replication.ts';
 import {Positions} from '../../state/positions.ts';
-import {Replica} from '../../state/replica.ts';
+import {Replica} from '../../replica/replica.ts';
 import type {ServiceFacts} from '../../state/saved-state.ts';
 import type {ServiceRuntime} from '../../state/service.ts';
 import type {Engine} from '../../state/state.ts';
 import {singleNodeSyncSets} from './adopt-records.ts';
+import {losesInCrash, type ReplicationScheme, type Feed} from '../../replica/scheme.ts';
 
 /**
  * The kinds of replication: commits wait for a standby (`awaited`, as in PostgreSQL), writes are
@@ -97,8 +97,9 @@ export function savedReplication(
   );
   const others = config.nodes.filter((name) => name !== node);
   return {
-    replica: new Replica(node, schemeOf, {record, isUnsure: saved?.unsure === true}, unheard),
+    replica: new Replica(node, {record, isUnsure: saved?.unsure === true}, unheard),
     replication: {
+      schemeOf,
       heard: new Map(),
       sent: null,
       follows: false,

@@ -12,15 +12,10 @@
  * is safe, because a record that lists fewer replicas permits fewer promotions.
  */
 
-import {
-  allOf,
-  isSameSyncSet,
-  type ReplicationRecord,
-  type SyncSet,
-} from '../../base/common/replication-record.ts';
+import {allOf, isSameSyncSet, type ReplicationRecord, type SyncSet} from '../../replica/record.ts';
 import type {NodeName} from '../../base/common/ids.ts';
 import type {ServiceRuntime} from '../../state/service.ts';
-import {schemeOf} from './status.ts';
+import {schemeOf} from '../../state/service.ts';
 
 /**
  * Returns the synchronous set for the successor of `record`, which the primary on this node has

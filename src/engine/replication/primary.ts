@@ -27,7 +27,7 @@
  * *stall* is a period in which the daemon did not run.
  */
 
-import {isRival, type ReplicationRecord} from '../../base/common/replication-record.ts';
+import {isRival, type ReplicationRecord} from '../../replica/record.ts';
 import type {NodeName} from '../../base/common/ids.ts';
 import {NodeLease} from '../../ownership/node-lease.ts';
 import {isDown} from '../../state/reports.ts';

@@ -41,24 +41,24 @@ import {
   isSameSyncSet,
   type ReplicationRecord,
   type SyncSet,
-} from '../../base/common/replication-record.ts';
+} from '../../replica/record.ts';
 import type {Grounds} from '../../failover/grounds.ts';
-import {settleDoubts} from '../../ownership/doubts.ts';
 import {NodeLease} from '../../ownership/node-lease.ts';
 import {announceService, isDown} from '../../state/reports.ts';
-import type {ReplicationScheme} from '../../state/replication.ts';
 import {persistChanged} from '../../state/emit.ts';
 import type {ServiceRuntime} from '../../state/service.ts';
 import type {Engine} from '../../state/state.ts';
 import {singleNodeSyncSets} from './adopt-records.ts';
 import {noteStored} from './stored-records.ts';
 import {otherNodes, runs, updateReplicaReport} from './replica-reports.ts';
-import {schemeOf} from './status.ts';
 import {quorumOfFeed, intersectSyncSets} from './sync-set.ts';
 import {quorumWithoutGaps} from './gaps.ts';
 import {nextEpochAndPrimary} from './primary.ts';
 import {noteExcludedPeers, saveEndOfReliance} from './store-promises.ts';
 import {dropHarmlessSyncSets} from './earlier-sets.ts';
+import type {ReplicationScheme} from '../../replica/scheme.ts';
+import {schemeOf} from '../../state/service.ts';
+import {settleDoubts} from '../../ownership/promotion.ts';
 
 /**
  * Returns the record that tells the primary's driver which replicas its commits must wait for.
@@ -132,7 +132,7 @@ export function maintainReplicationRecord(engine: Engine, service: ServiceRuntim
   );
 }
 
-/** Saves that this node has been the primary since it booted (ownership/doubts.ts). */
+/** Saves that this node has been the primary since it booted (replica/doubts.ts). */
 function savePrimaryBoot(engine: Engine, service: ServiceRuntime): void {
   if (service.replication.primaryBoot === engine.bootId) return;
   service.replication.primaryBoot = engine.bootId;

@@ -17,8 +17,8 @@
  * one.
  */
 
-import {replicationRecordField} from '../../base/common/replication-record-field.ts';
-import type {ReplicationRecord} from '../../base/common/replication-record.ts';
+import {replicationRecordField} from '../../replica/record-field.ts';
+import type {ReplicationRecord} from '../../replica/record.ts';
 import {readOrNull} from '../../base/common/fields.ts';
 import {hashName, hex32} from '../../base/common/hash.ts';
 import type {NodeName} from '../../base/common/ids.ts';
@@ -26,10 +26,11 @@ import type {ReplicaReport} from '../../heartbeat/types.ts';
 import {promisesToRead} from '../../ownership/read-promise.ts';
 import {canStoreRecord, usesStorePromise} from '../../ownership/store-promise.ts';
 import {hasRoomOnStores} from './stored-records.ts';
-import type {HeardReplica} from '../../state/replication.ts';
 import type {ServiceRuntime} from '../../state/service.ts';
 import type {Engine} from '../../state/state.ts';
 import type {ServiceState} from '../../base/common/words.ts';
+import type {HeardReplica} from '../../replica/facts.ts';
+import {schemeOf} from '../../state/service.ts';
 
 /**
  * The prefix of a placeholder name for a node that a record lists but our configuration does not.
@@ -50,7 +51,7 @@ export function otherNodes({node}: Engine, {config}: ServiceRuntime): readonly N
  */
 export function updateReplicaReport(engine: Engine, service: ServiceRuntime): boolean {
   const {replica, replication, state, config} = service;
-  if (replica.schemeOf(config) === null) {
+  if (schemeOf(service) === null) {
     replication.sent = null;
 
     return false;

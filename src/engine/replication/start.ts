@@ -23,7 +23,7 @@
  * transfers, such as rsync).
  */
 
-import {allOf, isComplete, type ReplicationRecord} from '../../base/common/replication-record.ts';
+import {allOf, isComplete, type ReplicationRecord} from '../../replica/record.ts';
 import type {NodeName} from '../../base/common/ids.ts';
 import type {Grounds} from '../../failover/grounds.ts';
 import type {PlanOutcome, PlanProgress} from '../../failover/types.ts';
@@ -31,7 +31,8 @@ import type {ServiceRuntime} from '../../state/service.ts';
 import type {Engine} from '../../state/state.ts';
 import {otherNodes} from './replica-reports.ts';
 import {nextVersion, publish} from './record.ts';
-import {schemeOf, isReachable} from './status.ts';
+import {isReachable} from './status.ts';
+import {schemeOf} from '../../state/service.ts';
 
 /**
  * Returns the first record of a start, for a service with synchronous replication. Returns an empty

@@ -12,18 +12,11 @@
 
 import type {NodeName} from '../../base/common/ids.ts';
 import {isAcross} from '../../config/times/sites.ts';
-import type {ReplicationScheme} from '../../state/replication.ts';
 import {isAlive} from '../../state/peer.ts';
 import type {ServiceRuntime} from '../../state/service.ts';
 import type {Engine} from '../../state/state.ts';
 import {otherNodes, runs} from './replica-reports.ts';
-
-/**
- * Returns the service's kind of replication and the resources that replicate (`feeds`), or null if
- * the service is not replicated.
- */
-export const schemeOf = ({replica, config}: ServiceRuntime): ReplicationScheme | null =>
-  replica.schemeOf(config);
+import {schemeOf} from '../../state/service.ts';
 
 /**
  * Returns true if the primary never waits for the replica on `node`, because that node is at the

@@ -3,8 +3,7 @@
  * ownership/store-promise.ts explains the promise and numbers its steps.
  */
 
-import {namesNode, usesStorePromise} from '../../ownership/store-promise.ts';
-import type {HeardReplica} from '../../state/replication.ts';
+import {usesStorePromise} from '../../ownership/store-promise.ts';
 import {persistChanged} from '../../state/emit.ts';
 import type {Input} from '../../state/inputs.ts';
 import type {PeerRuntime} from '../../state/peer.ts';
@@ -12,6 +11,8 @@ import type {ServiceRuntime} from '../../state/service.ts';
 import {markDirty, type Engine} from '../../state/state.ts';
 import {announceService, hasReceivedStates} from '../../state/reports.ts';
 import {otherNodes, updateReplicaReport} from './replica-reports.ts';
+import type {HeardReplica} from '../../replica/facts.ts';
+import {namesNode} from '../../replica/record.ts';
 
 interface Arrived {
   readonly peer: PeerRuntime;

@@ -13,11 +13,11 @@
  *    before it promotes itself (ownership/read-promise.ts).
  */
 
-import {settleDoubts} from '../../ownership/doubts.ts';
 import type {ServiceRuntime} from '../../state/service.ts';
 import {mediumOf, type Engine} from '../../state/state.ts';
 import {hasStores, inEveryGroup} from '../../lease/groups.ts';
 import type {DiskConfig} from '../../config/types.ts';
+import {settleDoubts} from '../../ownership/promotion.ts';
 
 /**
  * Ends the doubts about nodes that are off or shut down, while their stored reports can still be

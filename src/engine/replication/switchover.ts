@@ -18,7 +18,7 @@
  * example, the start ends first, and a later probe passes the record to the driver.
  */
 
-import {allOf} from '../../base/common/replication-record.ts';
+import {allOf} from '../../replica/record.ts';
 import type {ServiceName} from '../../base/common/ids.ts';
 import type {PlanId} from '../../failover/types.ts';
 import type {ServiceRuntime} from '../../state/service.ts';

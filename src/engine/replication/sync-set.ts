@@ -19,15 +19,16 @@
  * that were up to date when the service started here and have not received a transfer since.
  */
 
-import {allOf, type Copied, type SyncSet} from '../../base/common/replication-record.ts';
+import {allOf, type Copied, type SyncSet} from '../../replica/record.ts';
 import type {NodeName} from '../../base/common/ids.ts';
 import type {ServiceProbe} from '../../failover/types.ts';
-import type {Feed} from '../../state/replication.ts';
 import {isAlive} from '../../state/peer.ts';
 import type {ServiceRuntime} from '../../state/service.ts';
 import type {Engine} from '../../state/state.ts';
 import {otherNodes} from './replica-reports.ts';
-import {schemeOf, isReachable, isNodeDown} from './status.ts';
+import {isReachable, isNodeDown} from './status.ts';
+import type {Feed} from '../../replica/scheme.ts';
+import {schemeOf} from '../../state/service.ts';
 
 /** The synchronous set that names no replica. */
 const emptySyncSet = allOf([]);

@@ -12,7 +12,7 @@
  */
 
 import type {ResourceId, ServiceName} from '../../base/common/ids.ts';
-import {instanceOf} from '../../base/common/roles.ts';
+import {instanceOf} from '../../replica/roles.ts';
 import {intervalOf, policyOf} from '../../config/service/repair-policy.ts';
 import type {ResourceConfig} from '../../config/types.ts';
 import {traitsOf} from '../../drivers/traits.ts';
@@ -28,6 +28,7 @@ import {setFailureMark} from '../service/failed-start.ts';
 import {ranHere} from '../service/machine.ts';
 import {requestProbe} from '../service/plans.ts';
 import {isDead, isUnfit} from './dead-resources.ts';
+import {schemeOf} from '../../state/service.ts';
 
 /** The interval between two checks of a program that does not respond but has not timed out yet. */
 const silentPauseMs = 1_000;
@@ -70,7 +71,7 @@ export function checkDue(engine: Engine, service: ServiceRuntime): void {
   // (`mayLiveUnseen`), which can be slow, except for promotable resources (`part`) and replication
   // resources (`feeds`). The latter must report on the replicas before their driver is given the
   // next replication record.
-  const feeds = service.replica.schemeOf(service.config)?.feeds ?? [];
+  const feeds = schemeOf(service)?.feeds ?? [];
   const isAwaited = (one: ResourceConfig): boolean =>
     !mayLiveUnseen(one) || one.part !== undefined || feeds.some(({rid}) => rid === one.rid);
   const ridsOf = (some: readonly ResourceConfig[]) => some.map(({rid}) => rid);

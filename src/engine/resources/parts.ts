@@ -32,7 +32,7 @@ import {StartRequest} from '../../ownership/start-request.ts';
 import {TurnEvidence} from '../../ownership/evidence.ts';
 import {askPermit} from '../service/permits.ts';
 import type {Permit} from '../../ownership/permit.ts';
-import {hasRoles, instanceOf, primaryRid} from '../../base/common/roles.ts';
+import {hasRoles, instanceOf, primaryRid} from '../../replica/roles.ts';
 
 export type PartCommand = Extract<Command, {readonly verb: 'start' | 'stop' | 'restart'}>;
 

@@ -12,7 +12,7 @@ import {isCandidate} from '../placement/candidates.ts';
 import type {Engine} from '../../state/state.ts';
 import {isAlive, type PeerRuntime} from '../../state/peer.ts';
 import type {ServiceRuntime} from '../../state/service.ts';
-import {hasRoles} from '../../base/common/roles.ts';
+import {hasRoles} from '../../replica/roles.ts';
 import {lacksCurrentReplica} from '../replication/status.ts';
 import {readyOn} from '../placement/ready-nodes.ts';
 

@@ -35,7 +35,7 @@ import type {Engine} from '../../state/state.ts';
 import type {ServiceRuntime} from '../../state/service.ts';
 import {nextRestartMs, noteAiling, decideToStay} from '../service/ailing.ts';
 import {isUnfit, failedResourceProbes} from './dead-resources.ts';
-import {hasRoles} from '../../base/common/roles.ts';
+import {hasRoles} from '../../replica/roles.ts';
 import {refuseIfResourceHeld} from '../../ownership/held-resources.ts';
 import {idleTexts} from '../../config/service/repair-policy.ts';
 import {type FailedResource, type Failure, isRequired, repairStateOf} from './restart-limits.ts';

@@ -19,7 +19,7 @@
 import {repairDelaysOf} from '../../config/service/repair-policy.ts';
 import type {PlanOutcome} from '../../failover/types.ts';
 import {exitCodes} from '../../base/common/exit-codes.ts';
-import {hasRoles} from '../../base/common/roles.ts';
+import {hasRoles} from '../../replica/roles.ts';
 import type {ResourceId} from '../../base/common/ids.ts';
 import {answer, cause, notice} from '../../state/emit.ts';
 import {peerRunningService} from '../service/whereabouts.ts';

@@ -8,7 +8,7 @@
  */
 
 import type {ResourceId} from '../../base/common/ids.ts';
-import type {Part} from '../../base/common/roles.ts';
+import type {Part} from '../../replica/roles.ts';
 import type {Cause} from '../../base/common/words.ts';
 import type {ResourceProbe} from '../../failover/types.ts';
 import {sendEvent} from '../service/machine.ts';

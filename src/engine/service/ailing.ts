@@ -21,7 +21,7 @@
 
 import type {ResourceId} from '../../base/common/ids.ts';
 import type {ReadinessReport} from '../../base/common/readiness.ts';
-import {hasRoles} from '../../base/common/roles.ts';
+import {hasRoles} from '../../replica/roles.ts';
 import {handedBy} from '../../ownership/epoch.ts';
 import type {Ailing} from '../../state/resource-health.ts';
 import type {ServiceRuntime} from '../../state/service.ts';

@@ -13,7 +13,7 @@
  */
 
 import type {ReasonCode} from '../../base/common/reasons.ts';
-import {hasRoles} from '../../base/common/roles.ts';
+import {hasRoles} from '../../replica/roles.ts';
 import type {ServiceState} from '../../base/common/words.ts';
 import type {FailedStop, RetryRuntime} from '../../state/retries.ts';
 import type {ServiceRuntime} from '../../state/service.ts';

@@ -18,8 +18,7 @@ import {exitCodes} from '../../base/common/exit-codes.ts';
 import {siteNodes} from '../../config/times/sites.ts';
 import type {NodeName} from '../../base/common/ids.ts';
 import {announceService} from '../../state/reports.ts';
-import {whyDataStaysBehind} from '../../state/replication.ts';
-import {schemeOf, lacksCurrentReplica} from '../replication/status.ts';
+import {lacksCurrentReplica} from '../replication/status.ts';
 import {TurnEvidence} from '../../ownership/evidence.ts';
 import {isAble} from '../placement/candidates.ts';
 import {unprovenPeers} from '../../ownership/peers-stopped.ts';
@@ -43,6 +42,8 @@ import {plainStates} from '../../base/common/words.ts';
 import {checkPeersAllowStart} from '../../ownership/instance.ts';
 import {unreadyOn, byScore, unreadyText} from '../placement/ready-nodes.ts';
 import {refuseIfResourceHeld} from '../../ownership/held-resources.ts';
+import {whyDataStaysBehind} from '../../replica/scheme.ts';
+import {schemeOf} from '../../state/service.ts';
 
 /** The time that a switchover gets in addition to its resources' stop and start times, in ms. */
 const handOverMarginMs = 30_000;

@@ -12,6 +12,7 @@ import {no, type Refusal} from '../../ownership/refusal.ts';
 import {StartRequest} from '../../ownership/start-request.ts';
 import type {ServiceRuntime} from '../../state/service.ts';
 import type {Engine} from '../../state/state.ts';
+import {schemeOf} from '../../state/service.ts';
 
 /**
  * Sends a proposal to the state machine. Returns the permit if it is granted, and otherwise null.
@@ -58,7 +59,7 @@ export function recoveryGrounds(
   engine: Engine,
   service: ServiceRuntime,
 ): Pick<Grounds, 'mayRecover'> {
-  if (service.replica.schemeOf(service.config)?.kind !== 'agent') return {};
+  if (schemeOf(service)?.kind !== 'agent') return {};
   const {ok} = askPermit('recover', new StartRequest(engine, service, new TurnEvidence(engine)));
   return ok ? {mayRecover: true} : {};
 }

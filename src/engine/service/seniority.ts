@@ -15,7 +15,7 @@
 
 import {familyOf} from '../../base/common/families.ts';
 import {proofNeeded, proofRank} from '../../base/common/proof.ts';
-import {hasRoles} from '../../base/common/roles.ts';
+import {hasRoles} from '../../replica/roles.ts';
 import {leasesOf} from '../../config/times/inequalities.ts';
 import {traitsOf} from '../../drivers/traits.ts';
 import type {TurnEvidence} from '../../ownership/evidence.ts';

@@ -11,7 +11,7 @@
  * afterwards the time at which the result expires.
  */
 
-import {hasRoles} from '../../base/common/roles.ts';
+import {hasRoles} from '../../replica/roles.ts';
 import {lateBeats} from '../../config/times/fence-time.ts';
 import {lastOwner} from '../../ownership/epoch.ts';
 import {hasProbed, refuseUntilOwnProbe} from '../../ownership/fresh-probe.ts';

@@ -3,20 +3,20 @@
  * which one is the newest. The result is only displayed, and no decision depends on it.
  *
  * The main input is the replication `record`, which names the last primary (the `writer`) and the
- * replicas that have its writes (base/common/replication-record.ts). A replica's `reach` is its
+ * replicas that have its writes (replica/record.ts). A replica's `reach` is its
  * position in the replication stream, such as a WAL position.
  *
  * The rating (`word`) is `complete`, `incomplete`, `unknown`, `asynchronous` (may lack the last
  * writes), or `in-quorum` (one of a group that together has every write).
  */
 
-import type {DataPosition} from '../../base/common/confirmed-position.ts';
+import type {DataPosition} from '../../replica/position.ts';
 import {lackText} from '../../base/common/copy-readiness.ts';
-import {isComplete, type ReplicationRecord} from '../../base/common/replication-record.ts';
+import {isComplete, type ReplicationRecord} from '../../replica/record.ts';
 import type {NodeName} from '../../base/common/ids.ts';
 import type {AgedCheck, Reach} from '../../base/common/readiness.ts';
-import type {ReplicationKind} from '../../state/replication.ts';
 import type {CopyState} from '../../state/view-services.ts';
+import type {ReplicationKind} from '../../replica/scheme.ts';
 
 /** Everything that the rating is based on. copy-view.ts collects it. */
 export interface ReplicaFacts {

@@ -4,11 +4,11 @@
  * replicas that have its writes.
  */
 
-import {isRival} from '../../base/common/replication-record.ts';
+import {isRival} from '../../replica/record.ts';
 import type {NodeName} from '../../base/common/ids.ts';
 import type {AgedCheck} from '../../base/common/readiness.ts';
-import {refuseIfNewerDataMayExist} from '../../ownership/doubts.ts';
-import type {PromotionCheck} from '../../ownership/promotion-check.ts';
+import {replicaFactsOf} from '../../ownership/promotion.ts';
+import {objectIfNewerDataMayExist} from '../../replica/doubts.ts';
 import {lastOwner} from '../../ownership/epoch.ts';
 import {isAlive, isOff, type PeerRuntime} from '../../state/peer.ts';
 import {heardChecks} from '../../state/readiness.ts';
@@ -17,6 +17,7 @@ import type {Engine} from '../../state/state.ts';
 import type {CopyState} from '../../state/view-services.ts';
 import {compareReplicas} from './compare-replicas.ts';
 import {isRoleCheck} from './role-view.ts';
+import {schemeOf} from '../../state/service.ts';
 
 const none: ReadonlyMap<NodeName, CopyState> = new Map();
 
@@ -28,7 +29,7 @@ export function copyStates(
 ): ReadonlyMap<NodeName, CopyState> {
   const {config, replica, replication, ready} = service;
   const {record} = replica;
-  const scheme = replica.schemeOf(config);
+  const scheme = schemeOf(service);
   if (scheme === null || (record === null && service.epoch === 0)) return none;
   const peers = config.nodes.flatMap((node) => engine.peers.get(node) ?? []);
   const unreachable = peers.filter((peer) => !isAlive(peer));
@@ -38,8 +39,7 @@ export function copyStates(
   // unreachable node that may have a newer one.
   const [rival] =
     [...replication.heard].find(([, one]) => record && isRival(record, one.record)) ?? [];
-  const newerRecordReason =
-    active === null ? newerRecord({engine, service, scheme}, unreachable) : null;
+  const newerRecordReason = active === null ? newerRecord(engine, service, unreachable) : null;
   // A node's `bid` in the election of a primary has its replication position as the `score`.
   const bids = [...(ready.election?.bids ?? [])].filter(
     ([node, {isFinal}]) => checks.has(node) && isFinal,
@@ -79,16 +79,22 @@ export function copyStates(
  * Returns why one of the `unreachable` nodes may have created a newer record, or may yet create
  * one. Returns null if none can.
  */
-function newerRecord(question: PromotionCheck, unreachable: readonly PeerRuntime[]): string | null {
-  const {replica, verdicts} = question.service;
+function newerRecord(
+  engine: Engine,
+  service: ServiceRuntime,
+  unreachable: readonly PeerRuntime[],
+): string | null {
+  const {replica, verdicts} = service;
   const writer = unreachable.find(({name}) => name === replica.record?.writer);
   // The last primary may still write, unless it is known to be off or a takeover from it is
   // permitted.
   if (writer && !isOff(writer) && verdicts.get(writer.name)?.verdict.decision !== 'take') {
     return `${writer.name} is unreachable, and may still write`;
   }
+  const facts = replicaFactsOf(engine, service);
+  const gone = unreachable.map(({name}) => facts.peers.get(name)!);
   // Keep only the reason, and cut off the advice that follows the colon.
-  return refuseIfNewerDataMayExist(question, unreachable)?.cause.detail.split(': ')[0] ?? null;
+  return objectIfNewerDataMayExist(facts, gone)?.detail.split(': ')[0] ?? null;
 }
 
 /** Returns the latest readiness check results of a node, which may be this one. */

@@ -2,7 +2,7 @@
 
 import {keptAlarm} from '../../base/common/kept-alarm.ts';
 import {alarmOf, type Alarm, type RecordedCode} from '../../base/common/problem-codes.ts';
-import {promotedBy} from '../../base/common/roles.ts';
+import {promotedBy} from '../../replica/roles.ts';
 import {atRest} from '../resources/health.ts';
 import type {FaultKind, ResourceFault} from '../../state/resource-health.ts';
 import {canStoreRecord, peerAwaitingStore, unstoredText} from '../../ownership/store-promise.ts';

@@ -12,7 +12,7 @@
  */
 
 import type {AgedCheck} from '../../base/common/readiness.ts';
-import {hasRoles, type Part} from '../../base/common/roles.ts';
+import {hasRoles, type Part} from '../../replica/roles.ts';
 import {isUpState} from '../placement/relations.ts';
 import {isDead} from '../resources/dead-resources.ts';
 import {isAlive, isOff, type PeerRuntime} from '../../state/peer.ts';

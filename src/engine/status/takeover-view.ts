@@ -32,6 +32,7 @@ import type {TakeoverView} from '../../state/view.ts';
 import {needsOrder} from '../../drivers/traits.ts';
 import type {NodeName} from '../../base/common/ids.ts';
 import {allMeans, type Means} from '../../config/times/takeover.ts';
+import {isShort} from '../../lease/terms.ts';
 
 /** The forecast when no takeover is possible. The proof `P0` is the weakest on the scale. */
 const impossible: TakeoverView = {possible: false, source: 'none', proof: 'P0', worstMs: null};
@@ -191,7 +192,7 @@ function estimate(
       owner === undefined
         ? last !== null && engine.guard.unguarded.has(config.name)
         : isUnguarded(owner, service),
-    isShort: owner === undefined ? engine.ownLease.isShort : owner.lease === 'short',
+    isShort: owner === undefined ? isShort(engine.grants.terms) : owner.lease === 'short',
   });
   return takeover && undamped(takeover);
 }

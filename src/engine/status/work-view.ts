@@ -1,6 +1,6 @@
 /** Returns the operations that this node is carrying out or preparing, for the status. */
 
-import {hasRoles} from '../../base/common/roles.ts';
+import {hasRoles} from '../../replica/roles.ts';
 import type {Input} from '../../state/inputs.ts';
 import type {Engine} from '../../state/state.ts';
 import {rebuildVerb, type Work} from '../../state/work.ts';

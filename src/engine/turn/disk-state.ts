@@ -14,7 +14,7 @@ import type {DiskAccess} from '../../state/store-trust.ts';
 import {checkDiskAccess} from '../stores/disk-access.ts';
 import {expirePeerOnDisks} from '../lease/check-for-request.ts';
 import {settleAllDoubts} from '../replication/stored-records.ts';
-import {noteSlotWritten} from '../lease/last-node.ts';
+import {noteStoreGrant} from '../lease/grants.ts';
 import {refreshPeer} from './peer-state.ts';
 
 /**
@@ -35,7 +35,7 @@ export function onDiskState(engine: Engine, input: DiskAccess): void {
       medium.writeSequence = input.sequence ?? 0;
       // `isAsked` means that the write found the guard process's request for the long lease there.
       medium.isAsked = input.isAsked === true;
-      noteSlotWritten(engine, input);
+      noteStoreGrant(engine, input);
     } else {
       // Note which of our own heartbeats was already on the disk when this read began.
       if (input.issuedMs >= (medium.writeMs ?? Infinity))

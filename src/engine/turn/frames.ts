@@ -277,10 +277,9 @@ function padToEraseGuardRequest(
   medium: MediumRuntime,
   bytes: Uint8Array,
 ): Uint8Array {
-  const {ownLease, config} = engine;
-  // `isAsked` means that the guard's request is in the slot, and `unaware` lists the disks that do
-  // not have the daemon's request yet.
-  if (medium.isAsked !== true || ownLease.unaware.has(medium.id) || !hasShortLease(config))
+  const {ownLease, grants, config} = engine;
+  // `isAsked` means that the guard's request is in the slot.
+  if (medium.isAsked !== true || grants.isShortFor(medium.id) || !hasShortLease(config))
     return bytes;
   ownLease.clearedSequence = engine.sequence;
   const whole = new Uint8Array(bytes.length + requestBytes);

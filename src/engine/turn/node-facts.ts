@@ -61,7 +61,7 @@ function compareOwnFacts(facts: Comparison, engine: Engine): void {
   facts.add(engine.stall.graceEndsMs).add(pingReachable(engine));
   facts.add(watchdog.state).add(watchdog.detail);
   // This node's leases.
-  facts.add(engine.lastLease === null).add(engine.ownLease.unaware.size);
+  facts.add(engine.grants.terms.extendedMs).add(engine.grants.countShort());
   for (const medium of engine.media) facts.add(medium.fault);
   for (const disk of storesOf(engine.config)) facts.add(hasAnsweredLately(engine, disk));
   // What this node remembers about the others.

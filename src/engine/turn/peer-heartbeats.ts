@@ -61,6 +61,7 @@ import type {Input} from '../../state/inputs.ts';
 import type {OldWitnessEntry} from '../../arbitration/witness.ts';
 import {noteVersion} from '../stores/history.ts';
 import {adoptOldEntry} from '../replication/old-witness-entry.ts';
+import {notePeerGrant} from '../lease/grants.ts';
 import {isTooOldOnWitness} from '../../state/peer-release.ts';
 import {refreshSkew} from '../../ownership/skew.ts';
 
@@ -76,6 +77,7 @@ export function onPacket(
   if (result.kind !== 'accepted') return;
   const peer = engine.peers.get(result.node);
   if (peer === undefined) return;
+  notePeerGrant(engine, peer);
   if (peer.addresses.get(packet.link) !== packet.from) {
     const {link, from: address} = packet;
     peer.addresses.set(link, address);
@@ -115,6 +117,7 @@ export function onSlot(engine: Engine, slot: Omit<Input & {readonly type: 'slot'
   const options = {draining: engine.stall.isDraining, ...outSince(engine, peer)};
   const result = engine.peerView.receiveSlot(slot, slot.bytes, engine.nowMs, options);
   refreshDuplicate(engine);
+  notePeerGrant(engine, peer);
   noteSlotVersion(engine, peer, {disk: slot.disk, bytes: slot.bytes, got: result});
   // If the peer's daemon hangs, its guard process writes a request for a longer lease into the slot
   // (lease/own-lease.ts). Note whether this slot has one.

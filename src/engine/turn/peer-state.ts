@@ -28,10 +28,10 @@ import {isAlive, type PeerRuntime} from '../../state/peer.ts';
 import {isReportedOffAndSilent} from '../../state/fences.ts';
 import {countInstances} from '../../state/instances.ts';
 import {heardAgeMs, type Engine} from '../../state/state.ts';
-import type {NodeState} from '../../state/view-nodes.ts';
 import {discardStaleShutdown} from '../../ownership/endings.ts';
 import {notePeerConfigMatch} from '../change/change.ts';
 import {endChecksIfBack} from '../service/takeover-check.ts';
+import type {NodeState} from '../../base/common/words.ts';
 
 /**
  * Determines a peer's state from its links and disks. If the state changes, all services are

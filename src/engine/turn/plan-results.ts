@@ -12,7 +12,7 @@ import {mergeProbes} from '../../failover/merge-probes.ts';
 import type {PlanOutcome, PlanProgress, ResourceProbe} from '../../failover/types.ts';
 import type {ServiceEvent} from '../../fsm/types.ts';
 import type {ResourceId, ServiceName} from '../../base/common/ids.ts';
-import {stepWords} from '../../base/common/roles.ts';
+import {stepWords} from '../../replica/roles.ts';
 import {cause, notice, persistChanged, record} from '../../state/emit.ts';
 import {endFailedStop} from '../service/failed-stop.ts';
 import {sendEvent} from '../service/machine.ts';

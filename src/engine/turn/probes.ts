@@ -51,7 +51,7 @@ import type {ServiceRuntime} from '../../state/service.ts';
 import {isRecoveringFromStall} from './stall.ts';
 import type {Engine} from '../../state/state.ts';
 import {strayPrimary} from '../resources/stray-primary.ts';
-import {hasRoles} from '../../base/common/roles.ts';
+import {hasRoles} from '../../replica/roles.ts';
 import {activeStates} from '../../base/common/words.ts';
 import {stateFromProbe, needsRepair} from './state-from-probe.ts';
 import {resolveUnknownState} from './resolve-unknown.ts';

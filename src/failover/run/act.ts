@@ -10,7 +10,7 @@ import {formatDuration} from '../../base/common/duration.ts';
 import {actionMsMax, killGraceMs, leftoverGraceMs} from '../../base/common/ending.ts';
 import type {Readiness} from '../../base/common/readiness.ts';
 import {sleep, Task, whyOf, type Runtime, type Work} from '../../base/common/work.ts';
-import {rolesFor} from '../../base/common/roles.ts';
+import {rolesFor} from '../../replica/roles.ts';
 import {groundsOf, type Grounds} from '../grounds.ts';
 import {stopTriesMax} from '../plan.ts';
 import type {

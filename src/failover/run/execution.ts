@@ -16,7 +16,7 @@ import type {
   TriggerCall,
 } from '../types.ts';
 import type {Actor, Lingering, WorkDriver} from './act.ts';
-import {instanceOf} from '../../base/common/roles.ts';
+import {instanceOf} from '../../replica/roles.ts';
 
 export interface Execution {
   readonly runtime: Runtime;

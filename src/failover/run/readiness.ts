@@ -7,7 +7,7 @@ import {hideSecretWords} from '../../base/common/secret-names.ts';
 import {all, type Work} from '../../base/common/work.ts';
 import {guarded} from './act.ts';
 import type {Execution} from './execution.ts';
-import {rolesFor, type Roles} from '../../base/common/roles.ts';
+import {rolesFor, type Roles} from '../../replica/roles.ts';
 
 export interface ReadyQuestion {
   readonly service: ServiceConfig;

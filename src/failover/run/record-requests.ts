@@ -4,7 +4,7 @@
  * (engine/replication/switchover.ts).
  */
 
-import type {ReplicationRecord} from '../../base/common/replication-record.ts';
+import type {ReplicationRecord} from '../../replica/record.ts';
 import type {Timers} from '../../base/common/work.ts';
 import type {ActionPlan, PlanId, RequestRecord} from '../types.ts';
 

@@ -8,7 +8,7 @@
  */
 
 import type {ResourceConfig, ServiceConfig} from '../../config/types.ts';
-import type {ReplicationRecord} from '../../base/common/replication-record.ts';
+import type {ReplicationRecord} from '../../replica/record.ts';
 import type {ResourceId, ServiceName} from '../../base/common/ids.ts';
 import {plansParallelMax, servicesMax} from '../../base/common/limits.ts';
 import {Places} from '../../base/common/places.ts';

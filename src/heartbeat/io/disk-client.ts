@@ -16,13 +16,13 @@ import {RoundQueue, type AccessResult} from '../store/round-queue.ts';
 import {machineTimers, monotonicMs, packSlot, unpackSlot} from './disk-messages.ts';
 import type {DiskCommand, DiskReport, DiskTask, SlotRange} from './disk-messages.ts';
 import {fitsSlot} from '../slot.ts';
-import type {DiskAccess} from '../../state/store-trust.ts';
+import type {StoreAccess} from '../store/store-access.ts';
 
 /**
  * The result of an access, for the engine's input `disk-state`. It has no `identity` if the access
  * has failed, unless `isRolledBack` is set.
  */
-export type DiskState = Omit<DiskAccess, 'disk'>;
+export type DiskState = StoreAccess;
 
 /** One node's access to its slot on a store, and to those of its peers. */
 export interface StoreClient {

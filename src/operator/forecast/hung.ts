@@ -7,7 +7,7 @@
 import {formatDuration} from '../../base/common/duration.ts';
 import {actionMsMax, busyFactor, roundWaitMs} from '../../base/common/ending.ts';
 import type {ResourceId} from '../../base/common/ids.ts';
-import {primaryRid} from '../../base/common/roles.ts';
+import {primaryRid} from '../../replica/roles.ts';
 import type {Finding} from '../../config/findings/place.ts';
 import {idleTexts, policyOf, type RepairPolicy} from '../../config/service/repair-policy.ts';
 import {hasCheck} from '../../config/times/protection.ts';

@@ -11,13 +11,13 @@ import {
   leasesOf,
   stopBudgetMs,
   stopReserveMs,
-  guardStopMs,
   addressHoldMs,
 } from '../../config/times/inequalities.ts';
 import {leaseEnds, type LeaseEnds} from '../../config/times/lease-ends.ts';
 import {lastSteps} from './guard-words.ts';
 import type {Ground, Moment, Signs, Span} from './types.ts';
 import {storesOf} from '../../lease/groups.ts';
+import {guardStopMs} from '../../lease/margins.ts';
 
 /**
  * `off`: the node has no power. `unattended`: its daemon is dead or hangs, and only the guard

@@ -20,7 +20,7 @@ import {ownerFires} from './fencing.ts';
 import {faultSpecs, type FaultSpec} from './faults.ts';
 import {forecastOwner, type OwnerForecast} from './owner.ts';
 import type {FaultForecast, Ground, Moment, Outcome, ServiceForecast, Span} from './types.ts';
-import {hasRoles} from '../../base/common/roles.ts';
+import {hasRoles} from '../../replica/roles.ts';
 import {stopBudgetMs} from '../../config/times/inequalities.ts';
 import {interfaceLookMs} from '../../base/common/reach.ts';
 

@@ -1,7 +1,7 @@
 /** The abnormal states of nodes, links and the whole cluster, as items of the status. */
 
 import type {DaemonView} from '../control/daemon-view.ts';
-import type {MediumPeerView, MediumView, NodeState, NodeView} from '../../state/view-nodes.ts';
+import type {MediumPeerView, MediumView, NodeView} from '../../state/view-nodes.ts';
 import type {ServiceView} from '../../state/view-services.ts';
 import {someOf} from '../../base/common/plural.ts';
 import {formatAge} from '../../base/common/duration.ts';
@@ -16,6 +16,7 @@ import {unreadyNodes} from './readiness.ts';
 import {skewCommands, skewSentences} from './skew.ts';
 import {isProtected, unguarded} from './unguarded.ts';
 import type {FreezeInfo} from '../../state/saved-state.ts';
+import type {NodeState} from '../../base/common/words.ts';
 
 export function nodeItems(view: DaemonView): readonly Item[] {
   const living = new Set<string>(

@@ -13,7 +13,7 @@ import type {LocalInstanceView, VerdictView} from '../../state/view-local-instan
 import {formatAge} from '../../base/common/duration.ts';
 import {weakestOf} from '../../base/common/readiness.ts';
 import {asSentence, causeText, withoutHint} from './sentences.ts';
-import {promotedBy} from '../../base/common/roles.ts';
+import {promotedBy} from '../../replica/roles.ts';
 import {peerOf} from './abnormal-services.ts';
 import {advised, interruptionBy, whyNotForced, workItems} from './advice.ts';
 import {readinessTexts} from './checks.ts';

@@ -2,7 +2,7 @@
 
 import type {DaemonView} from '../control/daemon-view.ts';
 import type {InstanceView, ServiceView} from '../../state/view-services.ts';
-import type {NodeState, NodeView} from '../../state/view-nodes.ts';
+import type {NodeView} from '../../state/view-nodes.ts';
 import type {ServiceState} from '../../base/common/words.ts';
 import {addressText, clientAddresses} from './addresses.ts';
 import type {Line, Piece, Tone} from './lines.ts';
@@ -19,6 +19,7 @@ import {
 import {isReadyThere} from './readiness.ts';
 import {table} from './table.ts';
 import {instancesText, roleWord, stateWords} from './instances.ts';
+import type {NodeState} from '../../base/common/words.ts';
 
 /**
  * If there are more services than this, the table lists only those with problems, followed by a

@@ -6,7 +6,7 @@
 import type {InstanceView} from '../../state/view-services.ts';
 import type {LocalInstanceView} from '../../state/view-local-instance.ts';
 import {formatAge} from '../../base/common/duration.ts';
-import {stepWords} from '../../base/common/roles.ts';
+import {stepWords} from '../../replica/roles.ts';
 
 /**
  * Returns for example `Step 2 of 4: start app#1, 12 s so far (start_timeout 60 s).`, or null if

@@ -12,7 +12,7 @@ import {formatAge} from '../../base/common/duration.ts';
 import {mergeStates, overallState, type TreeState} from './merge.ts';
 import {isRunning, peerWorks} from './model.ts';
 import type {ResourceId} from '../../base/common/ids.ts';
-import {primaryRid} from '../../base/common/roles.ts';
+import {primaryRid} from '../../replica/roles.ts';
 
 export interface Leaf {
   readonly rid: string;

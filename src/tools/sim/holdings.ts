@@ -2,7 +2,7 @@
 
 import type {ClusterConfig, ResourceConfig} from '../../config/types.ts';
 import {serviceName, type ResourceId, type ServiceName} from '../../base/common/ids.ts';
-import {primaryRid} from '../../base/common/roles.ts';
+import {primaryRid} from '../../replica/roles.ts';
 import type {VirtualClock} from '../../base/common/virtual-clock.ts';
 import {heldBy, samples} from './texts/samples.ts';
 import {Resource, type Behaviour} from './resource.ts';

@@ -1,6 +1,6 @@
 /** The real runner in a simulated daemon. The engine gets its progress and its results. */
 
-import type {ReplicationRecord} from '../../base/common/replication-record.ts';
+import type {ReplicationRecord} from '../../replica/record.ts';
 import type {ServiceConfig} from '../../config/types.ts';
 import type {Input} from '../../state/inputs.ts';
 import type {ReadyQuestion} from '../../failover/run/readiness.ts';

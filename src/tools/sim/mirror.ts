@@ -1,6 +1,6 @@
 /** A mirror chooses by itself which copies it awaits. It drops one only if the daemon vouches. */
 
-import {allOf} from '../../base/common/replication-record.ts';
+import {allOf} from '../../replica/record.ts';
 import {exitCodes} from '../../base/common/exit-codes.ts';
 import type {NodeName, ServiceName} from '../../base/common/ids.ts';
 import type {Copy} from './copies/copy.ts';

@@ -4,7 +4,7 @@
  * writer confirms by its settings, so whether these are safe is up to the engine.
  */
 
-import {allOf, implies, type SyncSet} from '../../base/common/replication-record.ts';
+import {allOf, implies, type SyncSet} from '../../replica/record.ts';
 import {nodeName, type NodeName, type ServiceName} from '../../base/common/ids.ts';
 import {verdictOnCopy} from '../../base/common/overwrite.ts';
 import type {VirtualClock} from '../../base/common/virtual-clock.ts';

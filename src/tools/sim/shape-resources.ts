@@ -5,7 +5,7 @@ import type {Place} from '../../config/findings/place.ts';
 import type {ScriptResource} from '../../drivers/script/type.ts';
 import {Chance} from '../../base/common/chance.ts';
 import {resourceId} from '../../base/common/ids.ts';
-import {primaryRid} from '../../base/common/roles.ts';
+import {primaryRid} from '../../replica/roles.ts';
 import type {CopyKind} from './copies/kinds.ts';
 import type {Nature} from './resource.ts';
 

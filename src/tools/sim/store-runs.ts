@@ -62,9 +62,9 @@ function timed(fromMs: number, steps: Steps): {actions: TimedAction[]; atMs: num
 }
 
 /**
- * What the manual tells the operator to do after the repair. A node distrusts a medium for five minutes after a stale read, and
- * a store without preconditions for a minute after a timeout. Most runs restart the daemons to save
- * that time.
+ * What the manual tells the operator to do after the repair. A node distrusts a medium for five
+ * minutes after a stale read, and a store without preconditions for a minute after a timeout. Most
+ * runs restart the daemons to save that time.
  */
 function aftercare({chance, shape, nodes, medium}: Setting, faults: readonly TimedAction[]): Steps {
   // A repeated write that replaces a newer one looks like a stale read.

@@ -1,7 +1,7 @@
 /**
- * The witness of a simulated cluster. It is a store of objects that obeys preconditions, like a good
- * bucket. In addition, it has an identifier of its own, its members can lose their majority, and a
- * node's connection can lose requests and responses.
+ * The witness of a simulated cluster. It is a store of objects that obeys preconditions, like a
+ * good bucket. In addition, it has an identifier of its own, its members can lose their majority,
+ * and a node's connection can lose requests and responses.
  */
 
 import type {NodeName} from '../../base/common/ids.ts';

@@ -7,12 +7,12 @@ import {Etcd} from '../../../src/arbitration/io/etcd.ts';
 import {
   WitnessClient,
   type WitnessClientOptions,
+  type WitnessAccess,
 } from '../../../src/arbitration/io/witness-client.ts';
 import {diskId, nodeName, type NodeName} from '../../../src/base/common/ids.ts';
 import {requestBlocks} from '../../../src/base/common/lease-request.ts';
 import {witnessConfig} from '../../../src/config/cluster/arbitrator.ts';
 import type {WitnessConfig, WitnessFiles} from '../../../src/config/types.ts';
-import type {DiskState} from '../../../src/heartbeat/io/disk-client.ts';
 import {recordBytes} from '../../../src/heartbeat/layout.ts';
 
 export const node1 = nodeName('node1');
@@ -52,7 +52,7 @@ export interface Round {
   /** The peer's slot, or null if the round has delivered none. */
   readonly peer: Uint8Array | null;
   /** The results as the engine gets them, in their order. */
-  readonly states: readonly DiskState[];
+  readonly states: readonly WitnessAccess[];
 }
 
 /** Matches a round whose write and read have succeeded. */
@@ -98,7 +98,7 @@ export class TestNode {
   /** Results of an earlier round, which may arrive after its timeout, are ignored. */
   #round(begin: (opened: WitnessClient) => void): Promise<Round> {
     const startMs = nowMs();
-    const states: DiskState[] = [];
+    const states: WitnessAccess[] = [];
     let peer: Uint8Array | null = null;
     return new Promise((resolve) => {
       this.#listener = {

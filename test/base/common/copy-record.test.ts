@@ -7,7 +7,7 @@ import {
   isSameSyncSet,
   type ReplicationRecord,
   type SyncSet,
-} from '../../../src/base/common/replication-record.ts';
+} from '../../../src/replica/record.ts';
 import {nodeName, type NodeName} from '../../../src/base/common/ids.ts';
 
 const [a, b, c, d] = ['a', 'b', 'c', 'd'].map(nodeName) as [NodeName, NodeName, NodeName, NodeName];

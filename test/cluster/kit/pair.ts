@@ -5,7 +5,6 @@
  */
 
 import {randomBytes} from 'node:crypto';
-import type {NodeState} from '../../../src/state/view-nodes.ts';
 import type {JournalRecord} from '../../../src/journal/types.ts';
 import type {ReasonCode} from '../../../src/base/common/reasons.ts';
 import type {CommandResult} from '../harness/command.ts';
@@ -22,6 +21,7 @@ import {
   type WitnessedService,
 } from '../harness/witnessed-service.ts';
 import {askStatus, type Status} from './status.ts';
+import type {NodeState} from '../../../src/base/common/words.ts';
 
 export const serviceName = 'web';
 

@@ -3,7 +3,7 @@ import {fanOutOf, mergeAnswers} from '../../../src/daemon/rounds/fan-out.ts';
 import {nodeName, serviceName} from '../../../src/base/common/ids.ts';
 import type {Command} from '../../../src/state/commands.ts';
 import type {EngineView} from '../../../src/state/view.ts';
-import type {NodeState} from '../../../src/state/view-nodes.ts';
+import type {NodeState} from '../../../src/base/common/words.ts';
 
 const web = serviceName('web');
 const freeze = {by: '', why: '', since: '', untilMs: null, until: null};

@@ -7,14 +7,10 @@ import {appendFile, chmod, mkdir, mkdtemp, rm, writeFile} from 'node:fs/promises
 import {setTimeout as sleep} from 'node:timers/promises';
 import {promisify} from 'node:util';
 import {expect, onTestFinished} from 'vitest';
-import type {ConfirmedPosition} from '../../../src/base/common/confirmed-position.ts';
-import {
-  allOf,
-  isSameSyncSet,
-  type ReplicationRecord,
-} from '../../../src/base/common/replication-record.ts';
+import type {ConfirmedPosition} from '../../../src/replica/position.ts';
+import {allOf, isSameSyncSet, type ReplicationRecord} from '../../../src/replica/record.ts';
 import {nodeName} from '../../../src/base/common/ids.ts';
-import type {Part, Roles} from '../../../src/base/common/roles.ts';
+import type {Part, Roles} from '../../../src/replica/roles.ts';
 import type {Carried} from '../../../src/drivers/app/postgresql/config/carried.ts';
 import {createPostgresqlDriver} from '../../../src/drivers/app/postgresql/driver.ts';
 import {Memory} from '../../../src/drivers/app/postgresql/memory.ts';

@@ -4,7 +4,7 @@
  */
 
 import {expect, test} from 'vitest';
-import {allOf, type SyncSet} from '../../../src/base/common/replication-record.ts';
+import {allOf, type SyncSet} from '../../../src/replica/record.ts';
 import {nodeName, type NodeName} from '../../../src/base/common/ids.ts';
 import {awaitedIn, namesOf} from '../../../src/drivers/app/postgresql/rules/settings.ts';
 import {

@@ -1,13 +1,13 @@
 import {describe, expect, test} from 'vitest';
-import type {DataPosition} from '../../../src/base/common/confirmed-position.ts';
+import type {DataPosition} from '../../../src/replica/position.ts';
 import {hashName} from '../../../src/base/common/hash.ts';
 import {
   confirmedPositionOf,
   lacksConfirmed,
 } from '../../../src/drivers/app/postgresql/rules/confirmed.ts';
-import {allOf, type SyncSet} from '../../../src/base/common/replication-record.ts';
+import {allOf, type SyncSet} from '../../../src/replica/record.ts';
 import {nodeName, type NodeName} from '../../../src/base/common/ids.ts';
-import type {Roles} from '../../../src/base/common/roles.ts';
+import type {Roles} from '../../../src/replica/roles.ts';
 import {
   mayStayShutDown,
   replicaRepairFor,

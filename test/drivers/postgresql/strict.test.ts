@@ -1,5 +1,5 @@
 import {expect, test} from 'vitest';
-import {allOf} from '../../../src/base/common/replication-record.ts';
+import {allOf} from '../../../src/replica/record.ts';
 import {isName, nodeName} from '../../../src/base/common/ids.ts';
 import {awaitedIn, namesOf} from '../../../src/drivers/app/postgresql/rules/settings.ts';
 import {isSyncStandby, type PgStatus} from '../../../src/drivers/app/postgresql/rules/status.ts';

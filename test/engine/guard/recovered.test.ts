@@ -59,9 +59,11 @@ describe('a new daemon without a lease', () => {
   it('gains no time by a reload', () => {
     const desk = restarted(savedAt(12_000));
     measure(desk, 'suspendable');
-    desk.give({type: 'reload', config: {...config}});
+    const reloaded = {...config};
+    desk.give({type: 'reload', config: reloaded});
     desk.runUntil(11_500);
-    expect([desk.engine.leasesLeft?.atMs, endMsOf(desk)]).toEqual([10_000, 12_000]);
+    expect(desk.engine.config).toBe(reloaded);
+    expect(endMsOf(desk)).toBe(12_000);
   });
 
   it('has a whole lease after --keep, also if the last daemon has saved no deadlines', () => {

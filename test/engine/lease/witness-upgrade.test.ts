@@ -3,7 +3,7 @@
 import {describe, expect, it} from 'vitest';
 import type {OldWitnessEntry} from '../../../src/arbitration/witness.ts';
 import {frameBytesMax} from '../../../src/base/common/limits.ts';
-import {primaryRid} from '../../../src/base/common/roles.ts';
+import {primaryRid} from '../../../src/replica/roles.ts';
 import type {ClusterConfig, ResourceConfig} from '../../../src/config/types.ts';
 import {decodeFrame} from '../../../src/heartbeat/decode-frame.ts';
 import {encodeFrame} from '../../../src/heartbeat/encode-frame.ts';

@@ -1,9 +1,9 @@
 /** A copy is promoted only by the newest record that can exist, wherever that record is. */
 
 import {describe, expect, it} from 'vitest';
-import {allOf} from '../../../src/base/common/replication-record.ts';
+import {allOf} from '../../../src/replica/record.ts';
 import {nodeName, resourceId, type NodeName} from '../../../src/base/common/ids.ts';
-import {primaryRid} from '../../../src/base/common/roles.ts';
+import {primaryRid} from '../../../src/replica/roles.ts';
 import type {ClusterConfig, FenceConfig, ResourceConfig} from '../../../src/config/types.ts';
 import {decodeFrame} from '../../../src/heartbeat/decode-frame.ts';
 import {encodeFrame} from '../../../src/heartbeat/encode-frame.ts';

@@ -2,7 +2,7 @@
 
 import {expect, it} from 'vitest';
 import {nodeName} from '../../../src/base/common/ids.ts';
-import type {Roles} from '../../../src/base/common/roles.ts';
+import type {Roles} from '../../../src/replica/roles.ts';
 import type {Effect} from '../../../src/engine/index.ts';
 import {rehearse} from '../../../src/engine/rehearse.ts';
 import {mergeProbes} from '../../../src/failover/merge-probes.ts';

@@ -1,11 +1,14 @@
 /** When the copy on this node may lack a confirmed write. */
 
-import type {Bid} from '../../../src/base/common/roles.ts';
-import {refuseUnsafePromotion} from '../../../src/ownership/promotion.ts';
-import {hasLostSavedState, settleDoubts} from '../../../src/ownership/doubts.ts';
+import type {Bid} from '../../../src/replica/roles.ts';
+import {
+  refuseUnsafePromotion,
+  mayHaveForgottenWrites,
+  settleDoubts,
+} from '../../../src/ownership/promotion.ts';
 import {mayContinueWithoutUs, promisesToRead} from '../../../src/ownership/read-promise.ts';
 import {isAlive} from '../../../src/state/peer.ts';
-import {Replica} from '../../../src/state/replica.ts';
+import {Replica} from '../../../src/replica/replica.ts';
 import {cases, node1, node2, node3, node4, now, type Scene, type Twist} from './scene.ts';
 import {
   ago,
@@ -52,7 +55,7 @@ cases('by the record a copy', doubt, [awaited, recorded(node2, [])], {
   'is behind a writer that the service does not list': [behind, {web: {nodes: [1]}}],
   'is behind a writer that was removed': [behind, recorded(node4, [])],
   'is promoted by force': [null, ordered('start', true)],
-  'does not exist': [null, (s) => Object.assign(s.service.replica, {schemeOf: () => null})],
+  'does not exist': [null, (s) => Object.assign(s.service.replication, {schemeOf: () => null})],
   'that is named is complete': [null, recorded(node2, [node1]), reports()],
   'is not if the records disagree': [
     behind,
@@ -147,9 +150,9 @@ cases(
 const neverHeard =
   (node = node2): Twist =>
   ({service}) => {
-    const {schemeOf, record} = service.replica;
+    const {record} = service.replica;
     Object.assign(service, {
-      replica: new Replica(node1, schemeOf, {record, isUnsure: false}, [node]),
+      replica: new Replica(node1, {record, isUnsure: false}, [node]),
     });
   };
 /** This node had no lease for a while. */
@@ -362,7 +365,7 @@ cases('a standby without its state, beside a third node,', doubt, [forgetful, re
 
 cases(
   'a node has forgotten',
-  (s) => hasLostSavedState(s.engine, s.service, node2),
+  (s) => mayHaveForgottenWrites(s.engine, s.service, node2),
   [awaited, standby],
   {
     'not with its record': [false, reports()],
@@ -383,7 +386,7 @@ cases(
     'not with the same storage': [false, copying('awaited', () => false), reports({record: null})],
     'not without copies': [
       false,
-      (s) => Object.assign(s.service.replica, {schemeOf: () => null}),
+      (s) => Object.assign(s.service.replication, {schemeOf: () => null}),
       reports({record: null}),
     ],
     'not if it was left out': [false, alone, reports({record: null})],

@@ -85,7 +85,7 @@ describe('a confirmation', () => {
   it('leaves its promise and its majority for a while when it ends', () => {
     const {engine, peer: other} = sceneOf(majority, confirmed(), own({startedMs: now}));
     endings.cancelDeathConfirmation(engine, other);
-    expect(other.graceAfterReturn).toEqual({promiseMs: now + 5_000, quorumMs: now + 9_800});
+    expect(other.graceAfterReturn).toEqual({sinceMs: now, quorumMs: now + 9_800});
   });
 });
 

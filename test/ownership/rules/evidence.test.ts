@@ -2,7 +2,7 @@
 
 import {describe, expect, it} from 'vitest';
 import {noteJudged, ownEvidence, peerEvidence} from '../../../src/ownership/evidence.ts';
-import {hasQuorum, hearsayOf, quorumSize, quorumLeaseEndMs} from '../../../src/ownership/quorum.ts';
+import {hasQuorum, hearsayOf, quorumSize} from '../../../src/ownership/quorum.ts';
 import {cases, having, db, node2, node3, node4, now, sceneOf, web} from './scene.ts';
 import type {Scene, Twist} from './scene.ts';
 import {
@@ -18,6 +18,7 @@ import {
 } from './twists.ts';
 import {fence, fenced, heard, left, link, majority} from './twists.ts';
 import {ordered, own, peer, says, silent, stillSlot, three, witness} from './twists.ts';
+import {leaseOf} from '../../../src/ownership/node-lease.ts';
 
 const calm = {stalled: false, isolated: false, pingReachable: null, quorum: null, carrier: true};
 const graceEnds =
@@ -148,21 +149,26 @@ cases('this node has a majority', ({engine}) => hasQuorum(engine), majority, {
   'in no sense if none is configured': [null, cluster({quorum: null})],
 });
 
-cases('the lease of a majority ends', (s) => quorumLeaseEndMs(s.engine) - now, majority, {
-  'by the newest echo that makes one': [9_800, silent()],
-  'by the newest echo, in any order': [9_800, silent(node3)],
-  'by the start of the daemon without any': [
-    9_000,
-    own({startedMs: ago(1_000)}),
-    heard({echoMs: null}),
-    heard({echoMs: null}, node3),
-  ],
-  'never for the last node that counts': [10_000, confirmed(), confirmed(node3)],
-  'as it did before a confirmation ended': [
-    12_000,
-    peer({graceAfterReturn: {quorumMs: now + 12_000}}),
-  ],
-});
+cases(
+  'the lease of a majority ends',
+  (s) => leaseOf(s.engine, 'presumed').quorumEndMs - now,
+  majority,
+  {
+    'by the newest echo that makes one': [9_800, silent()],
+    'by the newest echo, in any order': [9_800, silent(node3)],
+    'by the start of the daemon without any': [
+      9_000,
+      own({startedMs: ago(1_000)}),
+      heard({echoMs: null}),
+      heard({echoMs: null}, node3),
+    ],
+    'never for the last node that counts': [10_000, confirmed(), confirmed(node3)],
+    'as it did before a confirmation ended': [
+      12_000,
+      peer({graceAfterReturn: {quorumMs: now + 12_000}}),
+    ],
+  },
+);
 
 cases(
   'hearsay is',

@@ -1,14 +1,10 @@
 /** How long this node may run a service. Times are counted from now. */
 
-import {expect} from 'vitest';
-import {diskId} from '../../../src/base/common/ids.ts';
 import {hasStore, isAlone, confirmationsReplaceLease} from '../../../src/ownership/alone.ts';
 import {addressesEndMs, deadlineOf, isReportStored} from '../../../src/ownership/deadline.ts';
 import {contenders, isLeased, mayAttestP3} from '../../../src/ownership/needs-lease.ts';
-import {captureLeaseExpiries} from '../../../src/ownership/lease-expiries.ts';
 import {NodeLease} from '../../../src/ownership/node-lease.ts';
-import type {LeaseBasis} from '../../../src/ownership/lease-expiries.ts';
-import type {LeasesLeft} from '../../../src/state/own-leases.ts';
+import type {LeaseBasis} from '../../../src/lease/lease.ts';
 import {cases, node1, node2, node3, now, web, type Scene, type Twist} from './scene.ts';
 import {
   ago,
@@ -21,10 +17,9 @@ import {
   etcdDown,
   witnessId,
 } from './twists.ts';
-import {guard, heard, here, left, majority, noClaim, on, own, peer, says} from './twists.ts';
+import {guard, here, left, majority, noClaim, on, own, peer, says} from './twists.ts';
 import {silent, stillSlot, three, watchdog, witness} from './twists.ts';
 
-const [hb2, arbitrator] = [diskId('hb#2'), diskId(witnessId)];
 const never = [-Infinity, -Infinity, -Infinity];
 
 /** The end of the permission, the begin of the stop, and the guard's deadline. */
@@ -43,7 +38,7 @@ const written = (...agesMs: readonly number[]): Twist => [
   {disks: agesMs.length},
   agesMs.map((ms, index) => disk({writeMs: ago(ms)}, index)),
 ];
-const long = (change: object): Twist => own({lastLease: {disksMs: new Map(), ...change}});
+const extended: Twist = ({lease}) => (lease.isExtended = true);
 const trusted = (ms: number): Twist =>
   guard({stallGraceUntilMs: now + ms, deadlines: new Map([[web, 0]])});
 /** The daemon has started a second ago, and has obtained nothing yet. */
@@ -54,22 +49,6 @@ const newDaemon: Twist = [
     for (const one of hearings.values()) one.echoMs = null;
   },
 ];
-const reloaded = (change: Partial<LeasesLeft>): Twist =>
-  own({
-    leasesLeft: {
-      atMs: ago(50),
-      disksMs: new Map(),
-      promisesMs: new Map(),
-      promisedMs: 5_000,
-      leases: [],
-      quorumMs: -Infinity,
-      ...change,
-    },
-  });
-const oldDisk = reloaded({disksMs: new Map([[hb2, now + 5_000]])});
-const oldWitness = reloaded({disksMs: new Map([[arbitrator, now + 6_000]])});
-const shortBefore = (ms: number): Twist =>
-  reloaded({atMs: ago(ms), promisedMs: 1_000, leases: [{leaseMs: 500}, {leaseMs: 2_000}]});
 
 cases('a node may run a service', times(), [], {
   'by its disk, or a little longer by a promise': [[7_900, 4_900, 8_050]],
@@ -78,19 +57,11 @@ cases('a node may run a service', times(), [], {
   'by the first promise that ends': [[2_000, 1_000, 5_250], three, broken(), silent(node3, 3_000)],
   'by the middle one of three disks': [[5_000, 2_000, 5_000], silent(), written(100, 6_000, 3_000)],
   'by the older one of two disks': [[5_000, 2_000, 5_000], silent(), written(3_000, 100)],
-  'by no disk that it does not use yet': [[-55_000, -56_000, -51_750], silent(), own({media: []})],
-  'by a long lease on the disk': [
-    [60_000, 57_000, 60_000],
-    long({disksMs: new Map([[hb2, now + 60_000]])}),
-  ],
+  'by the extended lease on the disk': [[63_900, 60_900, 63_900], extended],
   'by the witness': [[9_900, 6_900, 9_900], witness, silent()],
   'by the witness without its disk': [[9_900, 6_900, 9_900], {etcd: true}, silent(), broken()],
   'by its disk without the witness': [[7_900, 4_900, 7_900], {etcd: true}, silent(), etcdDown],
-  'by a long lease on the witness': [
-    [60_000, 57_000, 60_000],
-    witness,
-    long({disksMs: new Map([[arbitrator, now + 60_000]])}),
-  ],
+  'by the extended lease on the witness': [[69_900, 66_900, 69_900], witness, extended],
   'by a majority': [[9_800, 6_800, 9_800], majority],
   'by no promise beside a majority': [
     [1_800, 800, 1_800],
@@ -102,7 +73,7 @@ cases('a node may run a service', times(), [], {
   'by a confirmation in place of a promise': [[5_000, 4_000, 8_250], broken(), confirmed()],
   'for a while after a confirmation has ended': [
     [3_000, 2_000, 6_250],
-    [broken(), silent(), peer({graceAfterReturn: {promiseMs: now + 3_000}})],
+    [broken(), silent(), peer({graceAfterReturn: {sinceMs: ago(2_000)}})],
   ],
   'until the time that the guard trusts': [[7_900, 6_000, 8_050], trusted(6_000)],
   'for longer than the guard trusts': [[7_900, 4_900, 8_050], trusted(4_000)],
@@ -122,61 +93,17 @@ cases('a new daemon presumes', times(), newDaemon, {
   'a lease in etcd': [[9_000, 6_000, 9_000], witness],
   'a lease in an etcd that is away': [[9_000, 6_000, 9_000], witness, etcd({fault: 'unreachable'})],
   'a majority': [[9_000, 6_000, 9_000], majority],
-  'no more on the disk than before a reload': [[5_000, 3_000, 7_250], oldDisk],
-  'no more in etcd than before a reload': [[6_000, 3_000, 8_250], witness, oldWitness],
-  'all of a new etcd': [[9_000, 6_000, 9_000], witness, reloaded({})],
 });
 
 cases('a new daemon has proven', times('proven'), newDaemon, {
   'no lease on the disk': [never, trusted(6_000)],
   'no lease in etcd': [never, witness],
   'no majority': [never, majority],
-  'no lease on a disk that a reload has added': [never, reloaded({})],
-  'what was left of a disk': [[5_000, 2_000, 5_000], oldDisk],
-  'what was left of etcd': [[6_000, 3_000, 6_000], witness, oldWitness],
-  'what was left of a majority': [[6_000, 3_000, 6_000], majority, reloaded({quorumMs: 106_000})],
-  'what was left of a promise': [
-    [2_000, 1_000, 5_250],
-    reloaded({promisesMs: new Map([[node2, 102_000]])}),
-  ],
 });
 
-cases('after a reload a lease lasts', times(), silent(), {
-  'as long as the old one': [[5_000, 2_000, 5_000], oldDisk],
-  'as long as the old one if it was written in that moment': [
-    [5_000, 2_000, 5_000],
-    oldDisk,
-    written(50),
-  ],
-  'as long as the new one once it is written': [[7_990, 4_990, 7_990], oldDisk, written(10)],
-  'with the short reserve of the old one': [[7_900, 7_650, 7_900], shortBefore(1_999)],
-  'with the new reserve when the old one is over': [[7_900, 4_900, 7_900], shortBefore(2_000)],
-  'with the short reserve of an old promise': [
-    [4_800, 4_600, 8_050],
-    [broken(), heard({echoMs: ago(200)}), reloaded({atMs: ago(500), promisedMs: 1_000})],
-  ],
-});
-
-cases('a reload keeps', ({engine}) => captureLeaseExpiries(engine), [], {
-  'the times of disks and promises': [
-    {
-      atMs: now,
-      disksMs: new Map([[hb2, now + 7_900]]),
-      promisesMs: new Map([[node2, now + 4_800]]),
-      promisedMs: 5_000,
-      leases: [expect.objectContaining({leaseMs: 8_000})],
-      quorumMs: -Infinity,
-    },
-  ],
-  'the time of etcd': [
-    expect.objectContaining({disksMs: new Map([[arbitrator, now + 9_900]])}),
-    witness,
-  ],
-});
-
-cases('the stamp of the leases', ({reading}) => reading.nodeLease.sumOfExpiries, [], {
-  'is the sum of their ends': [107_900 + 104_800],
-  'leaves out one that has no end': [104_800, diskless],
+cases('the stamp of the leases', ({reading}) => reading.nodeLease.sumOfRenewals, [], {
+  'is the sum of the end and of the last acknowledgement': [107_900 + 99_800],
+  'leaves out one that has no end': [99_800, diskless],
 });
 
 cases('the time to stop has come', (s) => s.reading.nodeLease.mustBeginStop(s.service), silent(), {

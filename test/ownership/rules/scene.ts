@@ -20,6 +20,8 @@ import {noNodeFacts} from '../../../src/state/saved-state.ts';
 import type {ServiceRuntime} from '../../../src/state/service.ts';
 import type {Engine} from '../../../src/state/state.ts';
 import {storesOf} from '../../../src/lease/groups.ts';
+import {Grants} from '../../../src/lease/grants.ts';
+import {termsOf} from '../../../src/config/times/terms.ts';
 
 export const now = 100_000;
 export const [node1, node2, node3, node4] = [
@@ -54,6 +56,8 @@ export interface Scene {
   readonly peer: PeerRuntime;
   readonly reading: TurnEvidence;
   readonly hearings: ReadonlyMap<NodeName, Hearing>;
+  /** This node's lease, and the peers and stores that have confirmed only the short one. */
+  readonly lease: {isShort: boolean; isExtended: boolean; unaware: readonly string[]};
 }
 
 export type Twist = Setting | ((scene: Scene) => unknown) | readonly Twist[];
@@ -74,9 +78,26 @@ export function sceneOf(...twists: readonly Twist[]): Scene {
     service.replica.hearPrimary();
   }
   const [service, peer] = [engine.services[0]!, [...engine.peers.values()][0]!];
-  const scene = {engine, service, peer, reading: new TurnEvidence(engine), hearings};
+  const lease = {isShort: false, isExtended: false, unaware: []};
+  const scene = {engine, service, peer, reading: new TurnEvidence(engine), hearings, lease};
   for (const twist of all) if (typeof twist === 'function') twist(scene);
+  Object.assign(engine, {grants: grantsIn(scene)});
   return scene;
+}
+
+/** Enters the scene's acknowledgements and writes into a table of grants. */
+function grantsIn({engine, hearings, lease}: Scene): Grants {
+  const {config, media, startedMs} = engine;
+  const grants = new Grants(termsOf(config, {...lease, isShort: true}));
+  const stores = storesOf(config).map(({id}) => id);
+  grants.enrol([...hearings.keys(), ...stores], startedMs);
+  for (const [name, {echoMs}] of hearings) if (echoMs !== null) grants.acknowledge(name, echoMs);
+  for (const {id, writeMs} of media.filter(({kind}) => kind === 'disk'))
+    if (writeMs !== null) grants.store(id, {sequence: 1, atMs: writeMs}, writeMs);
+  grants.announce(termsOf(config, lease), {sequence: 100, atMs: now});
+  for (const one of [...hearings.keys(), ...stores])
+    if (!lease.unaware.includes(one)) grants.waive(one);
+  return grants;
 }
 
 function engineOf(settings: readonly Setting[]): Engine {

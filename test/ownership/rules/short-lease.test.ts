@@ -3,9 +3,7 @@
 import {diskId} from '../../../src/base/common/ids.ts';
 import {storeMayShowShortLease, isAlone} from '../../../src/ownership/alone.ts';
 import {addressesEndMs, deadlineOf} from '../../../src/ownership/deadline.ts';
-import {longLeaseDeadlines} from '../../../src/ownership/lease-expiries.ts';
-import {NodeLease} from '../../../src/ownership/node-lease.ts';
-import {quorumLeaseEndMs, shortQuorumEndMs} from '../../../src/ownership/quorum.ts';
+import {longLeaseDeadlines, NodeLease} from '../../../src/ownership/node-lease.ts';
 import {shortEndMs, shortEvidence} from '../../../src/ownership/short-lease.ts';
 import type {ThirdNodeReport} from '../../../src/state/peer.ts';
 import {cases, node2, node3, node4, now, type Scene, type Twist} from './scene.ts';
@@ -14,7 +12,6 @@ import {
   broken,
   cluster,
   disk,
-  diskless,
   heard,
   left,
   link,
@@ -23,19 +20,19 @@ import {
   oldRelease,
   witnessId,
 } from './twists.ts';
-import {on, own, peer, silent, three, witness} from './twists.ts';
+import {on, peer, silent, three, witness} from './twists.ts';
 
 const short = {lease: 'short'} as const;
 const long = cluster({lease: 'long'});
 /** node2 had the short lease, and was last heard a dead time and a second ago. */
 const gone: Twist = [short, peer({lease: 'short'}), silent(node2, 6_000)];
-const ownLease =
-  (change: object): Twist =>
-  ({engine}) =>
-    Object.assign(engine.ownLease, change);
-/** These nodes and media may take our lease for short. */
-const unaware = (...names: readonly string[]): Twist => ownLease({unaware: new Set(names)});
-const unawareEtcd: Twist = ({engine}) => engine.ownLease.unaware.add(engine.config.witness!.id);
+const isShort: Twist = ({lease}) => (lease.isShort = true);
+/** These nodes and stores may take our lease for short. */
+const unaware =
+  (...names: readonly string[]): Twist =>
+  ({lease}) =>
+    (lease.unaware = names);
+const unawareEtcd: Twist = ({lease}) => (lease.unaware = [...lease.unaware, witnessId]);
 /** What a third node has last heard of node2. We have its heartbeat 100. */
 const report = (change: Partial<ThirdNodeReport> = {}, node = node3): Twist => [
   peer({reportedMs: ago(100), daemonSinceMs: 0}, node),
@@ -69,7 +66,7 @@ cases('the short lease of a peer ends', (s) => shortEndMs(s.engine, s.peer) - no
 const evidence = ({engine, peer: one}: Scene) => shortEvidence(engine, one).short;
 const onDisks = (scene: Scene) => evidence(scene)?.onDisks;
 const byMajority = (scene: Scene) => evidence(scene)?.byMajority;
-const asking = ownLease({isShort: false, askedSequence: 100});
+const asking: Twist = ({engine}) => (engine.ownLease.askedSequence = 100);
 const askedOn = (name: string): Twist => peer({askedOn: new Set([diskId(name)])});
 
 cases('the disks show that it has not asked for the long lease', onDisks, [gone, asking], {
@@ -78,7 +75,7 @@ cases('the disks show that it has not asked for the long lease', onDisks, [gone,
   'at its end': [true, silent(node2, 5_000), disk({readMs: now})],
   'not by a read from before that': [false, disk({readMs: ago(1_001)})],
   'not without a read': [false, disk({readMs: null})],
-  'not while our own lease is short': [false, ownLease({isShort: true})],
+  'not while our own lease is short': [false, isShort],
   'not by a read from before our own request': [false, disk({readSequence: 99})],
   'not if its slot was never found': [false, on('hb#2', {watchedMs: 0})],
   'not if one disk of three has its request': [false, {disks: 3}, askedOn('hb#4')],
@@ -170,7 +167,7 @@ cases('a first deadline leaves time for a stop', deadline(Infinity), leaseless, 
 
 cases('a deadline of the long lease stays', deadline(2_000), leaseless, {
   'while that is asked for': [true],
-  'not once the lease is short': [false, ownLease({isShort: true})],
+  'not once the lease is short': [false, isShort],
 });
 
 const addressesEnd = ({engine, service}: Scene) => addressesEndMs(engine, service)! - now;
@@ -180,22 +177,16 @@ cases('the addresses go', addressesEnd, [short, {disks: 2}], {
   'as without disks if one does not': [4_350, unaware('hb#3')],
 });
 
-const ofMajority = ({engine}: Scene) =>
-  [quorumLeaseEndMs(engine), shortQuorumEndMs(engine)].map((ms) => ms - now);
+/** The end of the lease, and the begin of the stop. */
+const ofMajority = ({engine, service}: Scene) => {
+  const lease = new NodeLease(engine, 'proven');
+  return [lease.mustBeStoppedMs(service), lease.stopBeginsMs(service)].map((ms) => ms - now);
+};
 const neverAnswered = [node2, node3].map((node) => heard({echoMs: null}, node));
 
-cases('a majority gives a lease, and a short one', ofMajority, [short, majority], {
-  'if all know of the long one': [[9_800, -Infinity]],
-  'if one of two others knows': [[9_800, 4_045], unaware(node2)],
-  'if none knows': [[4_045, 4_045], unaware(node2, node3)],
-  'not to a new daemon that they may take for short': [
-    [-Infinity, -Infinity],
-    [unaware(node2), neverAnswered, own({startedMs: now})],
-  ],
-  'not where it is no lease': [
-    [-Infinity, -Infinity],
-    diskless,
-    cluster({quorum: null}),
-    unaware(node2),
-  ],
+cases('a majority gives a lease', ofMajority, [short, majority], {
+  'with time for a stop if all know of the long one': [[9_800, 6_800]],
+  'with time for a stop if one of two others knows': [[9_800, 6_800], unaware(node2)],
+  'without time for a stop if none knows': [[4_045, 4_045], unaware(node2, node3)],
+  'not to a new daemon': [[-Infinity, -Infinity], unaware(node2), neverAnswered],
 });

@@ -7,7 +7,7 @@ import {StartRequest} from '../../../src/ownership/start-request.ts';
 import {canStoreRecord, peerAwaitingStore} from '../../../src/ownership/store-promise.ts';
 import {usesStorePromise} from '../../../src/ownership/store-promise.ts';
 import type {StorePromise} from '../../../src/state/replication.ts';
-import {Replica} from '../../../src/state/replica.ts';
+import {Replica} from '../../../src/replica/replica.ts';
 import {cases, node1, node2, node3, now, type Scene, type Twist} from './scene.ts';
 import {
   broken,
@@ -112,7 +112,7 @@ const blackout: Twist = [
   ({service}) => {
     const state = {record: recordOf(node2, [node1]), isUnsure: false};
     Object.assign(service, {
-      replica: new Replica(node1, service.replica.schemeOf, state, [node2]),
+      replica: new Replica(node1, state, [node2]),
     });
   },
   promise({isRelied: true}),

@@ -2,18 +2,19 @@
  * Ways in which a scene differs from the one in which all is well. They are about node2 or `web`.
  */
 
-import type {ReplicationRecord} from '../../../src/base/common/replication-record.ts';
+import type {ReplicationRecord} from '../../../src/replica/record.ts';
 import type {NodeName, ServiceName} from '../../../src/base/common/ids.ts';
 import type {ServiceState} from '../../../src/base/common/words.ts';
 import type {Claim} from '../../../src/config/service/rivals.ts';
 import type {ClusterConfig, ServiceConfig} from '../../../src/config/types.ts';
-import type {ReplicationKind, Feed, HeardReplica} from '../../../src/state/replication.ts';
 import type {StoreTrust} from '../../../src/state/store-trust.ts';
 import type {PeerReport, PeerRuntime} from '../../../src/state/peer.ts';
 import type {NodeFacts} from '../../../src/state/saved-state.ts';
 import type {ServiceRuntime} from '../../../src/state/service.ts';
 import {mediumOf, type Engine, type MediumRuntime} from '../../../src/state/state.ts';
 import {node2, now, web, type Hearing, type Scene, type Twist} from './scene.ts';
+import type {ReplicationKind, Feed} from '../../../src/replica/scheme.ts';
+import type {HeardReplica} from '../../../src/replica/facts.ts';
 
 /** A case sets only the fields that the rule reads. */
 type Some<Value> = {readonly [Field in keyof Value]?: unknown};
@@ -165,7 +166,7 @@ export const copying = (kind: ReplicationKind, reaches: Feed['reaches'] = () => 
     {kind, reaches},
   ];
   const isSynchronous = kind === 'awaited' || kind === 'mirror';
-  return set(({service}) => service.replica, {schemeOf: () => ({kind, isSynchronous, feeds})});
+  return set(({service}) => service.replication, {schemeOf: () => ({kind, isSynchronous, feeds})});
 };
 export const recordOf = (
   writer: NodeName,

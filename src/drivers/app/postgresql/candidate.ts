@@ -3,7 +3,7 @@
  * up with the most advanced one. rules/promotion.ts then decides whether it may be promoted.
  */
 
-import {allOf} from '../../../base/common/replication-record.ts';
+import {allOf} from '../../../replica/record.ts';
 import type {NodeName} from '../../../base/common/ids.ts';
 import {isAdoptionPending} from './adopt.ts';
 import {localReplicaStatus, replicaStatusFromFiles} from './disk.ts';

@@ -9,7 +9,7 @@
 import {stat} from 'node:fs/promises';
 import {isObject, parseJson, readOrNull} from '../../../base/common/fields.ts';
 import {resourceId} from '../../../base/common/ids.ts';
-import {promotedBy} from '../../../base/common/roles.ts';
+import {promotedBy} from '../../../replica/roles.ts';
 import {localFiles, namesIn, realPath, textOf} from '../../../base/host/local-files.ts';
 import {printable} from '../../../base/host/output.ts';
 import {system} from '../../../base/os/system.ts';

@@ -18,7 +18,7 @@
  * from its own configuration.
  */
 
-import type {SyncSet} from '../../../base/common/replication-record.ts';
+import type {SyncSet} from '../../../replica/record.ts';
 import type {KeptCopy} from '../../../base/common/overwrite.ts';
 import type {Readiness} from '../../../base/common/readiness.ts';
 import type {Origin} from './config/origin.ts';

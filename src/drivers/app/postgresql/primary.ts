@@ -17,7 +17,7 @@
  * those that are known to be off or shut down.
  */
 
-import {implies, isSameSyncSet, type SyncSet} from '../../../base/common/replication-record.ts';
+import {implies, isSameSyncSet, type SyncSet} from '../../../replica/record.ts';
 import type {NodeName} from '../../../base/common/ids.ts';
 import {isAcross} from '../../../config/times/sites.ts';
 import {answer, Deadline, type ProbeOutcome} from '../../kit.ts';

@@ -3,7 +3,7 @@
  * these steps, so they avoid any unnecessary work.
  */
 
-import {allOf, type SyncSet} from '../../../base/common/replication-record.ts';
+import {allOf, type SyncSet} from '../../../replica/record.ts';
 import {mustNotStopForeignServer} from './adopt.ts';
 import {candidateOf} from './candidate.ts';
 import {staysShutDown} from './disk.ts';

@@ -7,7 +7,7 @@
  */
 
 import {dirname} from 'node:path';
-import {allOf} from '../../../base/common/replication-record.ts';
+import {allOf} from '../../../replica/record.ts';
 import {verdictOnCopy} from '../../../base/common/overwrite.ts';
 import {formatBytes} from '../../../base/common/size.ts';
 import {remotePrimaryStatus} from './admit.ts';

@@ -34,7 +34,7 @@
  */
 
 import {copyReadiness} from '../../../base/common/copy-readiness.ts';
-import {isComplete} from '../../../base/common/replication-record.ts';
+import {isComplete} from '../../../replica/record.ts';
 import {notReady, printable, ready, refusal, unknown, type Readiness} from '../../kit.ts';
 import {admit, remotePrimaryStatus} from './admit.ts';
 import {candidateOf} from './candidate.ts';

@@ -23,7 +23,7 @@
  * means to clone. `server.memory` holds what the daemon remembers between calls.
  */
 
-import {allOf} from '../../../base/common/replication-record.ts';
+import {allOf} from '../../../replica/record.ts';
 import {endAdoption} from './adopt.ts';
 import {writePgpass, removeMark, writeSettings} from './files.ts';
 import {repairOfLoss} from './lost-files.ts';

@@ -6,7 +6,7 @@
  * directory which records that this data has run as the primary (rules/primary-marker.ts).
  */
 
-import {allOf} from '../../../base/common/replication-record.ts';
+import {allOf} from '../../../replica/record.ts';
 import {admit, remotePrimaryStatus} from './admit.ts';
 import {installFilesForStart} from './managed-files.ts';
 import {dropFormerSettings} from './adopt.ts';

@@ -11,7 +11,7 @@
 
 import {setTimeout as sleep} from 'node:timers/promises';
 import {resourceId} from '../../../base/common/ids.ts';
-import {promotedBy} from '../../../base/common/roles.ts';
+import {promotedBy} from '../../../replica/roles.ts';
 import {system} from '../../../base/os/system.ts';
 import type {ProbeOutcome} from '../../../failover/types.ts';
 import {isThere} from '../../kit/held-processes.ts';

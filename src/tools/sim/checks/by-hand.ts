@@ -3,7 +3,7 @@
 import type {Effect} from '../../../state/effects.ts';
 import type {ServiceConfig} from '../../../config/types.ts';
 import type {NodeName, ServiceName} from '../../../base/common/ids.ts';
-import {hasRoles} from '../../../base/common/roles.ts';
+import {hasRoles} from '../../../replica/roles.ts';
 import type {Observer, ScriptCall, Turn} from '../observer.ts';
 import type {Ledger} from './ledger.ts';
 

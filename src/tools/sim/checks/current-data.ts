@@ -9,6 +9,7 @@ import type {Copy} from '../copies/copy.ts';
 import type {World} from '../world.ts';
 import type {Ground} from './entitlement.ts';
 import type {History} from './history.ts';
+import {schemeOf} from '../../../state/service.ts';
 
 /** After this time, the primary has published a record that lists a streaming standby. */
 const listedMs = 12_000;
@@ -53,7 +54,7 @@ export class CurrentData {
   isOn(node: NodeName, service: ServiceConfig, grounds: Grounds): boolean {
     const runtime = this.#world.daemon(node)!.engine.byName.get(service.name);
     if (runtime === undefined) return false;
-    if (runtime.replica.schemeOf(runtime.config) === null) return true;
+    if (schemeOf(runtime) === null) return true;
     if (this.#primary === null) return false;
     const isIntactPrimary = node === this.#primary.node && !this.#primary.isRestored;
     const mayRestart = isIntactPrimary && this.#isConfirmedByAll(grounds);

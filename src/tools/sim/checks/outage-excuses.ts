@@ -4,12 +4,7 @@
  */
 
 import {suspendMsDefault} from '../../../config/declare/deadlines.ts';
-import {
-  extraLeaseMs,
-  isLeasedByMajority,
-  leasesOf,
-  stopReserveMs,
-} from '../../../config/times/inequalities.ts';
+import {isLeasedByMajority, leasesOf, stopReserveMs} from '../../../config/times/inequalities.ts';
 import {hasShortLease} from '../../../config/times/short-lease.ts';
 import {isPlain, parentOf} from '../../../config/options/placement.ts';
 import type {ClusterConfig, ServiceConfig} from '../../../config/types.ts';
@@ -17,6 +12,7 @@ import type {NodeName, ServiceName} from '../../../base/common/ids.ts';
 import type {Action} from '../actions.ts';
 import type {World} from '../world.ts';
 import {isExcused, type Excuse} from './rule.ts';
+import {extraLeaseMs} from '../../../lease/margins.ts';
 
 /** From the least to the worst. What excuses one also excuses those before it. */
 export const harms = ['delay', 'restart', 'reset'] as const;

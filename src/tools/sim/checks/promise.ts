@@ -1,10 +1,11 @@
 /** Computes the time within which rule L23 requires a node to bring a service back. */
 
 import type {NodeName} from '../../../base/common/ids.ts';
-import {extraLeaseMs, leasesOf} from '../../../config/times/inequalities.ts';
+import {leasesOf} from '../../../config/times/inequalities.ts';
 import {allMeans, takeoverOf} from '../../../config/times/takeover.ts';
 import {takeoverView} from '../../../engine/status/takeover-view.ts';
 import type {Candidate, Ground} from './entitlement.ts';
+import {extraLeaseMs} from '../../../lease/margins.ts';
 
 /** With `rough=yes`, each of the responses that a start waits for may come 1.5 s late. */
 const roughMs = 10_000;

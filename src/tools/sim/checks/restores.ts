@@ -4,7 +4,7 @@
  * can be noticed only by a position that lies within the writes that it has destroyed.
  */
 
-import type {DataPosition} from '../../../base/common/confirmed-position.ts';
+import type {DataPosition} from '../../../replica/position.ts';
 import type {NodeName} from '../../../base/common/ids.ts';
 import type {Copy} from '../copies/copy.ts';
 import {commonOf, hasPosition, type Point} from '../copies/history.ts';

@@ -5,7 +5,7 @@
  * - L20: a writer that has its disk or its witness goes on, whatever becomes of its only standby.
  */
 
-import {isNewer, type ReplicationRecord} from '../../../base/common/replication-record.ts';
+import {isNewer, type ReplicationRecord} from '../../../replica/record.ts';
 import type {NodeName} from '../../../base/common/ids.ts';
 import type {Command} from '../../../state/commands.ts';
 import type {Action} from '../actions.ts';

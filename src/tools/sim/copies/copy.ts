@@ -1,7 +1,7 @@
 /** The data of a service on one machine, and the settings that its driver has made for it. */
 
-import type {DataPosition} from '../../../base/common/confirmed-position.ts';
-import {implies, isSameSyncSet, type SyncSet} from '../../../base/common/replication-record.ts';
+import type {DataPosition} from '../../../replica/position.ts';
+import {implies, isSameSyncSet, type SyncSet} from '../../../replica/record.ts';
 import type {NodeName} from '../../../base/common/ids.ts';
 import type {Resource} from '../resource.ts';
 import {origin, type Point} from './history.ts';

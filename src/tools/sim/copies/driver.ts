@@ -1,10 +1,10 @@
 /**
- * The driver of a simulated copy. It reports and obeys as base/common/replication-record.ts asks,
+ * The driver of a simulated copy. It reports and obeys as replica/record.ts asks,
  * and compares no copies before a promotion, unless the engine relies on that for its kind. For
  * PostgreSQL it reports the confirmed position, and bars data that lacks the one that it is given.
  */
 
-import {allOf, implies, type SyncSet} from '../../../base/common/replication-record.ts';
+import {allOf, implies, type SyncSet} from '../../../replica/record.ts';
 import type {NodeName} from '../../../base/common/ids.ts';
 import type {Readiness} from '../../../base/common/readiness.ts';
 import {wait, type Work} from '../../../base/common/work.ts';

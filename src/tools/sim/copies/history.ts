@@ -1,6 +1,6 @@
 /** The writes in a copy of the data. Each promotion begins a line, which forks off an older one. */
 
-import type {DataPosition} from '../../../base/common/confirmed-position.ts';
+import type {DataPosition} from '../../../replica/position.ts';
 import type {NodeName} from '../../../base/common/ids.ts';
 
 interface Line {

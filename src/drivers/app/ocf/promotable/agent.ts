@@ -6,7 +6,7 @@
 import {setTimeout as delay} from 'node:timers/promises';
 import type {AgentNews, AgentNotice} from '../../../../base/common/agent-news.ts';
 import type {NodeName} from '../../../../base/common/ids.ts';
-import type {Roles} from '../../../../base/common/roles.ts';
+import type {Roles} from '../../../../replica/roles.ts';
 import {readBootId} from '../../../../base/host/boot-id.ts';
 import {intervalOf} from '../../../../config/service/repair-policy.ts';
 import {Deadline, quotedOutput, stepOf, type Act, type DriverHost, type Ran} from '../../../kit.ts';

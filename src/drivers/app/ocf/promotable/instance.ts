@@ -8,7 +8,7 @@
 
 import type {AgentNews, AgentNotice} from '../../../../base/common/agent-news.ts';
 import type {NodeName} from '../../../../base/common/ids.ts';
-import {isVacant} from '../../../../base/common/roles.ts';
+import {isVacant} from '../../../../replica/roles.ts';
 import {apart} from '../../../../base/host/faults.ts';
 import {intervalOf} from '../../../../config/service/repair-policy.ts';
 import {actOf, answer, notReady, outcomeOf, refused, stepOf, unsure} from '../../../kit.ts';
@@ -75,7 +75,8 @@ export class Instance {
     await this.#agent.loaded;
     if (act.resource.part === 'instance' && !this.#isActing)
       this.#supervisor?.watch(this.unasked(act));
-    // An agent may wait for its new primary until its deadline, and `monitor` would queue behind it.
+    // An agent may wait for its new primary until its deadline, and `monitor` would queue behind
+    // it.
     const direct = this.#isFollowing ? await this.#supervisor?.probeStandby(act) : null;
     const seen = direct ?? (await this.#monitor(act));
     const {confirmed, ...findings} = this.#supervisor?.findings ?? {};

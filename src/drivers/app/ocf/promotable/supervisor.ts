@@ -5,7 +5,7 @@
 
 import type {AgentNotice} from '../../../../base/common/agent-news.ts';
 import type {NodeName} from '../../../../base/common/ids.ts';
-import {isVacant} from '../../../../base/common/roles.ts';
+import {isVacant} from '../../../../replica/roles.ts';
 import {apart} from '../../../../base/host/faults.ts';
 import {answer, notReady, stepOf, type ProbeOutcome, type Readiness} from '../../../kit.ts';
 import type {Candidate} from './candidate.ts';

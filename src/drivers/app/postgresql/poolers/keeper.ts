@@ -19,7 +19,7 @@
 import {setTimeout as sleep} from 'node:timers/promises';
 import {formatDuration, type ProbeOutcome, type Untimed} from '../../../kit.ts';
 import type {PauseResult} from '../../../../base/common/pause.ts';
-import type {Roles} from '../../../../base/common/roles.ts';
+import type {Roles} from '../../../../replica/roles.ts';
 import {apart} from '../../../../base/host/faults.ts';
 import {printable} from '../../../../base/host/output.ts';
 import {put} from '../files.ts';

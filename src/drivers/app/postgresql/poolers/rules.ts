@@ -1,6 +1,6 @@
 /** Decides what to do with a pooler. These functions are pure, and `keeper.ts` applies them. */
 
-import type {Roles} from '../../../../base/common/roles.ts';
+import type {Roles} from '../../../../replica/roles.ts';
 
 /** One row of a `SHOW` command on PgBouncer's admin console, by column name. */
 export type Row = Readonly<Record<string, string | null>>;

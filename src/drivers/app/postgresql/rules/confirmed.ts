@@ -1,10 +1,10 @@
 /**
  * Computes how far a primary's confirmed commits reach in the WAL, and tests whether a replica has
- * the WAL up to such a position. base/common/confirmed-position.ts describes its purpose.
+ * the WAL up to such a position. replica/position.ts describes its purpose.
  */
 
-import type {ConfirmedPosition, DataPosition} from '../../../../base/common/confirmed-position.ts';
-import type {SyncSet} from '../../../../base/common/replication-record.ts';
+import type {ConfirmedPosition, DataPosition} from '../../../../replica/position.ts';
+import type {SyncSet} from '../../../../replica/record.ts';
 import {hashName} from '../../../../base/common/hash.ts';
 import {standbyOf, type PgStatus} from './status.ts';
 import {isRecordEnd} from './wal.ts';

@@ -9,10 +9,10 @@
  * The *replication record*, like Patroni's `/sync` key, names the last primary (`writer`).
  */
 
-import type {DataPosition} from '../../../../base/common/confirmed-position.ts';
+import type {DataPosition} from '../../../../replica/position.ts';
 import type {NodeName} from '../../../../base/common/ids.ts';
 import type {Surplus} from '../../../../base/common/overwrite.ts';
-import type {Roles} from '../../../../base/common/roles.ts';
+import type {Roles} from '../../../../replica/roles.ts';
 import {hasPosition} from './confirmed.ts';
 import type {PgStatus} from './status.ts';
 

@@ -3,15 +3,15 @@
  * should first catch up, and how it ranks among the other replicas. It compares WAL positions,
  * which are comparable only if the timeline histories agree.
  *
- * Two more inputs are used. The replication record (base/common/replication-record.ts) names the
+ * Two more inputs are used. The replication record (replica/record.ts) names the
  * last primary (`writer`) and its synchronous standbys (`copies`), of which at least `acks` have
  * each commit. The primary marker (`mark`) is a file that a replica has from its promotion until it
  * follows another primary, so a non-null `mark` identifies a former primary. The marker holds the
  * timeline and the epoch of that promotion. The epoch grows with each start, like a term in Raft.
  */
 
-import type {DataPosition} from '../../../../base/common/confirmed-position.ts';
-import {isCoveredBy, type ReplicationRecord} from '../../../../base/common/replication-record.ts';
+import type {DataPosition} from '../../../../replica/position.ts';
+import {isCoveredBy, type ReplicationRecord} from '../../../../replica/record.ts';
 import type {NodeName} from '../../../../base/common/ids.ts';
 import {isWalPrefixOf, type PgReplicaStatus} from './following.ts';
 import {identityMismatch, type PgStatus} from './status.ts';

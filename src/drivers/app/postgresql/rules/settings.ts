@@ -3,7 +3,7 @@
  * ha's defaults, an include of the user's file, and the settings that ha controls.
  */
 
-import type {SyncSet} from '../../../../base/common/replication-record.ts';
+import type {SyncSet} from '../../../../replica/record.ts';
 import {nodeName} from '../../../../base/common/ids.ts';
 import {slotOf} from '../config/slot-names.ts';
 import type {PostgresqlResource} from '../type.ts';

@@ -1,7 +1,7 @@
 /**
  * Chooses the primary's synchronous standbys. It also orders each change of them relative to the
  * change of the replication record, so that the record never promises more than is true.
- * base/common/replication-record.ts describes that protocol.
+ * replica/record.ts describes that protocol.
  *
  * The replication record resembles Patroni's `/sync` key: the nodes use it to decide which standby
  * may be promoted. It contains a `Quorum`, which states that at least `acks` of the nodes in
@@ -12,7 +12,7 @@
  * quorum differs: commits then wait for any one of the other nodes (`StrictFallback`).
  */
 
-import {allOf, implies, type SyncSet} from '../../../../base/common/replication-record.ts';
+import {allOf, implies, type SyncSet} from '../../../../replica/record.ts';
 import type {NodeName} from '../../../../base/common/ids.ts';
 import {isSyncStandby, standbyOf, type PgStandbysStatus, type PgStatus} from './status.ts';
 import {namesOf, type StrictFallback} from './settings.ts';

@@ -3,7 +3,7 @@
  * score, which say nothing about the writes that a standby has.
  */
 
-import type {DataPosition} from '../../../../../base/common/confirmed-position.ts';
+import type {DataPosition} from '../../../../../replica/position.ts';
 import type {KeptCopy, Room} from '../../../../../base/common/overwrite.ts';
 import type {Act} from '../../../../kit.ts';
 import type {OcfResource} from '../../type.ts';

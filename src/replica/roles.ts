@@ -3,9 +3,9 @@
  * every node, and its `primary`, whose start promotes that instance and whose stop demotes it.
  */
 
-import type {ConfirmedPosition, KnownPositions} from './confirmed-position.ts';
-import type {ReplicationRecord} from './replication-record.ts';
-import {resourceId, type NodeName, type ResourceId} from './ids.ts';
+import type {ConfirmedPosition, KnownPositions} from './position.ts';
+import type {ReplicationRecord} from './record.ts';
+import {resourceId, type NodeName, type ResourceId} from '../base/common/ids.ts';
 
 export type Part = 'instance' | 'primary';
 

@@ -1,17 +1,12 @@
 /**
  * Holds the newest replication record of a service that this node knows, and how far this node can
  * rely on it. The record names the last primary (`writer`) and the replicas (`copies`) that have
- * its confirmed writes. Only the primary makes new records. It stores them on a lease medium, that
- * is, on the shared disks or the witness, or on a majority of the nodes.
+ * its confirmed writes. Only the primary makes new records. It writes them to the stores, or to
+ * a majority of the nodes.
  */
 
-import type {ReplicationRecord} from '../base/common/replication-record.ts';
+import type {ReplicationRecord} from './record.ts';
 import type {NodeName} from '../base/common/ids.ts';
-import type {ServiceConfig} from '../config/types.ts';
-import type {ReplicationScheme} from './replication.ts';
-
-/** Returns how a service replicates its data, or null if it has no replicas. */
-export type SchemeOf = (config: ServiceConfig) => ReplicationScheme | null;
 
 /** The record that this node considers the newest. */
 export interface Belief {
@@ -46,15 +41,12 @@ export interface Doubt {
 
 /** The newest record of one service, and this node's doubts about whether a newer one exists. */
 export class Replica {
-  /** Derives the kind of replication from the resource types. */
-  readonly schemeOf: SchemeOf;
   readonly #node: NodeName;
   #belief: Belief;
   #doubts: Map<NodeName, Doubt>;
 
   /** `node` is this node. It begins with a doubt about each of the peers in `unheard`. */
-  constructor(node: NodeName, schemeOf: SchemeOf, belief: Belief, unheard: readonly NodeName[]) {
-    this.schemeOf = schemeOf;
+  constructor(node: NodeName, belief: Belief, unheard: readonly NodeName[]) {
     this.#node = node;
     this.#belief = belief;
     this.#doubts = new Map(unheard.map((name) => [name, {cause: 'unheard', sinceMs: -Infinity}]));
@@ -141,7 +133,7 @@ export class Replica {
 
   /** Returns an independent copy of this object. */
   copy(): Replica {
-    const copy = new Replica(this.#node, this.schemeOf, this.#belief, []);
+    const copy = new Replica(this.#node, this.#belief, []);
     copy.#doubts = new Map(this.#doubts);
     return copy;
   }

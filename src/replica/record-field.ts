@@ -3,10 +3,19 @@
  * heartbeat.
  */
 
-import type {ConfirmedPosition} from './confirmed-position.ts';
-import type {ReplicationRecord} from './replication-record.ts';
-import {choice, count, list, node, object, only, optional, type Field} from './fields.ts';
-import {nodesMax} from './limits.ts';
+import type {ConfirmedPosition} from './position.ts';
+import type {ReplicationRecord} from './record.ts';
+import {
+  choice,
+  count,
+  list,
+  node,
+  object,
+  only,
+  optional,
+  type Field,
+} from '../base/common/fields.ts';
+import {nodesMax} from '../base/common/limits.ts';
 
 const number = count(0, 0xffff_ffff);
 

@@ -22,7 +22,7 @@
  * while it can still receive from that node: a writer that is only unheard goes on confirming.
  */
 
-import type {NodeName, ResourceId, ServiceName} from './ids.ts';
+import type {NodeName, ResourceId, ServiceName} from '../base/common/ids.ts';
 
 /** Every confirmed write is on at least `acks` of the nodes in `copies`. */
 export interface SyncSet {
@@ -91,4 +91,9 @@ export function isComplete(
 export function isRival(one: ReplicationRecord, other: ReplicationRecord | null): boolean {
   if (other === null || one.version === 0 || other.version === 0) return false;
   return one.epoch === other.epoch && one.writer !== other.writer;
+}
+
+/** Returns true if the record names the node as the primary or as a replica. */
+export function namesNode(record: ReplicationRecord | null, node: NodeName): boolean {
+  return record !== null && (record.writer === node || record.copies.includes(node));
 }
