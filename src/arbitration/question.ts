@@ -52,6 +52,7 @@ const disk = fields<DiskEvidence>({
   deadMs: number,
   stopMs: number,
   fault: orNull(anyText),
+  localFault: optional(anyText),
   isLong: optional(flag),
   isSilent: optional(flag),
   watchdogMs: number,

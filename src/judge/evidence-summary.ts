@@ -22,7 +22,7 @@ export function summarizeEvidence(peer: PeerEvidence): Evidence[] {
   }));
   const disks = peer.disks.map((disk) => ({
     medium: disk.medium,
-    says: peer.wentOff !== true && hasChanged(disk) ? 'alive' : 'unchanged',
+    says: peer.wentOff !== true && hasChanged(disk) ? 'alive' : (disk.localFault ?? 'unchanged'),
     ageMs: disk.changeAgeMs,
   }));
   return [...links, ...disks];

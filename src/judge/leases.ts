@@ -134,8 +134,10 @@ function refuseWithoutSlot({node}: PeerEvidence, store: DiskEvidence): RuleDecis
 function refuseUnusable({node}: PeerEvidence, group: readonly DiskEvidence[]): RuleDecision {
   const unusable = group.filter((store) => !isUsable(store));
   const why =
-    group.find((store) => store.fault !== null)?.fault ??
-    `this node cannot read it, cannot write to it, or has not yet seen a heartbeat from ${node} on it`;
+    group.find(({fault}) => fault !== null)?.fault ??
+    unusable.find(({localFault}) => localFault !== undefined)?.localFault ??
+    `this node cannot read it, cannot write to it, or has not yet seen a heartbeat ` +
+      `from ${node} on it`;
   const detail = `${node}'s lease cannot be checked on ${names(unusable)} (${why})`;
   return refusal('refuse', reasonsFor(group).unusable, detail, 'D9');
 }

@@ -48,6 +48,8 @@ export interface DiskEvidence {
    * half written, or comes from an old image of the disk. Null if the slot is valid.
    */
   readonly fault: string | null;
+  /** The error of this node's last access to the store. It only explains a decision. */
+  readonly localFault?: string;
   /**
    * Set if the peer announces a longer lease than the configured one, as a node does when all
    * others have shut down.

@@ -193,6 +193,7 @@ function diskEvidence(engine: Engine, peer: PeerRuntime, medium: MediumRuntime):
     stopMs: ownerEndsMs(owner, disk?.leaseMs ?? 0),
     fault: health.fault ?? slotDoubt(engine, peer, medium.id as DiskId),
     ...(stores.every(({leaseMs}) => peer.leaseMs > leaseMs) && {isLong: true}),
+    ...(medium.fault !== null && {localFault: medium.fault}),
     ...(health.isGivenUp && {isSilent: true}),
     watchdogMs: peer.watchdogMs,
     ...(disk === engine.config.witness && witnessEvidence(engine, peer, medium)),

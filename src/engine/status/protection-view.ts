@@ -51,8 +51,10 @@ export function witnessView(engine: Engine): WitnessView | null {
   if (config.witness === null || state === null) return null;
   const {fault, writeFault, leftMs, answeredAgeMs} = state;
   const {id, leaseMs} = config.witness;
-  const {witness, writeMs} = mediumOf(engine, id);
-  const own = leftMs === null ? (writeMs === null ? 'never-seen' : 'none') : 'held';
+  const {witness, writeMs, readMs} = mediumOf(engine, id);
+  // Like those of the peers, this node's entry describes the moment of the last read.
+  const wasHeld = writeMs !== null && (readMs ?? writeMs) < writeMs + leaseMs;
+  const own = wasHeld ? 'held' : writeMs === null ? 'never-seen' : 'none';
   return {
     id,
     state: fault === null ? (leftMs === null ? 'none' : 'held') : 'failed',
