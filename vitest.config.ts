@@ -3,21 +3,20 @@ import {relative} from 'node:path';
 import {defineConfig, type TestProjectInlineConfiguration} from 'vitest/config';
 import {BaseSequencer, type TestSpecification} from 'vitest/node';
 import {pinned} from './test/screens/pinned.ts';
-import {needOf, testFiles, type Need} from './test/suite/needs.ts';
+import {needOf, replacesModules, testFiles, type Need} from './test/suite/needs.ts';
 import {isNamed, long, tierOf} from './test/suite/tiers.ts';
 
 /** Without a tier, the command line selects among all files. */
 const tier = process.env['HA_TEST_TIER'] ?? '';
 const files = testFiles().filter((path) => tier === '' || tier === tierOf(path));
 
-function project(
-  need: Need,
-  settings: TestProjectInlineConfiguration['test'],
-): TestProjectInlineConfiguration {
+type Settings = TestProjectInlineConfiguration['test'];
+
+function project(name: string, include: string[], settings: Settings) {
   return {
     test: {
-      name: need,
-      include: files.filter((path) => needOf(path) === need),
+      name,
+      include,
       // These tests wait for the most part, but on a busy machine a living node looks dead.
       maxWorkers: 4,
       // Its default of a second is over before a busy machine has begun.
@@ -27,6 +26,20 @@ function project(
       ...settings,
     },
   };
+}
+
+/**
+ * Returns the projects for one need. Node itself loads the modules, unless a test replaces some.
+ */
+function projects(need: Need, settings: Settings): TestProjectInlineConfiguration[] {
+  const all = files.filter((path) => needOf(path) === need);
+  const mocking = all.filter((path) => replacesModules(path));
+  const plain = all.filter((path) => !mocking.includes(path));
+  const experimental = {viteModuleRunner: false, nodeLoader: false};
+  return [
+    project(need, plain, {...settings, experimental}),
+    ...(mocking.length === 0 ? [] : [project(`${need}-mocks`, mocking, settings)]),
+  ];
 }
 
 /** A long file that starts last would keep the run waiting for it alone. */
@@ -49,22 +62,21 @@ export default defineConfig({
     globalSetup: 'test/suite/own-cgroup.ts',
     sequence: {sequencer: LongFirst},
     projects: [
-      project('pure', {
-        // Node itself loads each module, once for all files.
+      ...projects('pure', {
+        // Each module is loaded once for all files.
         isolate: false,
-        experimental: {viteModuleRunner: false, nodeLoader: false},
         maxWorkers: availableParallelism(),
         sequence: {groupOrder: 1},
       }),
-      project('processes', {sequence: {groupOrder: 2}}),
-      project('root', {sequence: {groupOrder: 2}}),
+      ...projects('processes', {sequence: {groupOrder: 2}}),
+      ...projects('root', {sequence: {groupOrder: 2}}),
       // A run in which the machine stood still is repeated, twice at most.
-      project('cluster', {
+      ...projects('cluster', {
         testTimeout: 900_000,
         hookTimeout: 600_000,
         sequence: {groupOrder: 3},
       }),
-      project('machines', {
+      ...projects('machines', {
         maxWorkers: 1,
         testTimeout: 1_200_000,
         hookTimeout: 1_800_000,

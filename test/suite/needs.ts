@@ -68,4 +68,12 @@ export function needOf(path: string): Need {
   return 'pure';
 }
 
+/**
+ * Returns true if the test replaces modules or their exports. Only such a test needs the module
+ * loader of Vitest, which is much slower than Node's own.
+ */
+export function replacesModules(path: string): boolean {
+  return /\bvi\.(?:mock|doMock|hoisted|resetModules|spyOn)\(/.test(textOf(path));
+}
+
 export const testFiles = (): readonly string[] => globSync('test/**/*.test.ts', {cwd: projectRoot});
