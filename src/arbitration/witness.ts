@@ -3,7 +3,6 @@
  * store like a heartbeat disk or a bucket. Its slots are etcd keys (io/etcd-objects.ts).
  */
 
-import type {ConfirmedPosition} from '../replica/position.ts';
 import type {ReplicationRecord} from '../replica/record.ts';
 
 /**
@@ -44,7 +43,5 @@ export interface OldWitnessEntry {
     readonly record: ReplicationRecord | null;
     /** True if the peer was about to start the service, or was starting it. */
     readonly isStarting: boolean;
-    /** The newest confirmed positions, by the id of the instance. */
-    readonly confirmed: Readonly<Record<string, ConfirmedPosition>>;
   }[];
 }

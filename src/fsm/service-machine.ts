@@ -189,7 +189,7 @@ export const serviceMachine = setup({
       on: {
         'propose': [
           {...permits('service'), target: 'STARTING'},
-          // Only one of its last rules has failed. There is no timeout for them.
+          // If the rules that led here still pass, keep waiting for the others, without a timeout.
           {guard: passes(startRules)},
           {target: 'STOPPED'},
         ],

@@ -2,30 +2,51 @@
 
 import type {Cause, ProbeState} from '../base/common/words.ts';
 
-/** The conditions for starting resources. `ownership/start-request.ts` says what each checks. */
+/** The conditions for starting resources. ownership/start-request.ts checks them. */
 export type Rule =
+  /** The service has not been removed from the configuration. */
   | 'configured'
+  /** Nothing about this node forbids a start, such as a shutdown or a full state directory. */
   | 'allowed'
+  /** No freeze forbids the start, and this node knows the cluster-wide directives. */
   | 'unfrozen'
+  /** If the service may have been moved by hand, this node has probed it since. */
   | 'probed'
+  /** The reachable peers have done the same. */
+  | 'peersProbed'
+  /** No other service still holds one of the resources after a change of the configuration. */
   | 'thingsFree'
+  /** Each peer reports that it does not run the service, or is proven to have stopped it. */
   | 'peersOut'
+  /** Like `peersOut`, but only for a service that this daemon has found running. */
+  | 'vouched'
+  /** No reachable peer reports that it runs the service. */
+  | 'alone'
+  /** This node's configuration is not outdated. */
   | 'informed'
+  /** These three say that no service which is configured with the same resource runs or starts. */
   | 'unrivalled'
   | 'rivalsYield'
   | 'unshared'
-  | 'alone'
-  | 'peersProbed'
-  | 'vouched'
+  /** The daemon has not just stalled. */
   | 'awake'
+  /** The local replica can be promoted without losing writes. */
   | 'copyWhole'
+  /** This node has a lease. */
   | 'entitled'
+  /** That lease is not flapping. */
   | 'steady'
+  /** The peers, and the stores if necessary, know that this node is about to start the service. */
   | 'acknowledged'
+  /** The watchdog is armed or has failed, if the service needs one. */
   | 'armed'
+  /** The remaining four apply to a suspended service. No peer is known to have taken it over. */
   | 'untaken'
+  /** Its configuration is unchanged, and it shares no resource with another service. */
   | 'simple'
+  /** This node has obtained a new lease. */
   | 'renewed'
+  /** No peer can have run it in the meantime. */
   | 'unchanged'
   | Preference;
 

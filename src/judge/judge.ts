@@ -3,7 +3,7 @@
  * function of the evidence, and implements rules D1-D27 of docs/reference/rules.md. It asks these
  * questions in turn, and the first one that applies decides:
  * 1. Does this node have a fault itself?
- * 2. Does the peer show a sign of life? Any sign vetoes every proof.
+ * 2. Does the peer show a sign of life? A sign vetoes every proof that is not newer than it.
  * 3. Did the peer shut down or announce maintenance, or did an operator confirm that it is dead?
  * 4. Has the dead time (the heartbeat timeout) not passed yet?
  * 5. Has an operator frozen the peer, which turns off automatic actions?

@@ -4,9 +4,8 @@
  * type. A source that is not configured is null or an empty list.
  *
  * A store is a heartbeat disk, a bucket or the witness. The journal lists all of them as `disks`.
- * The dead time is the heartbeat timeout. With `lease = short`, a healthy node has a
- * short lease that ends within the dead time, and it requests the long lease only when it is in
- * trouble.
+ * The dead time is the heartbeat timeout. With `lease = short`, a healthy node has a short lease
+ * that ends within the dead time, and it requests the long lease only when it is in trouble.
  */
 
 import type {Cause} from '../base/common/words.ts';

@@ -12,8 +12,9 @@
  * rules I5 and I13 in docs/reference/rules.md):
  * 1. `stopBeginsMs`: the daemon must begin the normal stop, for which some time is reserved.
  * 2. `mustBeStoppedMs`: the last condition has ended, and the service must have stopped.
- * 3. `guardDeadlineMs`: the guard, a separate process, suspends or kills the service. This time has
- *    its own margins, and can lie after the second.
+ * 3. `guardDeadlineMs`: the guard, a separate process, suspends or kills the service. This time can
+ *    lie after the second, because a peer waits for half a lease beyond its promise, in which a
+ *    stop can finish.
  *
  * For example, node1 loses its heartbeat disk, but keeps running `db` because node2 acknowledges
  * its heartbeats. If the network fails too, node1 must end `db` when node2's last promise expires.
@@ -45,7 +46,11 @@ export interface Grantors {
   readonly quorum: {
     /** The peers that vote. */
     readonly voters: readonly string[];
-    /** The end of a lease that was obtained with fewer voters, or -Infinity. */
+    /**
+     * A node that was confirmed dead does not vote, and makes the majority larger when it returns.
+     * The lease from the smaller majority stays valid until this time, which is otherwise
+     * -Infinity.
+     */
     readonly formerEndMs: number;
   } | null;
 }
@@ -166,7 +171,7 @@ export class Lease {
 
 /** Returns how long an acknowledgement lasts. The short lease has no margins. */
 function ackLastsMs(terms: Terms, marginMs: number): number {
-  return isShort(terms) ? terms.shortMs : terms.ackMs + marginMs;
+  return isShort(terms) ? Math.min(terms.shortMs, terms.ackMs) : terms.ackMs + marginMs;
 }
 
 /**

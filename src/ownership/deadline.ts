@@ -38,8 +38,9 @@ export interface BothLeases {
  *
  * Only a lease that was really obtained moves the deadline later, because a daemon that restarts
  * again and again must not keep a service alive. If a long lease is lost suddenly, the deadline
- * still leaves time for a normal stop. The short lease leaves no such time, and does not inherit a
- * later deadline from the long lease.
+ * still leaves time for a normal stop, as far as the previous deadline did. That is safe, because
+ * the peers wait for the lease from which that deadline came. The short lease leaves no such time,
+ * and does not inherit a later deadline from the long lease.
  */
 export function deadlineOf(
   {nowMs, grants}: Engine,

@@ -3,7 +3,7 @@
  * (docs/reference/rules.md).
  *
  * Each replicated service has a replication record. It names the last primary (`writer`) and the
- * replicas (`copies`) that have its confirmed writes, and so decides which replica may be promoted.
+ * replicas (`copies`) among which its confirmed writes can be found (replica/record.ts).
  * A primary that loses contact with its standby cannot tell the standby that it is being dropped
  * from the record. To continue alone, it must be sure that the standby will find out before a
  * promotion. For example, with the primary node1 and the standby node2:

@@ -50,19 +50,7 @@ export type Preferences = {
 /** Checks one rule. Returns null if the rule passes. */
 type Check = (request: StartRequest) => Refusal | null;
 
-/**
- * The check for each rule, by the name that the state machine uses. Some names need explaining:
- * - `thingsFree`: no other service still holds one of the resources after a reconfiguration.
- * - `informed`: this node's configuration is not outdated.
- * - `unrivalled`, `rivalsYield`, `unshared`: no service that is configured with the same resource
- *   runs or starts.
- * - `probed`, `peersProbed`: if the service may have been moved by hand, this node and its peers
- *   have checked again whether it runs there.
- * - `awake`: the daemon has not just stalled.
- * - `entitled`, `steady`: this node has a lease, and that lease is not flapping.
- * - `untaken`, `simple`, `renewed`, `unchanged`: a service whose processes were paused when the
- *   lease expired may resume (resume.ts).
- */
+/** The check for each rule. fsm/types.ts says what the rules mean. */
 const rules: Readonly<Record<Exclude<Rule, Preference>, Check>> = {
   configured: ({service}) => (service.config.removed === true ? removed : null),
   allowed: ({engine, service}) => forbidden(engine, service),

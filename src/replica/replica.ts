@@ -1,8 +1,8 @@
 /**
  * Holds the newest replication record of a service that this node knows, and how far this node can
- * rely on it. The record names the last primary (`writer`) and the replicas (`copies`) that have
- * its confirmed writes. Only the primary makes new records. It writes them to the stores, or to
- * a majority of the nodes.
+ * rely on it. The record names the last primary (`writer`) and the replicas (`copies`) among
+ * which its confirmed writes can be found. Only the primary makes new records. It writes them to
+ * the stores, or to a majority of the nodes.
  */
 
 import type {ReplicationRecord} from './record.ts';
@@ -97,8 +97,9 @@ export class Replica {
    */
   lapse(nodes: readonly NodeName[], nowMs: number): void {
     for (const node of nodes) {
-      // An `unheard` doubt stays as it is. An existing doubt keeps its start time if it is already
-      // `lapsed`, or is about the primary.
+      // An `unheard` doubt stays as it is. The start time says from when a store must have lost
+      // nothing. It is kept if the peer could already make records before now, because the lease
+      // had lapsed earlier or the peer is the primary.
       const {cause, sinceMs = nowMs} = this.#doubts.get(node) ?? {};
       const keepsSince = cause === 'lapsed' || node === this.record?.writer;
       if (cause === 'unheard') continue;

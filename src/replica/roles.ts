@@ -18,7 +18,10 @@ export interface Roles {
   readonly living: readonly NodeName[];
   /** Proved off, or shut down. A node that is only silent is in neither list. */
   readonly out: readonly NodeName[];
-  /** The newest record that this node knows. A writer confirms by `Grounds.record` instead. */
+  /**
+   * The newest record that this node knows. It may be too new to commit by, so a primary's driver
+   * gets the record for that purpose separately, in `Grounds.record`.
+   */
   readonly record?: ReplicationRecord;
   /** The newest confirmed position that this node knows. Data that lacks it is not the newest. */
   readonly confirmed?: ConfirmedPosition;
@@ -39,13 +42,18 @@ export interface Roles {
   readonly isCutOff?: true;
 }
 
-/** What a node says about the promotion of its instances. */
+/** What a node reports about its instances, so that the nodes can choose which one is promoted. */
 export interface Bid {
+  /** The replication position, or the score of a resource agent. The highest one wins. */
   readonly score: number;
+  /** True if the instance must not be promoted. */
   readonly isBarred: boolean;
-  /** True if it was measured since there is no primary. */
+  /** True if the score was measured while there was no primary, so that it cannot grow. */
   readonly isFinal: boolean;
-  /** Set if they are standbys that have caught up, and another service asks for that. */
+  /**
+   * Set if the instances are standbys that have caught up. It is reported only if another service
+   * is placed by it (engine/placement/standbys.ts).
+   */
   readonly isStandby?: true;
 }
 

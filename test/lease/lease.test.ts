@@ -96,6 +96,13 @@ describe('stricter terms', () => {
     expect(endOf(grants)).toBe(9_000);
   });
 
+  test('are not loosened by a short lease that is longer than an old acknowledgement', () => {
+    const grants = grantsWith(termsWith(8_000, {ackMs: 1_000}));
+    grants.acknowledge('peer', 1_000);
+    grants.announce(termsWith(8_000, {ackMs: 10_000, shortMs: 9_000}), change);
+    expect(endOf(grants)).toBe(2_000);
+  });
+
   test('outlast a return to the former terms, until that is confirmed', () => {
     const grants = grantsWith(termsWith(8_000));
     write(grants, 5, 1_000);

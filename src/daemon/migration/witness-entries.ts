@@ -20,13 +20,12 @@ import type {Entry, Etcd} from '../../arbitration/io/etcd.ts';
 import {numberIn, parsed, type Json} from '../../arbitration/etcd-wire.ts';
 import type {OldWitnessEntry} from '../../arbitration/witness.ts';
 import {choice, entries, object, optional, readOrNull} from '../../base/common/fields.ts';
-import {confirmedPositionField, replicationRecordField} from '../../replica/record-field.ts';
+import {replicationRecordField} from '../../replica/record-field.ts';
 import {createSeal, type Seal, type SealKey} from './witness-seal.ts';
 
 const recordsField = entries(
   object({record: optional(replicationRecordField), starts: optional(choice([true]))}),
 );
-const positionsField = entries(entries(confirmedPositionField));
 
 export interface OldEntriesOptions {
   readonly node: string;
@@ -81,7 +80,6 @@ export class OldWitnessEntries {
     if (member === undefined || isRetired(member)) return null;
     // An entry that was signed with a former cluster key says only that the peer has no slot.
     const content = parsed(this.#seal.open(root + name, member.text) ?? '');
-    const positions = readOrNull(positionsField, content?.['confirmed']);
     const services = Object.entries(readOrNull(recordsField, content?.['copies']) ?? {});
     return {
       revision: member.revision,
@@ -93,7 +91,6 @@ export class OldWitnessEntries {
         name: service,
         record,
         isStarting: starts === true,
-        confirmed: positions?.[service] ?? {},
       })),
     };
   }
@@ -106,7 +103,6 @@ const retirement = {
   extraMs: undefined,
   left: undefined,
   copies: undefined,
-  confirmed: undefined,
 } as const;
 
 /** Returns the content of an entry without verifying it, because its key may have been replaced. */

@@ -52,12 +52,12 @@ export function sendGuardDeadlines(engine: Engine, reading: TurnEvidence, beat: 
   if (guard.state === 'off') return;
   const {beatMs, stallMs} = engine.config.timing;
   // Check whether a renewal has extended the lease by at least half a heartbeat interval since the
-  // last full update. This compares sums of times, which grow with each renewal. The check
-  // is skipped if no deadline depends on the lease (`followsLeases`).
+  // last full update. The check is skipped if no deadline depends on the lease (`followsLeases`).
   let proven = guard.followsLeases ? new NodeLease(engine, 'proven') : null;
   const isRenewed =
     proven !== null && Math.abs(proven.sumOfRenewals - guard.lastLeaseSum) >= beatMs / 2;
-  // The guard must be told whether all other nodes are off, so a change requires a full update.
+  // While all other nodes are off, the guard may postpone the deadlines without the daemon
+  // (ownership/alone.ts). It must learn of each change, which requires a full update.
   const alone = guard.state === 'holding' && isAlone(engine);
   if (alone !== guard.isAlone) guard.needsFullUpdate = true;
   guard.isAlone = alone;
@@ -126,8 +126,8 @@ function refreshAndGroupDeadlines(
  * With `lease = short`, a healthy node has a short lease, so that a crash is followed by a fast
  * takeover. A node in trouble asks the heartbeat disks or the witness for a longer one, the long
  * lease (own-lease.ts). A hung daemon cannot ask, so the guard asks in its place at `atMs`. The
- * fields `diskMs`, `arbiterMs` and `addressesMs` are the deadlines that apply if the guard
- * succeeds.
+ * fields `diskMs`, `arbiterMs` (for the witness) and `addressesMs` are the deadlines that apply if
+ * the guard succeeds. `sinceMs` is when the lease became short, which identifies the request.
  *
  * Returns null if the disks and the witness already show the long lease, or if the daemon is
  * exiting and all services are down.

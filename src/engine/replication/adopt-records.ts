@@ -3,7 +3,7 @@
  * heartbeats, on the network or in their slots on the stores.
  *
  * Each replicated service has a replication record. It names the last primary (`writer`) and the
- * replicas (`copies`) that have its confirmed writes, and so decides which replica may be promoted.
+ * replicas (`copies`) among which its confirmed writes can be found (replica/record.ts).
  * Records are ordered by their `epoch`, which grows with each start of the service, and then by
  * their `version`. The newer record wins, no matter which node relayed it.
  *

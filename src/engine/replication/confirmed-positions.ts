@@ -67,7 +67,7 @@ export function hearPositions(
  * Adopts the positions that were reported together with `record`. Call this AFTER that record has
  * been adopted, if it is newer.
  */
-export function adoptPositions(
+function adoptPositions(
   engine: Engine,
   service: ServiceRuntime,
   record: ReplicationRecord,

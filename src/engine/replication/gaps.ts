@@ -21,7 +21,7 @@ import {schemeOf} from '../../state/service.ts';
  * Returns the synchronous set for the successor of `record`, which the primary on this node has
  * written. `reported` is the synchronous set that the drivers guarantee.
  */
-export function quorumWithoutGaps(
+export function syncSetWithoutGaps(
   service: ServiceRuntime,
   {record, reported}: {readonly record: ReplicationRecord; readonly reported: SyncSet},
 ): SyncSet {

@@ -8,18 +8,14 @@ import type {ServiceName} from '../../base/common/ids.ts';
 import type {PeerRuntime} from '../../state/peer.ts';
 import type {Engine} from '../../state/state.ts';
 import {adoptIfNewer} from './adopt-records.ts';
-import {adoptPositions} from './confirmed-positions.ts';
 
-/** Adopts the records and the confirmed positions in the entry, if they are newer than ours. */
+/** Adopts the records in the entry, if they are newer than ours. */
 export function adoptOldEntry(engine: Engine, peer: PeerRuntime, entry: OldWitnessEntry): void {
-  for (const {name, record, isStarting, confirmed} of entry.services) {
+  for (const {name, record, isStarting} of entry.services) {
     const service =
       engine.byName.get(name as ServiceName) ?? engine.byOldName.get(name as ServiceName);
     if (service === undefined || service.replication.sent === null) continue;
-    if (record !== null) {
-      adoptIfNewer(engine, service, record, {});
-      adoptPositions(engine, service, record, (rid) => confirmed[rid]);
-    }
+    if (record !== null) adoptIfNewer(engine, service, record, {});
     // The entry stands in for the report of a peer that has sent no heartbeat yet, unless the peer
     // was starting the service, and so may have a newer record.
     if (peer.incarnation > 0) continue;

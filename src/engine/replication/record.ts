@@ -24,7 +24,7 @@
  * without node2, but its commits keep waiting. When node2's heartbeats repeat the new record, node2
  * can no longer be promoted, so the driver on node1 is told to commit without it.
  *
- * The rules depend on the kind of replication (`Copying.kind`). The first two kinds are
+ * The rules depend on the kind of replication (`ReplicationKind`). The first two kinds are
  * synchronous, and step 5 applies only to the first:
  * - `awaited`: Commits wait for the replicas until the driver is told otherwise, as in PostgreSQL.
  * - `mirror`: Writes wait for the connected replicas, as in DRBD.
@@ -51,8 +51,8 @@ import type {Engine} from '../../state/state.ts';
 import {singleNodeSyncSets} from './adopt-records.ts';
 import {noteStored} from './stored-records.ts';
 import {otherNodes, runs, updateReplicaReport} from './replica-reports.ts';
-import {quorumOfFeed, intersectSyncSets} from './sync-set.ts';
-import {quorumWithoutGaps} from './gaps.ts';
+import {syncSetOfFeed, intersectSyncSets} from './sync-set.ts';
+import {syncSetWithoutGaps} from './gaps.ts';
 import {nextEpochAndPrimary} from './primary.ts';
 import {noteExcludedPeers, saveEndOfReliance} from './store-promises.ts';
 import {dropHarmlessSyncSets} from './earlier-sets.ts';
@@ -116,11 +116,14 @@ export function maintainReplicationRecord(engine: Engine, service: ServiceRuntim
     updateRecord(engine, service, scheme);
   // After a freeze or a new start, an operator or the rules for a start have decided who writes.
   if (service.state !== 'STARTED' || isWriter) replication.isSuperseded = false;
+  // The promise to store a record first has its own bookkeeping (store-promises.ts), which runs on
+  // every node, before and after the announcement.
   if (scheme !== null) saveEndOfReliance(engine, service);
   announceRecord(engine, service);
   noteStored(engine, service);
   noteExcludedPeers(engine, service);
   if (!isWriter) return false;
+  // This lets a later daemon trust the record of a lone primary (replica/doubts.ts).
   if (!scheme.isSynchronous) savePrimaryBoot(engine, service);
   dropHarmlessSyncSets(engine, service);
   // The new record is weaker if it drops a guarantee of the previous one, for example a replica.
@@ -186,11 +189,11 @@ function updateRecord(engine: Engine, service: ServiceRuntime, scheme: Replicati
   const base = isNewStart ? allOf(replication.start?.successors ?? assumedUpToDate) : record;
   const feeds = scheme.feeds.filter(({kind}) => kind === scheme.kind || kind === 'mirror');
   const reported = intersectSyncSets(
-    feeds.map((feed) => quorumOfFeed(engine, service, {feed, base})),
+    feeds.map((feed) => syncSetOfFeed(engine, service, {feed, base})),
   );
   // Version 0 marks a record that was restored after a failed start.
   const isFirstOwnRecord = isNewStart || record.version === 0;
-  const syncSet = isFirstOwnRecord ? reported : quorumWithoutGaps(service, {record, reported});
+  const syncSet = isFirstOwnRecord ? reported : syncSetWithoutGaps(service, {record, reported});
   if (isFirstOwnRecord || !isSameSyncSet(syncSet, record)) {
     // A peer that has not seen the new record could still be promoted under the replaced one, so
     // remember the replaced set. If it is unknown, assume the worst case, in which each replica may

@@ -3,7 +3,7 @@
  * such reports to and from their wire format.
  *
  * Each replicated service has a replication record. It names the last primary (`writer`) and the
- * replicas (`copies`) that have its confirmed writes, and so decides which replica may be promoted.
+ * replicas (`copies`) among which its confirmed writes can be found (replica/record.ts).
  * Only a primary creates records, but every node reports the newest one that it knows. For example:
  * 1. The primary node1 adds its standby node2 to the record, and reports the new record.
  * 2. node2 adopts it (adopt-records.ts), and from then on reports it too.

@@ -3,8 +3,9 @@
  * back if the start fails without having written any data.
  *
  * The record resembles Patroni's `/sync` key. It names the primary (`writer`) and the replicas
- * (`copies`) that have every confirmed write, and it decides which node may be promoted. A new
- * primary can confirm writes before its start has finished, so the record must change first:
+ * (`copies`) of which a given number has every confirmed write, and it decides which node may be
+ * promoted. A new primary can confirm writes before its start has finished, so the record must
+ * change first:
  * 1. Before the start runs, `beginRecord` remembers the previous record and the peers that are up
  *    to date (`successors`). It publishes a record that names this node as the primary, unless the
  *    replicas are only updated by scheduled transfers.

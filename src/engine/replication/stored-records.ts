@@ -1,9 +1,9 @@
 /**
- * Tracks the storing of this node's replication records on the stores,
- * where a standby can read them even after the primary has died.
+ * Tracks the storing of this node's replication records on the stores, where a standby can read
+ * them even after the primary has died.
  *
  * Each replicated service has a replication record. It names the last primary (`writer`) and the
- * replicas (`copies`) that have its confirmed writes, and so decides which replica may be promoted.
+ * replicas (`copies`) among which its confirmed writes can be found (replica/record.ts).
  * For example, the primary node1 loses contact with its standby node2:
  * 1. node1 makes a record without node2. Its report (`replication.sent`) now has `stored: 'no'`.
  * 2. The record is written to each store as part of node1's heartbeat, in node1's area (`slot`).

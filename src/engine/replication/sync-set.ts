@@ -7,7 +7,7 @@
  * *feed* is a resource that replicates data. The synchronous set is computed in three steps:
  * 1. Each feed reports on its replicas, in a probe (`noteReports`) or after a scheduled transfer
  *    (`onCopied`). The last report of each feed is kept in `service.replication.reports`.
- * 2. `quorumOfFeed` corrects a feed's report by what this node knows about the peers.
+ * 2. `syncSetOfFeed` corrects a feed's report by what this node knows about the peers.
  * 3. `intersectSyncSets` combines the synchronous sets of all feeds into one.
  *
  * For example, DRBD on node1 reports that node2 is up to date, and node2 is then fenced. Step 2
@@ -92,7 +92,7 @@ export function onCopied(engine: Engine, copied: Copied): void {
  * reported otherwise (`isDoubted`). A replica that is dropped for good is also removed from the
  * stored report.
  */
-export function quorumOfFeed(
+export function syncSetOfFeed(
   engine: Engine,
   service: ServiceRuntime,
   {feed, base}: {readonly feed: Feed; readonly base: SyncSet},

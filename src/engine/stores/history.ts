@@ -4,7 +4,7 @@
  *
  * Such a change has two separate consequences (ownership/store-trust.ts):
  * - The store's history is *broken* (`brokenMs`). It may have lost a takeover claim (a node's note
- *   that it has taken over from another), or the record of which replica is the newest. So it never
+ *   that it is about to take over), or the record of which replica is the newest. So it never
  *   again proves anything about the time before this node noticed the change.
  * - The store is marked as *replaced* (`replaced` holds the reason). The other nodes may still be
  *   using the original, so it grants no lease. This ends as soon as they are known to use it too.
@@ -13,9 +13,8 @@
  * reports its last write over the network, and this node checks that it can read that write
  * (receipts.ts). `verified` lists the peers with which the store has passed that test.
  *
- * A *slot* is the area of a store to which one node writes.
- * `StoreTrust` holds what this node knows about one store, and its field `seen` has the newest
- * version that was read from each writer.
+ * `StoreTrust` holds what this node knows about one store. Its field `seen` has the newest version
+ * that was read from each node's *slot*, the area to which that node writes.
  */
 
 import {cause, notice, record} from '../../state/emit.ts';

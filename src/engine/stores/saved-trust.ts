@@ -3,10 +3,10 @@
  * (a heartbeat disk, a bucket or the witness). The saved data lets the next daemon detect a store
  * that was replaced or restored in the meantime (history.ts).
  *
- * Each node writes its own *slot* on a store. A slot's
- * *version* grows with each write. `seen` holds the newest version that this node has read from
- * each writer, so an older one reveals a restore. `brokenMs` is when such a loss of data was last
- * found. `verified` lists the peers whose writes this node has been shown to see (receipts.ts).
+ * Each node writes its own *slot* on a store. A slot's *version* grows with each write. `seen`
+ * holds the newest version that this node has read from each writer, so an older one reveals a
+ * restore. `brokenMs` is when such a loss of data was last found. `verified` lists the peers whose
+ * writes this node has been shown to see (receipts.ts).
  */
 
 import type {NodeName} from '../../base/common/ids.ts';

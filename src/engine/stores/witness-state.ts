@@ -17,7 +17,7 @@ export interface WitnessState {
   readonly isLasting: boolean;
   /** How long ago the last successful read began. Null if there has been none. */
   readonly answeredAgeMs: number | null;
-  /** How long this node's last write is valid as a lease. Null if it is not. */
+  /** What is left of `ttl` since this node's last write. Null if nothing is. */
   readonly leftMs: number | null;
 }
 

@@ -113,7 +113,7 @@ describe('the entry of a peer that has sent no heartbeat', () => {
   const position = {database: 5, era: 1, offset: 900, epoch: 7};
   const having = (isStarting: boolean): OldWitnessEntry => ({
     ...entry,
-    services: [{name: web, record, isStarting, confirmed: {[resource.rid]: position}}],
+    services: [{name: web, record, isStarting}],
   });
 
   function started(): Desk {
@@ -123,12 +123,11 @@ describe('the entry of a peer that has sent no heartbeat', () => {
     return desk;
   }
 
-  it('supplies its record, its confirmed positions and its incarnation', () => {
+  it('supplies its record and its incarnation', () => {
     const desk = started();
     read(desk, having(false));
     const {replica, replication} = desk.engine.services[0]!;
     expect(replica.record).toEqual(record);
-    expect(replication.positions.known?.[resource.rid]?.confirmed).toEqual(position);
     expect(desk.engine.peers.get(node2)!.latestIncarnation).toBe(entry.incarnation);
   });
 
