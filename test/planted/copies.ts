@@ -12,7 +12,7 @@ export const copies: readonly Defect[] = [
     find: 'if (record !== null) adoptIfNewer(engine, service, record, {isLive});',
     replace: 'if (record !== null && isCurrent) adoptIfNewer(engine, service, record, {isLive});',
     by: {seeds: 600, from: 5_000_000},
-    knownSeed: 5_000_021,
+    knownSeed: 5_000_141,
   },
   {
     name: 'a primary drops a fenced standby before the medium has the new record',

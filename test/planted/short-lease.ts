@@ -36,7 +36,7 @@ export const shortLease: readonly Defect[] = [
     file: 'lease/grants.ts',
     find: 'sentMs > this.#first.atMs',
     replace: 'sentMs > 0',
-    by: {scenario: 'short-lease-cut-off'},
+    by: {test: 'test/lease/lease.test.ts', title: 'a later heartbeat'},
   },
   {
     name: 'short lease: the long one leaves its deadline',
