@@ -61,7 +61,7 @@ export const copies: readonly Defect[] = [
     file: 'replica/earlier-sets.ts',
     find: ' && !isTakingOver(peer);',
     replace: ';',
-    by: {scenario: 'copy-primary-wakes-in-takeover'},
+    by: {test: 'test/replica/earlier-sets.test.ts', title: 'has claimed a takeover'},
   },
   {
     name: 'a primary whose clock stood still replaces the record of its successor',

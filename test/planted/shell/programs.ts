@@ -57,7 +57,7 @@ export const programs: readonly Defect[] = [
     file: 'arbitration/io/etcd.ts',
     find: "found.length !== (numberIn(body, 'count') ?? 0)",
     replace: 'false',
-    by: {test: 'test/fuzz/messages.test.ts', title: 'lacks an entry ends no lease'},
+    by: {test: 'test/fuzz/messages.test.ts', title: 'does not look like a lost slot'},
   },
   {
     name: 'a frame of a link that was taken out ends the daemon',
