@@ -7,7 +7,7 @@
 import type {WitnessFiles} from '../../config/types.ts';
 import type {Secret} from '../../base/host/secret-file.ts';
 import {witnessTopics, type WitnessFault, type WitnessWarnings} from '../witness.ts';
-import {judgeAnswer, type Judged} from '../etcd-answer.ts';
+import {isFull, judgeAnswer, type Judged} from '../etcd-answer.ts';
 import {field, textIn, trialWriteBody} from '../etcd-wire.ts';
 import {HttpClient} from './etcd-request.ts';
 
@@ -50,6 +50,12 @@ interface Target {
  * invalidates the token, and a script may change several users in a row.
  */
 const triesMax = 3;
+/**
+ * After this many failed requests in a row, the token is discarded. An etcd that was restored or
+ * emptied does not reject an old token. It waits until its log has reached the position at which
+ * that token was issued, so that every request times out.
+ */
+const failuresMax = 2;
 /** The placeholder for the token if etcd has no users. Requests are then sent without a token. */
 const noToken = '';
 
@@ -60,6 +66,7 @@ export class EtcdSession {
   readonly #password: Secret | null;
   /** The token of the current log-in. Null if the next request must log in first. */
   #token: string | null = null;
+  #failureCount = 0;
 
   /** `password` takes the place of the file, for a process that may no longer read it. */
   constructor(files: WitnessFiles, nowMs: () => number, password?: string) {
@@ -71,6 +78,9 @@ export class EtcdSession {
 
   async ask(endpoint: string, request: Request, timeoutMs: number): Promise<Asked> {
     const asked = await this.#askUntilKnown({endpoint, endMs: this.#nowMs() + timeoutMs}, request);
+    const isLost = !asked.ok && asked.fault === 'unreachable' && !isFull(asked.detail);
+    this.#failureCount = isLost ? this.#failureCount + 1 : 0;
+    if (this.#failureCount >= failuresMax) this.#token = null;
     if (asked.ok) return asked;
     // After an error such as a TLS failure, close the connections. The next request then reads the
     // certificate files again, in case the operator has replaced them.

@@ -173,6 +173,8 @@ export class Etcd {
   async #post(request: Request): Promise<unknown> {
     const asked = await this.ask(request);
     this.#isRefused = !asked.ok && asked.fault !== 'unreachable';
+    if (!asked.ok && isFull(asked.detail))
+      throw new StoreFault(`its database is full (${asked.detail})`);
     if (!asked.ok) throw new StoreFault(`${asked.fault}: ${asked.detail}`);
     const header = field(asked.body, 'header');
     const revision = numberIn(header, 'revision');

@@ -165,7 +165,7 @@ async function grant(invocation: Invocation, record: WitnessRecord, name: string
   const {password} = member;
   const code = codeOf({name, address, password, authority: authority.cert, identity});
   world.stderr.write(
-    `Run on each node of ${name}: ha witness use\nWhen prompted, enter this code:\n`,
+    `Run on one node of ${name}: ha witness use\nWhen prompted, enter this code:\n`,
   );
   world.stdout.write(`${code}\n`);
   return exitCodes.done;
@@ -245,8 +245,8 @@ export async function restore(invocation: Invocation): Promise<number> {
   const exit = await settled(invocation, record.value, {changed: [], port: 'renew'});
   if (exit === exitCodes.done && record.value.clusters.length > 0) {
     world.stderr.write(
-      'On each node that uses this witness, run: ha daemon reload\n' +
-        'If a node of a cluster is down, also run on another node: ha hb --reset arbitrator#1\n',
+      'The nodes of a cluster use this witness again as soon as all of them have written to it.\n' +
+        'If a node of a cluster is down, run on another node: ha hb --reset arbitrator#1\n',
     );
   }
   return exit;

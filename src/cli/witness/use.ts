@@ -33,6 +33,7 @@ import {usableConfig, type UsableConfig} from '../config/usable-config.ts';
 import {replaceManagedFile} from '../../base/host/replace-file.ts';
 import {clusterFile} from '../../config/service/service-names.ts';
 import {isMajority} from '../../lease/majority.ts';
+import {isFull} from '../../arbitration/etcd-answer.ts';
 
 const section = 'arbitrator#1';
 const questionMs = 5_000;
@@ -196,11 +197,21 @@ export async function check(invocation: Invocation): Promise<number> {
   for (const {text} of lines) world.stdout.write(`${printable(text)}\n`);
   const answering = lines.filter((line) => line.isOk).length;
   const isEnough = isMajority(answering, witness.endpoints.length);
-  const effect = 'Services keep running, but takeovers that rely on the witness are not possible.';
-  if (!isEnough) {
-    world.stdout.write(`Too few etcd members accept writes to form a quorum. ${effect}\n`);
-  }
+  if (!isEnough) world.stdout.write(`${adviceFor(lines.map(({text}) => text))}\n`);
   return isEnough ? exitCodes.done : exitCodes.unreachable;
+}
+
+/** Says what follows if too few members take writes. `answers` has one line for each member. */
+function adviceFor(answers: readonly string[]): string {
+  const fault =
+    answers.length === 1
+      ? 'The witness accepts no writes'
+      : 'Too few etcd members accept writes to form a quorum';
+  const remedy = answers.some(isFull)
+    ? 'Run "ha witness create" on the witness machine. If you run etcd yourself, compact and ' +
+      'defragment it, and then run "etcdctl alarm disarm".'
+    : 'Run "ha witness" on the witness machine. If you run etcd yourself, read its log.';
+  return `${fault}, so takeovers that rely on the witness are not possible.\n${remedy}`;
 }
 
 async function answerOf(

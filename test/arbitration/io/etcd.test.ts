@@ -154,13 +154,17 @@ describe.skipIf(!hasEtcd)('etcd that asks who is there', () => {
     return path;
   };
 
-  beforeAll(async () => {
-    ({members, close} = await startEtcd({count: 1}));
+  async function enableUsers(): Promise<void> {
     const {url} = members[0]!;
     await post(url, '/v3/auth/user/add', {name: 'root', password: 'right'});
     await post(url, '/v3/auth/role/add', {name: 'root'});
     await post(url, '/v3/auth/user/grant', {user: 'root', role: 'root'});
     await post(url, '/v3/auth/enable', {});
+  }
+
+  beforeAll(async () => {
+    ({members, close} = await startEtcd({count: 1}));
+    await enableUsers();
   }, 60_000);
   afterAll(async () => {
     await close();
@@ -181,6 +185,21 @@ describe.skipIf(!hasEtcd)('etcd that asks who is there', () => {
   it('answers who has the right password', async () => {
     const files = {user: 'root', password: password('right')};
     expect(await client([members[0]!.url], {files}).write()).toMatchObject(succeeded);
+  });
+
+  it('is used again after it was emptied, although it then ignores the old token', async () => {
+    const [member] = members as [Member];
+    const files = {user: 'root', password: password('right')};
+    // The token must name a later position in etcd's log than the emptied etcd will reach.
+    const earlier = client([member.url], {files});
+    for (let written = 0; written < 30; written += 1) await earlier.write();
+    const own = client([member.url], {files});
+    expect(await own.write()).toMatchObject(succeeded);
+    await member.kill();
+    await member.erase();
+    await member.startAgain();
+    await enableUsers();
+    await untilTrue(async () => hasSucceeded(await own.write()));
   });
 });
 

@@ -21,6 +21,8 @@ export interface Member {
   readonly kill: () => Promise<void>;
   /** After `kill`: with the data that it had. */
   readonly startAgain: () => Promise<void>;
+  /** After `kill`: removes the data. */
+  readonly erase: () => Promise<void>;
 }
 
 export interface MembersOptions {
@@ -71,6 +73,7 @@ export async function startEtcd({count, extra = [], isFromFile}: MembersOptions)
       },
       goOn: () => void child.kill('SIGCONT'),
       kill: async () => killed(child),
+      erase: async () => rm(options['data-dir'], {recursive: true}),
       startAgain: async () => {
         child = start();
         await untilHealthy(url);
