@@ -10,7 +10,7 @@
 
 import {whyStaysOff} from '../fencing/switch-on.ts';
 import {alarmOf, type Alarm} from '../../base/common/problem-codes.ts';
-import {healthOf, isToBlame} from './link-losses.ts';
+import {healthOf, lossesOf} from './link-losses.ts';
 import {turnedAwayText} from '../../ownership/listening.ts';
 import {isExcludedAsDead} from '../../ownership/quorum.ts';
 import type {PeerRuntime} from '../../state/peer.ts';
@@ -93,7 +93,7 @@ function addLinkAlarm(current: Map<string, Alarm>, engine: Engine, peer: PeerRun
   const seen = healthOf(engine, peer);
   // Raise no alarm unless a heartbeat has arrived since a link failed, because otherwise the peer
   // itself may be failing.
-  if (!seen.some((one) => isToBlame(peer, one, seen))) return;
+  if (lossesOf(engine, peer).blamed.length === 0) return;
   // A `held-down` link has been flapping, but works at the moment.
   const good = seen.filter(({state}) => state === 'up' || state === 'held-down').length;
   if (seen.length > 1 && good === 1) {

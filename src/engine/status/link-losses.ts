@@ -18,6 +18,18 @@ export function healthOf(engine: Engine, {name}: PeerRuntime): LinkHealth[] {
   return listedMedia(engine).map(({id}) => engine.peerView.health(name, id, engine.nowMs));
 }
 
+/** Returns the links and heartbeat disks that have failed, and those that may have. */
+export function lossesOf(
+  engine: Engine,
+  peer: PeerRuntime,
+): Record<'blamed' | 'doubtful', readonly LinkHealth[]> {
+  // A heartbeat on the witness shows that the peer is alive, although the witness is not listed.
+  const all = engine.media.map(({id}) => engine.peerView.health(peer.name, id, engine.nowMs));
+  const lost = healthOf(engine, peer).filter(({lostMs}) => lostMs !== null);
+  const blamed = lost.filter((one) => isToBlame(peer, one, all));
+  return {blamed, doubtful: lost.filter((one) => !blamed.includes(one))};
+}
+
 /**
  * Returns true if the link has failed while the peer is still alive: since the link timed out
  * (`lostMs`), a heartbeat has arrived on one of the peer's links, which `all` lists. The links
@@ -38,8 +50,7 @@ export function isToBlame(
  */
 export function isInDoubt(engine: Engine, peer: PeerRuntime): boolean {
   if (peer.state !== 'degraded') return false;
-  const all = healthOf(engine, peer);
-  return all.some((one) => one.lostMs !== null && !isToBlame(peer, one, all));
+  return lossesOf(engine, peer).doubtful.length > 0;
 }
 
 /** Returns true if the peer is in doubt, and its next heartbeat should have arrived by now. */

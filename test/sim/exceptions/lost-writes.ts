@@ -15,14 +15,14 @@ export const lostWrites: readonly Need[] = [
     exception: 'was restored from a backup that is as new',
     scenario:
       `cluster disks=0 etcd=yes; service db copies=postgresql; ${up}; cut * *>*; ` +
-      'etcd node2 hang; run 20s; crash node1; rollback etcd 20000; etcd node2 ok; run 15s',
+      'etcd node2 hang; run 30s; crash node1; rollback etcd 27500; etcd node2 ok; run 25s',
   },
   {
-    // The witness has only a position from before the backup.
+    // The witness is restored too, and so has only a position from before the backup.
     exception: 'cannot be told from one that was never acknowledged',
     scenario:
       `cluster links=1 disks=0 etcd=yes; service db copies=postgresql monitor=2s; ${up}; ` +
       'run 40s; crash node1; crash node2; data-back node2 20s; state-back node2 20s; ' +
-      'boot node2; run 50s',
+      'rollback etcd 20s; boot node2; run 50s',
   },
 ];
