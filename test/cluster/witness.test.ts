@@ -57,7 +57,7 @@ describe('a witness', () => {
       await untilCode(pair, 'node1', true);
       const away = await pair.ha('node1', 'witness');
       expect(away.code).toBe(3);
-      expect(away.stdout).toContain('Services keep running');
+      expect(away.stdout).toContain('Run "ha witness" on the witness machine');
       expect(await pair.must('node1', 'check')).toMatch(/^away .*witness/m);
       witness.startEtcd();
       ageCertificate(witness, 390);
