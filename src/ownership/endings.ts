@@ -25,7 +25,7 @@ import {writable, type Engine} from '../state/state.ts';
 import type {NodeName} from '../base/common/ids.ts';
 import {isOff, type PeerRuntime} from '../state/peer.ts';
 import {hearsayOf, isExcludedAsDead} from './quorum.ts';
-import {leasesOf, promiseMs} from '../config/times/inequalities.ts';
+import {leasesOf} from '../config/times/inequalities.ts';
 import {remember} from './epoch.ts';
 import type {Confirmation} from '../state/saved-state.ts';
 import {byAddition} from '../base/common/proof.ts';

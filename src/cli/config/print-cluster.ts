@@ -37,9 +37,7 @@ export async function printCluster(invocation: Invocation): Promise<number> {
 }
 
 /** The witness is printed as `arbiter`, which is also its name in the status. */
-function withPrintedNames<Cluster extends Pick<ClusterConfig, 'witness'>>(
-  cluster: Cluster,
-): object {
+function withPrintedNames(cluster: Pick<ClusterConfig, 'witness'>): object {
   const fields = Object.entries(cluster).map(([key, one]) =>
     key === 'witness'
       ? ['arbiter', cluster.witness && printedWitness(cluster.witness)]
@@ -112,8 +110,9 @@ function configText(config: ClusterConfig): string {
   const {links, disks, services, fences, arrays, alerts = [], neverReset, ...cluster} = config;
   const resets = neverReset && {guardReset: new Map(neverReset.map((node) => [node, 'no']))};
   const quorum = quorumWords(cluster.quorum);
+  const settings = {...cluster, quorum, ...resets};
   return [
-    sectionText('cluster', withPrintedNames({...cluster, quorum, ...resets})),
+    sectionText('cluster', withPrintedNames(settings)),
     ...links.map((link) => sectionText(link.id, link)),
     ...disks.map(diskText),
     ...fences.map(fenceText),

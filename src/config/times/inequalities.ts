@@ -14,7 +14,6 @@ import type {
   ServiceConfig,
   Timing,
 } from '../types.ts';
-import {lastStepsMs} from '../../base/common/ending.ts';
 import {hasStores, storesOf} from '../../lease/groups.ts';
 import {leaseReserveMs} from '../../lease/margins.ts';
 

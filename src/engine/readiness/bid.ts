@@ -63,7 +63,7 @@ export function updateOwnBid(engine: Engine, service: ServiceRuntime): void {
  * record then lists this node as up to date.
  */
 function noteFollowing(engine: Engine, service: ServiceRuntime, {roles, measured}: Election): void {
-  const {replica, replication, ready, config} = service;
+  const {replica, replication, ready} = service;
   const matchesRecord = (one?: Roles): boolean =>
     one?.primary === replica.record?.writer && one?.record?.epoch === replica.record?.epoch;
   const answers = probesOfPart(service, 'instance').map(({rid}) => ready.answers.get(rid)?.check);
@@ -86,7 +86,7 @@ function noteFollowing(engine: Engine, service: ServiceRuntime, {roles, measured
  * up to date, for example because an in-memory database has crashed.
  */
 function notePossibleDataLoss(engine: Engine, service: ServiceRuntime, {primary}: Roles): void {
-  const {replica, replication, config, freeze} = service;
+  const {replica, replication, freeze} = service;
   const isInstanceDown = probesOfPart(service, 'instance').some(isDead);
   // `hasRunUninterrupted` means that the instance has run alongside the primary, and has since
   // neither stopped nor been open to manual changes during a freeze.

@@ -152,7 +152,7 @@ export function effectiveCheckResult(answered: Answered, isOverdue: boolean): Ch
 function replicaChecks({node}: Engine, service: ServiceRuntime): readonly AgedCheck[] {
   // A replica at the other site, for which the primary never waits, is not expected to be current.
   if (isOffSiteAsyncReplica(service, node)) return [];
-  const {replica, config} = service;
+  const {replica} = service;
   // `ahead` names the node that has writes which the local replica lacks.
   const {ahead} = replica;
   // Scheduled replication is always behind, and a planned move brings it up to date.

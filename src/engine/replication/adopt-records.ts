@@ -68,7 +68,7 @@ export function onPeerReplicaReport(
   },
 ): void {
   const {peer, report: reported, isCurrent} = arrived;
-  const {replica, replication, config} = service;
+  const {replica, replication} = service;
   const before = {isInDoubt: replica.mayHaveMissed(), report: replication.heard.get(peer.name)};
   // Only a heartbeat with a new sequence number is news, because an unchanged disk slot is read
   // repeatedly.

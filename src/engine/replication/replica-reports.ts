@@ -50,7 +50,7 @@ export function otherNodes({node}: Engine, {config}: ServiceRuntime): readonly N
  * Updates the report that this node sends about the service's replicas. Returns true if it changed.
  */
 export function updateReplicaReport(engine: Engine, service: ServiceRuntime): boolean {
-  const {replica, replication, state, config} = service;
+  const {replica, replication, state} = service;
   if (schemeOf(service) === null) {
     replication.sent = null;
 

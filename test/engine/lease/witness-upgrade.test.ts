@@ -110,7 +110,6 @@ describe('the entry of a peer that has sent no heartbeat', () => {
   ] as ResourceConfig[];
   const config = clusterConfig({serviceClass: 'data', service: {resources}, change: {witness}});
   const record = {epoch: 7, version: 2, writer: node2, copies: [node1], acks: 1};
-  const position = {database: 5, era: 1, offset: 900, epoch: 7};
   const having = (isStarting: boolean): OldWitnessEntry => ({
     ...entry,
     services: [{name: web, record, isStarting}],
@@ -126,7 +125,7 @@ describe('the entry of a peer that has sent no heartbeat', () => {
   it('supplies its record and its incarnation', () => {
     const desk = started();
     read(desk, having(false));
-    const {replica, replication} = desk.engine.services[0]!;
+    const {replica} = desk.engine.services[0]!;
     expect(replica.record).toEqual(record);
     expect(desk.engine.peers.get(node2)!.latestIncarnation).toBe(entry.incarnation);
   });

@@ -1,7 +1,6 @@
 /** The guard and its two helper processes on a simulated machine. They outlive their daemon. */
 
 import {plansParallelMax} from '../../../base/common/limits.ts';
-import {wait} from '../../../base/common/work.ts';
 import {PlanRunner} from '../../../failover/run/runner.ts';
 import type {GuardHost} from '../../../guard/host.ts';
 import {
