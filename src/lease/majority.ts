@@ -15,12 +15,11 @@ export function isMajority(count: number, total: number): boolean {
 }
 
 /**
- * Returns the latest time that a majority of `total` voters reach. For example, leases on three
- * disks that end at 10, 20 and 30 last until 20. A voter that is not listed reaches no time, so the
- * result is -Infinity if too few are listed.
+ * Takes one time for each voter, and returns the latest time that a majority of them reach. For
+ * example, leases on three disks that end at 10, 20 and 30 last until 20.
  */
-export function reachedByMajority(timesMs: readonly number[], total = timesMs.length): number {
-  return reachedBy(majorityOf(total), timesMs);
+export function reachedByMajority(timesMs: readonly number[]): number {
+  return reachedBy(majorityOf(timesMs.length), timesMs);
 }
 
 /**

@@ -19,14 +19,12 @@ test('without voters there is no majority', () => {
 });
 
 test.each([
-  [[10], 1, 10],
-  [[10, 20], 2, 10],
-  [[30, 10, 20], 3, 20],
-  [[40, 10, 30, 20], 4, 20],
-  [[-Infinity, 10, -Infinity], 3, -Infinity],
-  [[Infinity, 10, Infinity], 3, Infinity],
-  [[30, 20], 3, 20],
-  [[30], 3, -Infinity],
-])('the times %j of %i voters last until %d', (timesMs, total, endMs) => {
-  expect(reachedByMajority(timesMs, total)).toBe(endMs);
+  [[10], 10],
+  [[10, 20], 10],
+  [[30, 10, 20], 20],
+  [[40, 10, 30, 20], 20],
+  [[-Infinity, 10, -Infinity], -Infinity],
+  [[Infinity, 10, Infinity], Infinity],
+])('the times %j last until %d', (timesMs, endMs) => {
+  expect(reachedByMajority(timesMs)).toBe(endMs);
 });
