@@ -30,12 +30,11 @@ test.each([
   ['test/engine/service/affinity.test.ts', 'pure', 'gate'],
   ['test/cli/documents.test.ts', 'processes', 'gate'], // One of its imports starts programs.
   ['test/power-cut/facts.test.ts', 'processes', 'gate'], // It replaces node:fs.
-  ['test/conformance/lvm.test.ts', 'root', 'gate'],
+  ['test/conformance/lvm.test.ts', 'root', 'conformance'],
   ['test/replicas/postgresql/wal-driver.test.ts', 'root', 'gate'],
   ['test/documents/openha.test.ts', 'cluster', 'played'],
   ['test/recipes/nginx.test.ts', 'cluster', 'gate'],
   ['test/recipes/proxmox.test.ts', 'cluster', 'recipes'],
-  ['test/packages/install.test.ts', 'machines', 'gate'],
   ['test/packages/rpm.test.ts', 'machines', 'packages'],
 ])('%s is in the project %s and the tier %s', (path, need, tier) => {
   expect([needOf(path), tierOf(path)]).toEqual([need, tier]);

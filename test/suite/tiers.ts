@@ -11,27 +11,50 @@ import {needOf} from './needs.ts';
 /** The files of the parts of `npm run test:extended`. The first part that names a file gets it. */
 export const extended = {
   cloud: ['providers/*', 'documents/cloud-*'],
-  platforms: ['documents/{freebsd-*,hast-carp,zfs-iscsi}'],
-  network: ['documents/{bgp,live-migration}'],
-  recipes: ['recipes/!(bare|haproxy|nginx|nfs|postgresql-replication)', 'replicas/switchovers'],
+  platforms: [
+    'documents/{freebsd-*,hast-carp,zfs-iscsi}',
+    '{drivers,emulators}/{carp,hast}/*',
+    'cluster/{carp,hast}',
+  ],
+  network: [
+    'documents/{bgp,live-migration,routes,virtual-mac}',
+    'cluster/{interfaces,ipv6-only,names,neighbours,ping,reach,stray,wake,web,web-*}',
+  ],
+  recipes: ['recipes/!(bare|nginx|postgresql-replication)', 'replicas/switchovers'],
   replication: [
-    'replicas/{mariadb,pgsqlms}',
+    'replicas/{clone-*,mariadb,order,pgsqlms,redis,role-screens}',
     'replicas/postgresql/{backup,far-standby,maintenance,networks,physical-slots}',
-    'replicas/postgresql/{in-and-out,patroni,settings,strict}',
-    'cluster/{disaster-site,drill}',
+    'replicas/postgresql/{force,in-and-out,lost-files,patroni,poolers,settings,start,strict}',
+    'replicas/postgresql/{adopt,backup,carry,probe,ready,restore,start,stuck,upkeep}-driver',
+    'cluster/{clones,disaster-site,drill}',
   ],
   resources: [
-    'drivers/container-{image,lxc}',
-    'drivers/sync/{btrfs-copy,rsync-snap}',
-    'documents/array-proxy',
-    'import/pacemaker-{failures,placement}',
-    'cluster/pacemaker-migration',
+    'drivers/{container-image,container-lxc,disk-emulated,share-nfs,task-container}',
+    'drivers/ip/container-address',
+    'drivers/{share,sync,zfs}/*',
+    'arrays/io/*',
+    'documents/{array-proxy,standby-storage}',
+    'cluster/{*-copies,container,reservation,vg-driver}',
   ],
+  conformance: ['conformance/*'],
+  migration: [
+    'import/pacemaker-{failures,placement}',
+    'cluster/{keepalived,pacemaker}-migration',
+    'documents/opensvc-migration',
+  ],
+  operations: [
+    'cluster/{alerts,broken,cgroups,clock,daemon,edits,moved,only-tasks,patch,retry}',
+    'cluster/{second-day,unchecked,upgrade,uptime}',
+    'documents/restore',
+    'daemon/unit-file',
+    'limits/limits',
+  ],
+  searches: ['search/{operator,seeds-failed-once}', 'planted/hunt'],
   // These two parts run files of the gate again, with more cases.
   models: [],
   play: [],
   versions: ['versions/*', 'upgrade/too-old'],
-  packages: ['packages/!(install)'],
+  packages: ['packages/*'],
   vm: ['vm/*'],
 } as const;
 
@@ -55,6 +78,9 @@ export const slowPure: readonly string[] = [
 /** Long files start first, in this order, so that a run does not end by waiting for one of them. */
 export const long: readonly string[] = [
   'sim/scenarios-*',
+  'search/seeds-*',
+  'screens/*',
+  'daemon/apply/apply',
   'documents/play',
   'replicas/postgresql/{patroni,poolers,standby,strict}',
   'replicas/**/*',
@@ -73,8 +99,8 @@ export const isNamed = (path: string, pattern: string): boolean =>
 /** A new file needs no entry here. It is fast if it is pure, and otherwise belongs to the gate. */
 export function tierOf(path: string): Tier {
   const isIn = (patterns: readonly string[]): boolean => patterns.some((one) => isNamed(path, one));
+  if (isIn(alsoFast) || (needOf(path) === 'pure' && !isIn(slowPure))) return 'fast';
   const part = Object.entries(extended).find(([, patterns]) => isIn(patterns));
   if (part !== undefined) return part[0] as Tier;
-  if (played.includes(path)) return 'played';
-  return isIn(alsoFast) || (needOf(path) === 'pure' && !isIn(slowPure)) ? 'fast' : 'gate';
+  return played.includes(path) ? 'played' : 'gate';
 }
