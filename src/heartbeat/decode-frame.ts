@@ -3,6 +3,7 @@
  * content. This never throws an error, and checks every length before it reads.
  */
 
+import {isZero} from '../base/common/bytes.ts';
 import {hex32} from '../base/common/hash.ts';
 import {frameBytesMax, nodesMax, servicesMax} from '../base/common/limits.ts';
 import {err, ok, type Result} from '../base/common/result.ts';
@@ -71,7 +72,8 @@ export function peekHeader(bytes: Uint8Array, padded = false): FrameHeader | Dro
   if (headerBytes < layout.headerBytes || frameBytes < headerBytes + layout.tagBytes) {
     return 'malformed';
   }
-  if (frameBytes < bytes.length && !(padded && isZero(bytes, frameBytes))) return 'malformed';
+  if (frameBytes < bytes.length && !(padded && isZero(bytes.subarray(frameBytes))))
+    return 'malformed';
   const header: FrameHeader = {
     view,
     headerBytes,
@@ -421,18 +423,6 @@ function readDigest(view: DataView): string {
     digestText = hex32(high) + hex32(low);
   }
   return digestText;
-}
-
-/** True if every byte from `start` on is 0. */
-export function isZero(bytes: Uint8Array, start: number): boolean {
-  const wordBytes = 8;
-  let index = start;
-  const view = new DataView(bytes.buffer, bytes.byteOffset, bytes.length);
-  for (; index + wordBytes <= bytes.length; index += wordBytes) {
-    if (view.getUint32(index) !== 0 || view.getUint32(index + 4) !== 0) return false;
-  }
-  for (; index < bytes.length; index += 1) if (bytes[index] !== 0) return false;
-  return true;
 }
 
 function read48(view: DataView, position: number): number {

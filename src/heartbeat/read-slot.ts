@@ -3,9 +3,10 @@
  * reads. `Receiver` compares the slot with earlier reads.
  */
 
+import {isZero} from '../base/common/bytes.ts';
 import {isRequest} from '../base/common/lease-request.ts';
 import {servicesMax} from '../base/common/limits.ts';
-import {isOurCluster, isZero, peekHeader, verifyTag, type FrameHeader} from './decode-frame.ts';
+import {isOurCluster, peekHeader, verifyTag, type FrameHeader} from './decode-frame.ts';
 import {recordBytes} from './layout.ts';
 import {readFrame} from './read-frame.ts';
 import type {Authenticator, DropReason, Frame} from './types.ts';
@@ -58,7 +59,7 @@ export function readPages(
   const count = Math.min(recordsMax, Math.floor(slot.length / recordBytes));
   for (let index = 1; index < count; index += 1) {
     const record = slot.subarray(index * recordBytes, (index + 1) * recordBytes);
-    if (isZero(record, 0) || isRequest(record)) continue;
+    if (isZero(record) || isRequest(record)) continue;
     const page = readPage(liveness, record, auth);
     if (typeof page === 'string') dropped.push(page);
     else frames.push(page);

@@ -7,9 +7,10 @@
  * So replays, links that work in one direction only, and delayed packets prove nothing.
  */
 
+import {isZero, sameBytes} from '../base/common/bytes.ts';
 import {assert} from '../base/common/assert.ts';
 import type {NodeName} from '../base/common/ids.ts';
-import {isOurCluster, isZero, peekHeader} from './decode-frame.ts';
+import {isOurCluster, peekHeader} from './decode-frame.ts';
 import {senderOfOtherVersion, verifyTag} from './decode-frame.ts';
 import type {FrameHeader} from './decode-frame.ts';
 import {readFrame} from './read-frame.ts';
@@ -138,7 +139,7 @@ export class Receiver {
     if (bytes.length < recordBytes) return this.#dropSlot(seat, 'truncated');
     const record = bytes.subarray(0, recordBytes);
     const image = peer.images[mediumIndex] ?? null;
-    if (image === null ? isZero(record, 0) : equals(image, record)) {
+    if (image === null ? isZero(record) : sameBytes(image, record)) {
       track.noteRead(nowMs, {valid: image !== null});
       track.clearFault(nowMs);
       return {kind: 'unchanged', node: peer.node};
@@ -349,11 +350,4 @@ export class Receiver {
     this.#drops[reason] += 1;
     return {kind: 'dropped', reason, node};
   }
-}
-
-function equals(left: Uint8Array, right: Uint8Array): boolean {
-  for (let index = 0; index < left.length; index += 1) {
-    if (left[index] !== right[index]) return false;
-  }
-  return true;
 }

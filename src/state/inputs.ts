@@ -38,7 +38,7 @@ import type {Command} from './commands.ts';
 
 /** One event that the daemon passes to the engine. */
 export type Input = News & {
-  /** Set if more heartbeats or probe results are waiting. The engine acts after the last one. */
+  /** Set if more heartbeats or results are waiting. The engine acts after the last one. */
   readonly hasMore?: true;
   /** How long the input has waited for the engine, ms. A long wait counts as a stall. */
   readonly waitedMs?: number;

@@ -63,10 +63,11 @@ interface Waiting<Given extends Input = Input> {
 
 /**
  * The engine acts once for a row of these. With many services each act takes so long that the last
- * answers would be late. That counts as a stall, which gives the engine still more to do.
+ * answers would be late. That counts as a stall, which gives the engine still more to do. The
+ * slots, the write and the read of one round on a store also form a row.
  */
 const isAnswer = (input: Input | undefined): boolean =>
-  input?.type === 'probe-result' || input?.type === 'ready-result';
+  input?.type === 'probe-result' || input?.type === 'ready-result' || input?.type === 'disk-state';
 
 export class Loop {
   readonly #ports: LoopPorts;
@@ -187,7 +188,8 @@ export class Loop {
     this.#heldTurns = isHeld ? this.#heldTurns + 1 : 0;
     while (this.#beats.size > (isHeld ? 1 : 0) && this.#running) {
       const {input, done} = this.#beats.shift()!;
-      this.#step(this.#beats.size > 0 ? {...input, hasMore: true} : input, done);
+      const hasMore = this.#beats.size > 0 || isAnswer(this.#queue.peek()?.input);
+      this.#step(hasMore ? {...input, hasMore} : input, done);
     }
     return !isHeld;
   }

@@ -7,8 +7,9 @@
  * not used until an operator resets it.
  */
 
+import {isZero} from '../../base/common/bytes.ts';
 import type {DiskId} from '../../base/common/ids.ts';
-import {isZero, peekHeader} from '../../heartbeat/decode-frame.ts';
+import {peekHeader} from '../../heartbeat/decode-frame.ts';
 import {recordBytes} from '../../heartbeat/layout.ts';
 import type {ReceivedSlot} from '../../heartbeat/received.ts';
 import {whyNoLease} from '../../ownership/store-trust.ts';
@@ -40,7 +41,7 @@ export function noteSlotVersion(
  * the record has no valid signature, because its numbers could then be anything.
  */
 function versionOf(record: Uint8Array, got: ReceivedSlot): Version | null {
-  if (record.length === recordBytes && isZero(record, 0)) return noVersion;
+  if (record.length === recordBytes && isZero(record)) return noVersion;
   // A record that was dropped only for being old still has a valid signature.
   if (got.kind === 'dropped' && got.reason !== 'replayed' && got.reason !== 'older-life')
     return null;

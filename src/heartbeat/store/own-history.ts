@@ -3,6 +3,7 @@
  * so a healthy store always shows the last acknowledged write, or a later one.
  */
 
+import {sameBytes, toBase64} from '../../base/common/bytes.ts';
 import {isRequest, requestBytes} from '../../base/common/lease-request.ts';
 import {recordBytes} from '../layout.ts';
 
@@ -19,8 +20,8 @@ export type Finding = 'current' | 'behind' | 'rolled-back' | 'damaged' | 'caught
 const unseenMax = 10_000;
 
 export class OwnHistory {
-  /** The numbers of the writes that the slot may hold, by the checksum of their heartbeat. */
-  readonly #numbers = new Map<number, number>();
+  /** The numbers of the writes that the slot may hold, by their heartbeats. */
+  readonly #numbers = new Map<string, number>();
   #sent = 0;
   #acknowledged = 0;
   /** The content of the last acknowledged write. */
@@ -32,7 +33,7 @@ export class OwnHistory {
   /** Call this before a write is sent. Even a write that then fails may reach the store. */
   noteSent(bytes: Uint8Array): void {
     this.#sent += 1;
-    this.#numbers.set(checksumOf(bytes), this.#sent);
+    this.#numbers.set(heartbeatOf(bytes), this.#sent);
     if (this.#numbers.size <= unseenMax) return;
     const [, second] = this.#numbers.keys(); // The first one may be the last that was seen.
     this.#numbers.delete(second!);
@@ -45,13 +46,12 @@ export class OwnHistory {
 
   /** Call this with the result of every read of the slot. */
   compare(found: Uint8Array): Finding {
-    const number = this.#numbers.get(checksumOf(found)) ?? 0;
+    const number = this.#numbers.get(heartbeatOf(found)) ?? 0;
     const due = Math.max(this.#seen, this.#acknowledged);
     if (number < due) this.#missed = due;
     if (number < this.#seen) return 'rolled-back';
     this.#seen = number;
-    for (const [checksum, older] of this.#numbers)
-      if (older < number) this.#numbers.delete(checksum);
+    for (const [key, older] of this.#numbers) if (older < number) this.#numbers.delete(key);
     if (number < due) return 'behind';
     const missed = this.#missed;
     this.#missed = 0;
@@ -66,13 +66,10 @@ export class OwnHistory {
 function holds(found: Uint8Array, written: Uint8Array): boolean {
   const isShared = found.length > requestBytes && isRequest(found.subarray(-requestBytes));
   const length = Math.min(written.length, found.length - (isShared ? requestBytes : 0));
-  for (let at = 0; at < length; at += 1) if (found[at] !== written[at]) return false;
-  return true;
+  return sameBytes(found.subarray(0, length), written.subarray(0, length));
 }
 
-/** FNV-1a of the first record, which differs in every write because it has a sequence number. */
-function checksumOf(slot: Uint8Array): number {
-  let sum = 0x811c9dc5;
-  for (let at = 0; at < recordBytes; at += 1) sum = Math.imul(sum ^ slot[at]!, 0x01000193);
-  return sum;
+/** Returns the first record, which differs in every write because it has a sequence number. */
+function heartbeatOf(slot: Uint8Array): string {
+  return toBase64(slot.subarray(0, recordBytes));
 }

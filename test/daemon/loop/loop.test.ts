@@ -4,7 +4,7 @@ import {setTimeout as wait} from 'node:timers/promises';
 import {afterEach, describe, expect, onTestFinished, test, vi} from 'vitest';
 import {LagMeter} from '../../../src/daemon/loop/lag.ts';
 import {Loop} from '../../../src/daemon/loop/loop.ts';
-import {linkId, serviceName} from '../../../src/base/common/ids.ts';
+import {diskId, linkId, nodeName, serviceName} from '../../../src/base/common/ids.ts';
 import type {Effect} from '../../../src/state/effects.ts';
 import type {Input} from '../../../src/state/inputs.ts';
 import {eventually} from '../../eventually.ts';
@@ -78,6 +78,23 @@ describe('the loop', () => {
     for (const input of inputs) loop.give(input);
     await eventually(() => expect(count).toBe(inputs.length));
     expect(actedAt).toEqual(expected);
+  });
+
+  test('lets the engine act once for the slot, the write and the read of a round', async () => {
+    const acts: string[] = [];
+    const step = ({type, hasMore}: Input): readonly Effect[] => {
+      acts.push(hasMore === true ? `notes ${type}` : `acts on ${type}`);
+      return [];
+    };
+    const loop = new Loop({nowMs: () => 0, nextDueMs: () => Infinity, step, submit: () => {}});
+    loops.push(loop);
+    loop.start();
+    const disk = diskId('shared');
+    loop.give({type: 'disk-state', disk, action: 'write', issuedMs: 0, fault: null});
+    loop.give({type: 'slot', disk, node: nodeName('node2'), bytes: new Uint8Array(512)});
+    loop.give({type: 'disk-state', disk, action: 'read', issuedMs: 0, fault: null});
+    await eventually(() => expect(acts).toHaveLength(3));
+    expect(acts).toEqual(['notes slot', 'notes disk-state', 'acts on disk-state']);
   });
 
   test('does not wake for a deadline that a heartbeat has moved', () => {
