@@ -80,6 +80,14 @@ export const transientFaults: readonly Need[] = [
       'run 10s',
   },
   {
+    exception: 'A service that this one is tied to',
+    scenario:
+      'cluster disks=0; service ip class=address addresses=1; ' +
+      'service gateway class=none nodes=2+1 addresses=1 parents=ip; ' +
+      `service web nodes=2+1 stop=3s affinity=gateway; ${up}; run 20s; pause node1; run 16s; ` +
+      'resume node1; run 20s',
+  },
+  {
     exception: 'A parent service runs on another node',
     scenario:
       `cluster; service dns class=none nodes=1; service web nodes=2 parents=dns; ${up}; ` +

@@ -146,7 +146,11 @@ export class Outage implements Observer {
 
   onDecision({node, effects}: Turn): void {
     if (this.#episodes.size === 0) return;
-    for (const {owner, service, awaited} of this.#episodes.values()) {
+    for (const {owner, service, awaited, moved} of this.#episodes.values()) {
+      // A required service stops last, so its resources may not show its stop yet.
+      for (const name of service.placement.hardAffinity) {
+        if (this.#ledger.state(owner, name)?.state === 'STOPPING') moved.add(name);
+      }
       for (const name of service.placement.hardAntiAffinity) {
         if (this.#ledger.state(owner, name)?.state === 'START_READY') awaited.add(name);
       }
