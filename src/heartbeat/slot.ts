@@ -84,7 +84,7 @@ function restOf(piece: DirectivesPiece | undefined, written: number): Directives
 }
 
 const goneBack =
-  'went back to an older heartbeat: an old disk image was restored, or two machines ' +
+  'went back to an older heartbeat: an older copy of the storage was restored, or two machines ' +
   'write to this slot';
 
 /** The messages about a slot that can not be trusted. */

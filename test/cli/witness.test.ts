@@ -1,8 +1,9 @@
 /** `ha witness` where there is no witness: what it says, and that it changes nothing. */
 
-import {existsSync, readFileSync, writeFileSync} from 'node:fs';
+import {existsSync, mkdirSync, readFileSync, writeFileSync} from 'node:fs';
 import {createServer} from 'node:https';
 import {expect, onTestFinished, test} from 'vitest';
+import {alarmOf} from '../../src/base/common/problem-codes.ts';
 import type {Certified} from '../../src/base/host/certificates.ts';
 import {codeOf} from '../../src/witness/code.ts';
 import {clusterIdentity, newAuthority, portIdentity} from '../../src/witness/io/certificates.ts';
@@ -92,4 +93,31 @@ test.each<readonly [string, number, string]>([
   const {ha} = await pair();
   const {exit, stderr} = await ha(line.split(' '));
   expect([exit, stderr]).toEqual([expected, expect.stringContaining(said)]);
+});
+
+test('the code is read from standard input, without a prompt', async () => {
+  const {ha, conf} = await pair();
+  const answer = codeFor('127.0.0.3', await answeringWitness('127.0.0.3'));
+  const {exit, stderr} = await ha(['witness', 'use'], {answer});
+  expect([exit, stderr]).toEqual([0, '']);
+  expect(existsSync(`${conf}/witness.pem`)).toBe(true);
+});
+
+test('the check fails while the daemon distrusts a witness that answers', async () => {
+  const {place, ha} = await pair();
+  await ha(['witness', 'use', codeFor('127.0.0.4', await answeringWitness('127.0.0.4'))]);
+  expect((await ha(['witness', 'check'])).exit).toBe(0);
+  const text = 'the witness cannot be used (it was replaced or restored)';
+  const alarm = {...alarmOf('ARBITER_FAILED', text, []), severity: 'critical', ageMs: 1} as const;
+  await serve(place, healthy({alarms: [alarm]}));
+  const {exit, stdout} = await ha(['witness', 'check']);
+  expect(stdout).toContain(`\nHowever, the daemon reports that ${text}\n`);
+  expect(exit).toBe(3);
+});
+
+test('the status on a witness does not advise to create a cluster', async () => {
+  const place = new Place();
+  mkdirSync(`${place.env['HA_CONF']!}/witness`, {recursive: true});
+  const {stderr} = await place.ha(['status']);
+  expect(stderr).toContain('This machine is a witness, which has no daemon.\n   -> ha witness\n');
 });

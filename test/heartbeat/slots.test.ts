@@ -224,29 +224,29 @@ describe('a slot that must not be believed is down, with the reason, and never a
       'an old image of its life',
       () => slotOf({sequence: 1}),
       'replayed',
-      'went back to an older heartbeat: an old disk image was restored, or two machines ' +
-        'write to this slot',
+      'went back to an older heartbeat: an older copy of the storage was restored, or two ' +
+        'machines write to this slot',
     ],
     [
       'an old image of an older life',
       () => slotOf({incarnation: 6, sequence: 99}),
       'older-life',
-      'went back to an older heartbeat: an old disk image was restored, or two machines ' +
-        'write to this slot',
+      'went back to an older heartbeat: an older copy of the storage was restored, or two ' +
+        'machines write to this slot',
     ],
     [
       'a second writer in the same life',
       () => slotOf({sequence: 3, nonce: 0x5555}),
       'older-life',
-      'went back to an older heartbeat: an old disk image was restored, or two machines ' +
-        'write to this slot',
+      'went back to an older heartbeat: an older copy of the storage was restored, or two ' +
+        'machines write to this slot',
     ],
     [
       'the same sequence with other content',
       () => slotOf({sequence: 2, decisionAgeMs: 9}),
       'replayed',
-      'went back to an older heartbeat: an old disk image was restored, or two machines ' +
-        'write to this slot',
+      'went back to an older heartbeat: an older copy of the storage was restored, or two ' +
+        'machines write to this slot',
     ],
   ])('%s', (_, slot, reason, text) => {
     const view = watching();

@@ -33,9 +33,13 @@ export function unreachableText(failure: Unreachable): {text: string; exit: numb
   const {text, commands, exit} = unreachable(failure);
   const lines = commands.map((command) => `   -> ${command}\n`).join('');
   const {conf} = failure.paths;
-  const more = isFirstTime(failure) ? printable(`There is no configuration in ${conf} yet.`) : '';
-  return {text: `ha: ${text}\n${more === '' ? '' : `${more}\n`}${lines}`, exit};
+  const cause = isWitness(conf)
+    ? 'This machine is a witness, which has no daemon.'
+    : printable(`There is no configuration in ${conf} yet.`);
+  return {text: `ha: ${text}\n${isFirstTime(failure) ? `${cause}\n` : ''}${lines}`, exit};
 }
+
+const isWitness = (conf: string): boolean => !isMissing(`${conf}/witness`);
 
 /**
  * Returns why the daemon does not answer. "Not running" and "permission denied" get a plainer text
@@ -100,6 +104,7 @@ function startCommands({paths, world: {platform}}: Omit<Unreachable, 'error'>): 
 }
 
 function firstStep({conf}: Paths): string {
+  if (isWitness(conf)) return 'ha witness';
   const own = conf === '/etc/ha' || conf === '/usr/local/etc/ha';
   return own ? (importCommand() ?? 'ha init') : printable(`ha init --conf ${shellWord(conf)}`);
 }

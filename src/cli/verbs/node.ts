@@ -131,7 +131,9 @@ export async function resetMedium(invocation: Invocation, medium: string): Promi
   const steps = reached.map(({name: node}): Step => {
     return {node, command, title: `reset ${printable(medium)} on ${node}`, duty: 'each'};
   });
-  const rest = `The command did not reach ${missed.join(', ')}. Run it there too.`;
+  const rest =
+    `The command did not reach ${missed.join(', ')}. Run it again when all nodes are reachable. ` +
+    'If a service waits for a node that is off, "ha explain SVC" shows how to start it.';
   return missed.length === 0
     ? runSteps(invocation, steps)
     : runSteps(invocation, steps, () => rest);

@@ -78,8 +78,10 @@ export async function settle(
   if (fault !== null) return fault;
   const store = new WitnessStore(record.password);
   try {
+    const silence = await store.untilAnswers();
+    if (silence !== null)
+      return `etcd does not answer (${silence}). For details, run "journalctl -u ha-witness-etcd"`;
     return (
-      (await store.untilAnswers()) ??
       (await store.settle(record, changed)) ??
       (reclaims === true ? await store.reclaim() : null) ??
       (hasSystemd() ? await untilPortAnswers(record) : null)

@@ -26,6 +26,7 @@ import {accessText, readCode, type Grant} from '../../witness/code.ts';
 import {prefixOf, witnessPort} from '../../witness/record.ts';
 import {applyChange} from '../apply/apply-change.ts';
 import {reachesAll, withFlags} from '../apply/edits.ts';
+import {ask as askDaemon, viewOf} from '../ask-daemon/ask.ts';
 import type {Invocation} from '../command-line/invocation.ts';
 import {misuse} from '../command-line/usage.ts';
 import {install, reload} from '../config/install-file.ts';
@@ -51,7 +52,7 @@ function urlOf(address: string): string {
 
 export async function use(invocation: Invocation): Promise<number> {
   const {world, command, operands, paths, flags} = invocation;
-  const typed = operands[1] ?? (world.canAsk ? await world.ask('Code: ') : null);
+  const typed = operands[1] ?? (await world.ask(world.canAsk ? 'Code: ' : ''));
   const code = readCode(typed ?? '');
   if (!code.ok) return misuse(world, command, code.error);
   const grant = code.value;
@@ -197,8 +198,22 @@ export async function check(invocation: Invocation): Promise<number> {
   for (const {text} of lines) world.stdout.write(`${printable(text)}\n`);
   const answering = lines.filter((line) => line.isOk).length;
   const isEnough = isMajority(answering, witness.endpoints.length);
-  if (!isEnough) world.stdout.write(`${adviceFor(lines.map(({text}) => text))}\n`);
-  return isEnough ? exitCodes.done : exitCodes.unreachable;
+  const problem = isEnough
+    ? await objectionOfDaemon(invocation)
+    : adviceFor(lines.map(({text}) => text));
+  if (problem !== null) world.stdout.write(`${problem}\n`);
+  return problem === null ? exitCodes.done : exitCodes.unreachable;
+}
+
+/**
+ * Returns why the daemon does not use a witness that takes writes, such as one that was restored.
+ * Returns null if no daemon runs, or if its fault needs no operator.
+ */
+async function objectionOfDaemon(invocation: Invocation): Promise<string | null> {
+  const answer = await askDaemon(invocation, {op: 'view', node: null});
+  const alarms = answer.ok ? viewOf(answer.value)?.alarms : [];
+  const alarm = alarms?.find((one) => one.code === 'ARBITER_FAILED' && one.severity === 'critical');
+  return alarm === undefined ? null : printable(`However, the daemon reports that ${alarm.text}`);
 }
 
 /** Says what follows if too few members take writes. `answers` has one line for each member. */
