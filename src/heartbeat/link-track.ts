@@ -59,11 +59,11 @@ export interface LinkHealth {
   /** What is wrong with the link or disk, as text. Null if there is no fault. */
   readonly fault: string | null;
   /**
-   * For a disk: the time since a valid record was first read from the slot. 0 if there was none
-   * yet.
+   * For a disk: the time since a valid record was first read from the slot, or 0. A slot counts as
+   * unchanged only for this long, because this node does not know what happened before.
    */
   readonly watchedMs: number;
-  /** For a disk: set if the node's short lease has ended, and with it the dead time. */
+  /** For a disk: set if the peer counts as silent before its timeout (see `giveUp`). */
   readonly isGivenUp?: true;
 }
 
@@ -115,7 +115,7 @@ export class LinkTrack {
   #ackMs = never;
   #readMs = never;
   #watchedSinceMs = never;
-  /** For a disk: when a change of the slot was last taken for a late write. */
+  /** For a disk: when `excuseLateWrite` last returned true. */
   #lateWriteMs = never;
   /** When the current incarnation of the node was first heard, on any link or disk. */
   #incarnationMs = never;
@@ -187,7 +187,10 @@ export class LinkTrack {
     this.#isGivenUp = false;
   }
 
-  /** Ends the dead time now. The node is silent here until it is heard again. */
+  /**
+   * Makes the peer count as silent at once, until it is heard again. The engine does this for a
+   * disk when the peer's short lease has expired, because a takeover is then already safe.
+   */
   giveUp(): void {
     this.#isGivenUp = true;
   }
@@ -235,9 +238,10 @@ export class LinkTrack {
   }
 
   /**
-   * For a disk: returns true if this is the first change of the slot since its owner was out. A
-   * node has only one write in flight, so any further change shows that it is alive. The write may
-   * have renewed a lease, so the time for which the slot has stood still is measured anew.
+   * For a disk: decides whether a change of the slot is a sign of life, after the peer was proved
+   * to be down at `outSinceMs`. The peer's last write may still have been on its way, so the first
+   * change is not, and the result is true. A node has only one write in flight, so any further
+   * change is. The late write may have renewed a lease, so `watchedMs` starts anew.
    */
   excuseLateWrite(outSinceMs: number, nowMs: number): boolean {
     if (this.#lateWriteMs >= outSinceMs) return false;

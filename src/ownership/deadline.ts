@@ -37,10 +37,11 @@ export interface BothLeases {
  * the guard currently holds, or Infinity if it holds none.
  *
  * Only a lease that was really obtained moves the deadline later, because a daemon that restarts
- * again and again must not keep a service alive. If a long lease is lost suddenly, the deadline
- * still leaves time for a normal stop, as far as the previous deadline did. That is safe, because
- * the peers wait for the lease from which that deadline came. The short lease leaves no such time,
- * and does not inherit a later deadline from the long lease.
+ * again and again must not keep a service alive. A long lease can also end early, for example when
+ * its store is disqualified. The service then gets the time for a normal stop, but not beyond the
+ * previous deadline: if a stop takes 5 s and that deadline is 3 s away, it gets 3 s. That is safe,
+ * because the peers wait for the lease from which that deadline came. The short lease leaves no
+ * such time, and does not inherit a later deadline from the long lease.
  */
 export function deadlineOf(
   {nowMs, grants}: Engine,
@@ -60,7 +61,8 @@ export function deadlineOf(
     isNew ? -Infinity : nowMs + reserveMs,
   );
   // There is no such grace with the short lease, or for a first deadline while another node may
-  // believe that the lease is short. Otherwise the grace applies, but never beyond `lastMs`.
+  // believe that the lease is short (`countShort`). Otherwise the grace applies, but never beyond
+  // `lastMs`.
   const needsProvenLease =
     isShort(grants.terms) || (lastMs === Infinity && grants.countShort() > 0);
   const endMs = needsProvenLease ? provenMs : Math.max(provenMs, Math.min(lastMs, graceMs));
@@ -86,15 +88,15 @@ export function addressesEndMs(engine: Engine, {config}: ServiceRuntime): number
   // The other nodes count their timeout from our last heartbeat. If a heartbeat is due now, it is
   // sent in this turn of the engine, so their timeout starts now.
   const {nowMs, nextBeatMs, guard} = engine;
-  const lastMs = Math.max(guard.beatMs, nextBeatMs - engine.config.timing.beatMs);
+  const sentMs = Math.max(guard.beatMs, nextBeatMs - engine.config.timing.beatMs);
   const holdMs = addressHoldMs(engine.config, storesAwaitedByPeers(engine));
-  return (nextBeatMs > nowMs ? lastMs : nowMs) + holdMs;
+  return (nextBeatMs > nowMs ? sentMs : nowMs) + holdMs;
 }
 
 /**
- * Returns the stores for whose dead time the other nodes wait before they take an address over. A
- * store has that effect only if all stores show our lease as long, and if our slot there is
- * current.
+ * Returns the stores for whose dead time the other nodes wait before they take an address over. If
+ * any store may show our lease as short, they might wait for none. A store that fails may hold an
+ * old slot, and so does not count, except in a cluster whose only heartbeats are those on stores.
  */
 function storesAwaitedByPeers(engine: Engine): readonly DiskConfig[] {
   const stores = storesOf(engine.config);

@@ -19,15 +19,19 @@ export interface Roles {
   /** Proved off, or shut down. A node that is only silent is in neither list. */
   readonly out: readonly NodeName[];
   /**
-   * The newest record that this node knows. It may be too new to commit by, so a primary's driver
-   * gets the record for that purpose separately, in `Grounds.record`.
+   * The newest record that this node knows. The other nodes may not have it yet, so a primary must
+   * not stop waiting for a standby because of it. Only `Grounds.record` permits that.
    */
   readonly record?: ReplicationRecord;
-  /** The newest confirmed position that this node knows. Data that lacks it is not the newest. */
+  /**
+   * The newest position in the write log that a primary has reported to this node. Data that ends
+   * before it lacks confirmed writes.
+   */
   readonly confirmed?: ConfirmedPosition;
   /**
-   * The newest confirmed position from a time when the record named this node, as the primary or
-   * as a replica. Local data that has it is not overwritten from a source that lacks it.
+   * The value that `confirmed` had when this node was last the primary or an up-to-date replica.
+   * For example, a standby that was dropped at position 100 has 100 here, although the primary has
+   * since reported 150. Its data is not overwritten from a source that ends before 100.
    */
   readonly held?: ConfirmedPosition;
   /**
@@ -36,9 +40,10 @@ export interface Roles {
    */
   readonly positions?: Readonly<Record<string, KnownPositions>>;
 
-  /** The node to which this one hands the service over. Only actions and probes are told. */
+  // The next two fields are set only in the roles that a driver gets with an action or a probe.
+  /** The node to which this one hands the service over. */
   readonly heir?: NodeName;
-  /** Set if clients do not reach this node. Only actions and probes are told. */
+  /** Set if clients do not reach this node. */
   readonly isCutOff?: true;
 }
 
@@ -52,7 +57,7 @@ export interface Bid {
   readonly isFinal: boolean;
   /**
    * Set if the instances are standbys that have caught up. It is reported only if another service
-   * is placed by it (engine/placement/standbys.ts).
+   * has an affinity to these standbys (engine/placement/standbys.ts).
    */
   readonly isStandby?: true;
 }

@@ -24,20 +24,28 @@ import type {ServiceConfig} from '../config/types.ts';
 import type {HeardReplica} from '../replica/facts.ts';
 import type {ReplicationScheme} from '../replica/scheme.ts';
 
-/** Both sides of the promise to store the record first (ownership/store-promise.ts). */
+/**
+ * A second promise goes the other way: a primary writes each record to the store before it confirms
+ * writes without a peer. A peer that relies on it may start alone after a blackout
+ * (ownership/store-promise.ts). `releasedBy` and `excluded` concern this node's own promise, and
+ * the other fields its reliance on those of its peers.
+ */
 export interface StorePromise {
   /** The peers whose last report has contained the promise. */
   readonly promisedBy: Set<NodeName>;
   /** True if all peers are bound to store their records first. This flag is saved. */
   isRelied: boolean;
-  /** True while the state on this node's disk may say `isRelied`. */
+  /** True while the state directory may still say `isRelied`, so that the peers remain bound. */
   mayBeSaved: boolean;
-  /** The number of the write that ends the saved reliance, while that write is under way. */
+  /** The number of the write to the state directory that clears the flag, until it is complete. */
   awaitedWrite: number | null;
   writeCount: number;
   /** The peers that have stopped relying on this node since it has withdrawn its promise. */
   readonly releasedBy: Set<NodeName>;
-  /** The peers that no record has named, from a stored one up to the one with `version`. */
+  /**
+   * The peers that the store already shows to be out of date, as of the record with `version`. They
+   * cannot start on the store's evidence, so this node is not bound to them.
+   */
   excluded: {readonly nodes: readonly NodeName[]; readonly version: number};
 }
 
@@ -93,14 +101,15 @@ export interface ReplicationRuntime {
   readonly storePromise: StorePromise;
   /**
    * The id of the boot in which this node has last been the running primary of an asynchronous
-   * service. It is saved, and shows a later daemon that the machine was not restored as a whole.
+   * service. It is saved. A later daemon with the same boot id knows that the machine has not been
+   * booted from a snapshot, and so trusts its saved record.
    */
   primaryBoot: string | null;
   /** The confirmed positions of the service's databases, by which restored data is recognized. */
   positions: Positions;
   /**
-   * The replicas that each feed has most recently reported as up to date, since the service
-   * started.
+   * For each resource that replicates data, the replicas that its driver has most recently reported
+   * as up to date, since the service started.
    */
   readonly reports: Map<ResourceId, SyncSet>;
   /**

@@ -4,11 +4,11 @@
  * stored as a directive that all nodes receive. The command is refused if the node shows a sign of
  * life.
  *
- * A confirmation applies to one incarnation of the node, that is, to one run of its daemon. It can
- * also replace the lease that this node would normally need to run services, but only until this
- * node reboots. To "lift" a confirmation is to cancel it for all nodes. `engine.standing` holds the
- * stored directives, and its map `learned` says when this node learned of each confirmation that it
- * has yet to apply.
+ * A confirmation applies to one incarnation of the node, that is, to one run of its daemon. A dead
+ * peer cannot take a service over, so the confirmation can also replace this node's lease. That
+ * ends when this node reboots, because the peer may have returned unnoticed meanwhile. To "lift" a
+ * confirmation is to cancel it for all nodes. `engine.standing` holds the stored directives, and
+ * its map `learned` says when this node learned of each confirmation that it has yet to apply.
  */
 
 import type {CommandSender, Command} from '../../state/commands.ts';
@@ -121,12 +121,13 @@ function applyForeignConfirmation(
     // confirmation, and for at most `patienceMs`.
     return ageMs <= Math.min(heardAgeMs(engine, peer) ?? Infinity, patienceMs(engine));
   }
-  // The confirmation does not cover a daemon that the peer has started since.
+  // The confirmation is not applied to a daemon that the peer has started since. It is left in
+  // place, because only a sign of life lifts a confirmation.
   if (incarnation < lastIncarnation(engine, peer)) return true;
-  // The confirmation lets this node run services without a lease only if the peer's return would
-  // have been noticed. That is so if the node that sent it has not rebooted since it learned of it
-  // (`isVouched`), or if this node already holds such a confirmation. Otherwise it is stored with
-  // an empty boot id, which never matches.
+  // The dead peer may have returned while the sender of the confirmation was off. The confirmation
+  // therefore replaces a lease only if the sender has run without a reboot since it received the
+  // confirmation (`isVouched`), or if this node already runs without a lease for that reason.
+  // Otherwise the confirmation is stored with an empty boot id, which never matches.
   const replacesLease = learned.isVouched || isExcludedAsDead(engine, peer);
   standing.learned.delete(id);
   markDirectiveCarriedOut(engine, directive);

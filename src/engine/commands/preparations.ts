@@ -1,11 +1,19 @@
-/** Adds a planned move or restart to `engine.preparing`, where it waits before it stops anything. */
+/**
+ * Adds a planned move or restart to `engine.preparing`. A command waits there before it stops
+ * anything, so that the service is down only briefly. In the phase `readiness`, the other nodes
+ * check whether they could start it. In the phase `databases`, its standbys catch up and its
+ * connection poolers are paused.
+ */
 
 import type {Engine, Preparation} from '../../state/state.ts';
 
 /** A command, and the client that waits for it. */
 export type Move = Pick<Preparation, 'id' | 'actor' | 'command'>;
 
-/** Begins one phase of the wait. `tendPlannedMoves` continues the command when it has ended. */
+/**
+ * Begins one phase. `pausing` lists the services whose databases are prepared in it.
+ * `tendPlannedMoves` continues the command when the phase has ended.
+ */
 export function beginPhase(
   engine: Engine,
   move: Move,

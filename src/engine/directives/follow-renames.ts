@@ -1,12 +1,13 @@
 /**
  * Keeps directives, such as a freeze, attached to a service that is renamed. A directive keeps its
- * id, so it can be lifted under any name, and it lists all names that its service has had. Each
- * node uses the latest of these names that it knows. The directive therefore also binds a node that
- * has not applied the rename yet.
+ * id, so it can be lifted under any name, and after a rename its field `names` lists all names that
+ * its service has had. Each node uses the latest of these names that it knows. The directive
+ * therefore also binds a node that has not applied the rename yet.
  *
- * A directive about a removed service lists exactly one name, and does not follow renames that
- * other nodes have seen. On the node that issued the directive, the new name denotes a different
- * service.
+ * For example, node2 has applied the rename of `web` to `shop`. node1 has got the new files without
+ * the rename, so it has a removed service `web` and a new service `shop`. A freeze of `web` that is
+ * given on node1 must not freeze `shop` on node2. A directive about a removed service therefore has
+ * exactly one name in `names`, which means that it follows no rename.
  */
 
 import type {ServiceName} from '../../base/common/ids.ts';

@@ -3,8 +3,10 @@
  * request as it does on a disk, because a late erasure would remove the next request too. Instead,
  * its slot names the request that it has dealt with.
  *
- * If a duplicate of that request replaced a newer one, the other nodes would miss the newer one. So
- * a slot names only a request whose precondition keeps it from being stored a second time.
+ * A proxy may deliver an old request again. If that copy replaced a newer request, the other nodes
+ * would see only one that has been dealt with. A slot therefore names only a request that was
+ * stored with a precondition (If-Match), which fails for a copy. A store that obeys no
+ * preconditions (`matching` is `none`) lacks this protection.
  */
 
 import type {Work} from '../../base/common/work.ts';
@@ -14,8 +16,10 @@ import {StoreFault, type Matching, type Stored} from './object-port.ts';
 import type {WriteSteps} from './round.ts';
 import {together} from './together.ts';
 
-/** Begins a request that replaces no known version. A store may accept such a write twice. */
+/** The prefix of a request that is written without If-Match, which a store may accept twice. */
 const repeatable = 'new_';
+/** A request that was written with If-Match is a bare id. It lacks the underscore of the prefix. */
+const unrepeatable = /^[a-z\d-]+$/i;
 
 /** Returns the name under which a slot refers to this request. It is empty if there is none. */
 export function nameOf(request: Pick<Stored, 'text'> | null): string {
@@ -36,8 +40,8 @@ export class RequestObject {
   }
 
   /**
-   * Stores a new request, and returns its text. The guard has no time to test the store, so it
-   * takes the kind of precondition from the daemon's slot.
+   * Stores a new request, and returns its text. The daemon has tested which form of If-Match the
+   * store obeys, and its slot says so. The guard has no time to repeat that test.
    */
   *store(id: string, steps: WriteSteps): Work<string> {
     const objects = this.#objects;
@@ -51,7 +55,8 @@ export class RequestObject {
     for (let attempt = 1; attempt <= attemptsMax; attempt += 1) {
       const text = replaces === null || matching === 'none' ? repeatable + id : id;
       const put = yield* objects.replace(`${this.#node}.request`, {...how, text, replaces});
-      if (typeof put !== 'string') return text;
+      const isStored = typeof put !== 'string';
+      if (isStored) return text;
       replaces = yield* this.read();
       if (replaces?.text === text) return text;
     }
@@ -63,7 +68,7 @@ export class RequestObject {
    * tried again. A request that could be repeated is first replaced by one with the text `id`.
    */
   *settle(request: Stored, matching: Matching, id: string): Work<string | null> {
-    if (matching === 'none' || /^[a-z\d-]+$/i.test(request.text)) return nameOf(request);
+    if (matching === 'none' || unrepeatable.test(request.text)) return nameOf(request);
     const replacement = {text: id, matching, replaces: request, untilMs: 0};
     try {
       const put = yield* this.#objects.replace(`${this.#node}.request`, replacement);

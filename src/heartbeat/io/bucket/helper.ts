@@ -1,6 +1,7 @@
 /**
- * The I/O process for a bucket. It speaks to the daemon as that of a shared disk does, and keeps
- * TLS and the credentials out of the daemon. It ends when its standard input ends.
+ * The child process that reads and writes the slots in a bucket, so that TLS and the credentials
+ * stay out of the daemon. The guard also starts one, without peers, to request the long lease. It
+ * exchanges the same messages as the process for a shared disk, and ends with its standard input.
  */
 
 import {createInterface} from 'node:readline';
@@ -17,11 +18,10 @@ import {Store} from './store.ts';
 process.title = 'ha-bucket';
 
 const {device, own, peers, bucket} = JSON.parse(process.argv[2] ?? '') as DiskTask;
-const seat = {...bucket!, node: own.node, slotBytes: own.lengthBytes};
 saveAddressesIn(process.env['HA_STATE']);
 const store = new Store(device, bucket!);
 const port = portOf(store);
-const slots = new ObjectSlots(port, seat);
+const slots = new ObjectSlots(port, {...bucket!, node: own.node, slotBytes: own.lengthBytes});
 const rounds = new Rounds(slots);
 
 // A signal at shutdown must not end it before it has written the daemon's last slot.
@@ -31,9 +31,9 @@ for (const signal of ['SIGTERM', 'SIGINT', 'SIGHUP', 'SIGUSR1', 'SIGUSR2'] as co
 createInterface({input: process.stdin})
   .on('line', (line) => void round(JSON.parse(line) as DiskCommand))
   .on('close', () => process.exit(0));
-// These take longer than a write may. The guard's request, which reads no peer, has no time to try.
+// Fetching credentials and testing the bucket's conditional writes take longer than a write may, so
+// both come first. The guard has no time for the test. If it fails, the first write reports that.
 await store.prepare();
-// If the trial fails, the first write reports that.
 if (peers.length > 0) await promised(port.timers, slots.prepare()).catch(() => null);
 report({type: 'ready'});
 
