@@ -39,7 +39,7 @@ const parts = {
   migration: {},
   operations: {},
   searches: {},
-  play: {runs: [{args: ['test/documents/play.test.ts'], env: {LONG: '1'}}]},
+  play: {},
   models: {runs: [{args: ['test/search/model-'], env: {LONG: '1'}}]},
   cloud: {debian: packages.providerPackages, conda: {gcloud: 'google-cloud-sdk'}},
   versions: {

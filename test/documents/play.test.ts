@@ -1,6 +1,6 @@
 /**
  * Runs `npm run play` on a machine that has only the programs of the packages that it installs. The
- * gate plays the first set-up, and runs its test files only in this way. `LONG=1` plays all.
+ * test files of the set-ups run only in this way.
  */
 
 import {spawn} from 'node:child_process';
@@ -15,7 +15,6 @@ import {runsDirectory} from '../cluster/harness/run-names.ts';
 import {waitFor} from '../cluster/harness/wait-for.ts';
 import {naming} from '../naming.ts';
 import {hiding, lackedPrograms} from '../recipes/kit/bare.ts';
-import {ifLong} from '../suite/long.ts';
 
 const script = `${projectRoot}/scripts/run.mjs`;
 const play = [process.execPath, script, 'play'];
@@ -57,8 +56,7 @@ asRoot('Ctrl-C leaves no node behind', async () => {
 });
 
 /** The others are tests of `npm run test:extended -- vm`. */
-const quick = setUps.filter(({emulated}) => emulated !== undefined);
-const played = [quick[0]!, ...ifLong(quick.slice(1))];
+const played = setUps.filter(({emulated}) => emulated !== undefined);
 
 asRoot.each(played)('$name plays to its end', async ({name, packages, real, emulated}) => {
   const lines = ['mount -t tmpfs none /run', ...hiding(await lackedPrograms(packages))];

@@ -31,9 +31,9 @@ test.each([
   ['test/cli/documents.test.ts', 'processes', 'gate'], // One of its imports starts programs.
   ['test/power-cut/facts.test.ts', 'processes', 'gate'], // It replaces node:fs.
   ['test/conformance/lvm.test.ts', 'root', 'conformance'],
-  ['test/replicas/postgresql/wal-driver.test.ts', 'root', 'gate'],
+  ['test/replicas/postgresql/wal-driver.test.ts', 'root', 'replication'],
   ['test/documents/openha.test.ts', 'cluster', 'played'],
-  ['test/recipes/nginx.test.ts', 'cluster', 'gate'],
+  ['test/cluster/takeover.test.ts', 'cluster', 'gate'],
   ['test/recipes/proxmox.test.ts', 'cluster', 'recipes'],
   ['test/packages/rpm.test.ts', 'machines', 'packages'],
 ])('%s is in the project %s and the tier %s', (path, need, tier) => {

@@ -13,7 +13,6 @@ import type {StepFunction} from '../../../src/tools/sim/daemon-ports.ts';
 import {runSchedule} from '../../../src/tools/sim/explore.ts';
 import {drawSchedule} from '../../../src/tools/sim/swarm.ts';
 import type {Schedule, TimedAction} from '../../../src/tools/sim/schedule.ts';
-import {seedCount} from '../../search/play-seeds.ts';
 
 const all = ['a', 'b', 'c', 'd'].map(nodeName);
 const ask = (
@@ -149,8 +148,8 @@ describe('the order of the nodes', () => {
   });
 });
 
-/** `SEEDS=50` tries more seeds. */
-const seeds = seedCount(2);
+/** The four tests take about 20 s of one core. */
+const seedsInCi = 4;
 
 /** The clusters of the swarm, with a policy that asks more than the default. */
 function withPolicy(seed: number, nodes: number): Schedule {
@@ -196,7 +195,7 @@ describe('under faults', () => {
     ['three nodes that do not', 3, divided],
     ['four nodes that do not', 4, divided],
   ] as const)('a service runs once, and runs, on %s', {timeout: 300_000}, (_name, nodes, step) => {
-    for (let seed = 1; seed <= seeds; seed += 1) {
+    for (let seed = 1; seed <= seedsInCi; seed += 1) {
       const violation = runSchedule(withPolicy(seed, nodes), {step});
       const text = violation === null ? '' : `seed ${seed}: ${violation.rule} ${violation.text}`;
       expect(text).toBe('');
