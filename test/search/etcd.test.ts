@@ -69,13 +69,19 @@ const believing =
     return engineStep(engine, input, nowMs);
   };
 
+/** Returns a step function that renews a lease on the witness without a write, if `isDue`. */
+const renewing =
+  (isDue: (witness: MediumRuntime) => boolean): StepFunction =>
+  (engine, input, nowMs) => {
+    const witness = mediumOf(engine, engine.config.witness!.id);
+    if (witness.writeMs !== null && isDue(witness))
+      engine.grants.store(witness.id, {sequence: Infinity, atMs: nowMs}, nowMs);
+    return engineStep(engine, input, nowMs);
+  };
+
 const planted: Readonly<Record<string, StepFunction>> = {
-  'a lease counts for ever once it was given': believing((witness, nowMs) => {
-    if (witness.writeMs !== null) witness.writeMs = nowMs;
-  }),
-  'a failed write renews the lease': believing((witness, nowMs) => {
-    if (witness.fault !== null && witness.writeMs !== null) witness.writeMs = nowMs - 1_000;
-  }),
+  'a lease counts for ever once it was given': renewing(() => true),
+  'a failed write renews the lease': renewing(({fault}) => fault !== null),
   'no answer of etcd is taken for an unchanged slot': believing((witness, nowMs) => {
     if (witness.fault === null) return;
     Object.assign(witness, {fault: null, readMs: nowMs, writeMs: nowMs});
