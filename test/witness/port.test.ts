@@ -87,7 +87,8 @@ async function open(troubles: readonly Trouble[] = [], issuedMs = Date.now()) {
 
 describe.skipIf(!hasEtcd)('the port of a witness', {timeout: 120_000}, () => {
   beforeAll(async () => {
-    const extra = ['--quota-backend-bytes', '4000000', '--bcrypt-cost', '4'];
+    // etcd frees space some time after a compaction, so the quota is four times the port's limit.
+    const extra = ['--quota-backend-bytes', '16000000', '--bcrypt-cost', '4'];
     const {members, close} = await startEtcd({count: 1, extra});
     closeEtcd = close;
     folder = mkdtempSync(join(tmpdir(), 'understudy-witness-'));
@@ -213,8 +214,9 @@ describe.skipIf(!hasEtcd)('the port of a witness', {timeout: 120_000}, () => {
 
   it('does not let old values fill etcd', async () => {
     const busy = (await open()).as('busy');
-    for (let at = 0; at < 280; at += 1) {
-      expect(await busy('kv/txn', put('/busy/a', 24_000))).toMatchObject({ok: true});
+    for (let at = 0; at < 450; at += 1) {
+      const answer = await busy('kv/txn', put('/busy/a', 45_000));
+      expect(answer.ok ? null : answer.detail).toBeNull();
     }
     expect(await store.isFull()).toBe(false);
   });
