@@ -15,7 +15,7 @@ export const sameBytes = (left: Uint8Array, right: Uint8Array): boolean =>
 
 export const toBase64 = (bytes: Uint8Array): string => Buffer.from(bytes).toString('base64');
 
-/** Characters that do not belong to Base64 are ignored. */
+/** Decodes Base64, and ignores all characters that are not in its alphabet. */
 export const fromBase64 = (text: string): Uint8Array => Buffer.from(text, 'base64');
 
 let zeros = new Uint8Array(0);

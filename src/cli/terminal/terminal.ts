@@ -11,7 +11,7 @@ export function askLine(question: string): Promise<string | null> {
   const lines = createInterface({input: process.stdin, output: process.stderr});
   return new Promise((resolve) => {
     lines.on('close', () => resolve(null));
-    // The last line of a pipe need not end with a newline, and then is no answer to a question.
+    // `question` ignores a last line that has no newline, which a pipe may deliver.
     lines.on('line', resolve);
     lines.on('SIGINT', () => lines.close());
     lines.question(question, (answer) => {
