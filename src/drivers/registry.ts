@@ -200,10 +200,12 @@ function registryOf(
     },
     async storedData(service, rid) {
       const one = service.resources.find(
-        (other) => other.rid === rid && other.part === 'instance' && !other.disabled,
+        (other) => other.rid === rid && other.part !== 'primary' && !other.disabled,
       );
-      if (one?.type === 'app.ocf') return driverOf(one).stored(one, service);
-      return one?.type === 'app.postgresql' ? driverOf(one).stored(one, service) : null;
+      if (one?.type === 'disk.drbd') return driverOf(one).stored(one, service);
+      if (one?.part !== 'instance') return null;
+      if (one.type === 'app.ocf') return driverOf(one).stored(one, service);
+      return one.type === 'app.postgresql' ? driverOf(one).stored(one, service) : null;
     },
     handBack: (service, isDry) =>
       Promise.all(databasesOf(service).map((one) => driverOf(one).handBack(isDry, one, service))),

@@ -129,8 +129,11 @@ const rows: {readonly [Type in ResourceConfig['type']]: Row<ResourceOf<Type>>} =
     live: ['workerMs'],
   },
   'disk.drbd': {
-    holds: ({name}) => [named('DRBD resource', name)],
-    live: ['connectMs', 'below', 'autoTakeover'],
+    holds: ({name, volumePort: port}) => [
+      named('DRBD resource', name),
+      ...ports(port === undefined ? [] : [`${port}:${port}`]),
+    ],
+    live: ['connectMs', 'below', 'autoTakeover', 'ownAddress', 'peerAddress'],
   },
   'fs.flag': {holds: ({name}) => [named('flag', name, 'service')], live: []},
   'fs.directory': {
@@ -192,6 +195,7 @@ const rows: {readonly [Type in ResourceConfig['type']]: Row<ResourceOf<Type>>} =
       'passwordFile',
       'replicationUser',
       'staysOnSite',
+      'readReplicas',
       'synchronousStrict',
       'physicalSlots',
       'fetchCommand',

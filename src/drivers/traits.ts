@@ -91,10 +91,12 @@ interface CopyTraits<Config> {
   /** True if the user's commands keep a copy of the data on each node. */
   keepsCopy?(resource: Config): boolean;
   /**
-   * Set if a former primary can confirm no write once its only standby has been promoted, even if
-   * it is still running.
+   * True if a former primary can confirm no write once its synchronous standby has been promoted,
+   * even if it is still running.
    */
-  readonly isFencedByPromotion?: true;
+  isFencedByPromotion?(resource: Config): boolean;
+  /** The nodes whose standbys serve only readers. */
+  readReplicas?(resource: Config): readonly string[] | undefined;
   /** True if its writes never wait for a copy at the other site. */
   staysOnSite?(resource: Config): boolean;
   /** True if it confirms no write while it has no standby. */
@@ -182,7 +184,13 @@ const traits: {readonly [Type in ResourceConfig['type']]?: Traits<ResourceOf<Typ
     provides: () => 'anything',
   },
   'disk.hast': {mirrors: true},
-  'disk.drbd': {mirrors: true},
+  'disk.drbd': {
+    mirrors: true,
+    // Only for a volume is it known that the primary blocks its writes when it loses its peer.
+    isFencedByPromotion: ({volumePort}) => volumePort !== undefined,
+    intervalsOf: ({volumePort}) =>
+      volumePort === undefined ? undefined : {monitorMs: 2_000, readyMs: 3_000},
+  },
   'fs.flag': {guardReach: 'always', provides: () => null},
   'fs.directory': {guardReach: 'always', provides: ({path}) => ({folder: path})},
   'fs.volume': {
@@ -278,7 +286,8 @@ const traits: {readonly [Type in ResourceConfig['type']]?: Traits<ResourceOf<Typ
     findsHangMs: 2 * postgresqlHangMs,
     endsWithDaemon: true,
     keepsCopy: ({part}) => part === 'primary',
-    isFencedByPromotion: true,
+    isFencedByPromotion: () => true,
+    readReplicas: ({readReplicas}) => readReplicas,
     intervalsOf: () => ({monitorMs: 2_000, readyMs: 3_000}),
     dataOf: ({data}) => data,
     promotedPort: ({part, port}) => (part === 'primary' ? port : undefined),

@@ -217,16 +217,20 @@ function objectUnlessStoreShowsAll(facts: ReplicaFacts, peer: PeerFacts): Object
  * without a lease since then.
  */
 function mayHaveStartedAlone(
-  {node, replica: {record}}: RecordFacts,
+  {node, scheme, replica: {record}}: RecordFacts,
   {name, serviceState}: PeerFacts,
   wasWithoutLease: boolean,
 ): boolean {
   if (serviceState !== 'START_READY' && serviceState !== 'STARTING') return false;
   // While this node had no lease, the peer may have started and run the service unnoticed.
   if (wasWithoutLease) return true;
+  if (record === null || record.writer === name) return false;
+  // Another named standby leaves this one out if it is paused, and a machine whose clock stands
+  // still in a pause does not know that it has been without a lease.
+  if (scheme.namesOneStandby && record.writer !== node) return true;
   // If the record lists the local replica as up to date, a start that this node has acknowledged
   // keeps that replica in the record, so no confirmed write can be missing.
-  return record !== null && record.writer !== name && !isComplete(record, node);
+  return !isComplete(record, node);
 }
 
 /** Returns true if the node is known to store its records where this node can read them. */

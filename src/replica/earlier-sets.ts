@@ -23,7 +23,14 @@
 import type {NodeName} from '../base/common/ids.ts';
 import type {ServiceState} from '../base/common/words.ts';
 import type {HeardReplica} from './facts.ts';
-import {implies, isComplete, isCoveredBy, type ReplicationRecord, type SyncSet} from './record.ts';
+import {
+  implies,
+  isComplete,
+  isCoveredBy,
+  type ReplicationRecord,
+  type SyncSet,
+  isSameRecord,
+} from './record.ts';
 
 /** What the primary knows about one peer. */
 export interface PeerOfPrimary {
@@ -63,7 +70,7 @@ export function setsStillInForce(earlier: readonly SyncSet[], news: NewRecord): 
 
 /** Returns true if the peer's report contains this very record. */
 export function repeatsRecord({report}: PeerOfPrimary, record: ReplicationRecord): boolean {
-  return report?.record?.epoch === record.epoch && report.record.version === record.version;
+  return isSameRecord(record, report?.record);
 }
 
 function mayUseOlderRecord(peer: PeerOfPrimary, {record, isStored}: NewRecord): boolean {

@@ -146,9 +146,11 @@ function willReportPosition({serviceState, acceptsServices}: PeerFacts): boolean
 function objectIfIncomplete(facts: ReplicaFacts, record: ReplicationRecord): Objection | null {
   const {node} = facts;
   const {writer} = record;
-  if (isComplete(record, node, positionsOf(facts))) return null;
+  if (isComplete(record, node, positionsOf(facts, record))) return null;
   const isPrimaryReachable = livingPeer(facts, writer) !== null;
   const way = isPrimaryReachable ? `start the service on ${writer}` : `bring ${writer} back online`;
+  if (facts.scheme.namesOneStandby && record.acks === 1 && record.copies.length === 1)
+    return behind(`only ${record.copies[0]} was a synchronous standby of ${writer}`);
   if (!record.copies.includes(node))
     return behind(`the local replica lacks the last writes of ${writer}. To keep them, ${way}`);
   const others = record.copies.filter((name) => name !== node).join(', ');
@@ -162,10 +164,19 @@ function objectIfIncomplete(facts: ReplicaFacts, record: ReplicationRecord): Obj
  * Returns the replication position of each reachable node that has reported one. The result is
  * empty unless the replication is synchronous (`isSynchronous`).
  */
-function positionsOf(facts: ReplicaFacts): ReadonlyMap<NodeName, number> {
-  const bids = facts.scheme.isSynchronous ? livingBids(facts) : [];
+function positionsOf(
+  facts: ReplicaFacts,
+  {writer}: ReplicationRecord,
+): ReadonlyMap<NodeName, number> {
+  const {node, scheme} = facts;
+  // On a lease alone, it is not enough to have caught up with another standby, because that one
+  // could go on to acknowledge the commits of a primary that wakes up (named-standby.ts).
+  const counts = (name: NodeName): boolean =>
+    scheme.isSynchronous && (!scheme.namesOneStandby || name === node || name === writer);
   return new Map(
-    bids.flatMap(([name, {isFinal, score}]) => (isFinal && score > 0 ? [[name, score]] : [])),
+    livingBids(facts).flatMap(([name, {isFinal, score}]) =>
+      counts(name) && isFinal && score > 0 ? [[name, score]] : [],
+    ),
   );
 }
 

@@ -59,6 +59,10 @@ export function isNewer(one: ReplicationRecord, other: ReplicationRecord | null)
   return other === null || (one.epoch - other.epoch || one.version - other.version) > 0;
 }
 
+export function isSameRecord(one: ReplicationRecord, other?: ReplicationRecord | null): boolean {
+  return one.epoch === other?.epoch && one.version === other.version;
+}
+
 /** True if a write that is confirmed by `one` is also confirmed by `other`. */
 export function implies(one: SyncSet, other: SyncSet): boolean {
   const outside = one.copies.filter((node) => !other.copies.includes(node));

@@ -1,6 +1,12 @@
 /**
  * Recognizes from a newer replication record that this node's saved state, and perhaps its data,
- * was restored from a backup. A power failure can lose the last record, but not more than one.
+ * was restored from a backup. The node then sets `isUnsure`, and is not promoted without `--force`.
+ *
+ * A primary lists a standby in a new record only after that standby has repeated the previous one
+ * (engine/replication/gaps.ts), and a node saves each record that it repeats. So a node that finds
+ * itself in a record must have saved that record or the one before it. For example, node2 boots
+ * with version 4, and reads version 7, which lists node2. It has repeated version 6, so it has lost
+ * state since. A node that was merely off is in none of the records that it has missed.
  */
 
 import type {NodeName} from '../base/common/ids.ts';
@@ -22,7 +28,8 @@ export function suggestsRestoredState(
   const {record: own, doubts} = replica;
   // Nothing was written under the record of a failed first start (`isBlank`).
   if (isDirectSuccessor(node, own, record) || record.isBlank === true) return false;
-  // The gap counts only while this daemon is still catching up after its start.
+  // State can be restored only while no daemon runs, so the gap counts only until this daemon has
+  // heard from its peers.
   if (![...doubts.values()].some(({cause}) => cause === 'unheard')) return false;
   // A node without any record may have lost one for which it was part of the majority.
   return namesNode(record, node) || (own === null && storesForQuorum);
@@ -39,7 +46,7 @@ function isDirectSuccessor(
   record: ReplicationRecord,
 ): boolean {
   if (own === null) return false;
-  // Version 0 marks a record that the primary did not make itself, so it shows no gap.
+  // Version 0 marks a record that was reissued after a failed start, in which nothing was written.
   if (record.version === 0 && record.writer === own.writer) return true;
   if (record.epoch === own.epoch) return record.version <= own.version + 1;
 

@@ -6,6 +6,7 @@
 import type {ConfirmedPosition, KnownPositions} from './position.ts';
 import type {ReplicationRecord} from './record.ts';
 import {resourceId, type NodeName, type ResourceId} from '../base/common/ids.ts';
+import type {Naming} from './named-standby.ts';
 
 export type Part = 'instance' | 'primary';
 
@@ -39,6 +40,9 @@ export interface Roles {
    * have several databases. `rolesFor` selects those of one resource before its driver is called.
    */
   readonly positions?: Readonly<Record<string, KnownPositions>>;
+
+  /** Set on the primary's node if it must choose one of several standbys. */
+  readonly naming?: Naming;
 
   // The next two fields are set only in the roles that a driver gets with an action or a probe.
   /** The node to which this one hands the service over. */

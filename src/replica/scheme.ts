@@ -30,6 +30,11 @@ export interface Feed {
    * so that no record lists such a replica.
    */
   readonly staysOnSite?: true;
+  /**
+   * Set for a mirror that blocks its writes when it loses its peer, until the record has dropped
+   * that peer. The service's kind is then `awaited`.
+   */
+  readonly awaitsRecord?: true;
   /** Set if the program may lose confirmed writes when it crashes and restarts. */
   readonly losesInCrash?: true;
   /**
@@ -49,6 +54,15 @@ export interface ReplicationScheme {
    */
   readonly isSynchronous: boolean;
   readonly feeds: readonly Feed[];
+  /** True if only one of several standbys is synchronous (named-standby.ts). */
+  readonly namesOneStandby: boolean;
+  /** The nodes whose standbys are never synchronous, and are promoted only with `--force`. */
+  readonly readReplicas: readonly NodeName[];
+}
+
+/** Returns true if the service has a mirror that `awaitsRecord`. */
+export function hasAwaitingMirror(scheme: ReplicationScheme | null): boolean {
+  return scheme?.feeds.some((feed) => feed.awaitsRecord === true) === true;
 }
 
 /** Returns true if any feed of the service may lose confirmed writes in a crash. */

@@ -52,6 +52,7 @@ export function copiesOf(scene: Scene): ReturnType<typeof compareReplicas> {
     confirmed: undefined,
     nodes: [n1, n2, n3],
     receivers: [n2, n3],
+    unnamed: [],
     checks,
     ...rest,
   });

@@ -163,6 +163,10 @@ export const options = {
     value: 'FILE',
     help: 'save the failed simulation run, or the drill report, to this file',
   },
+  'replica': {
+    takes: 'nothing',
+    help: 'the node serves only readers, and is never promoted automatically',
+  },
   'kw': {takes: 'values', value: 'KEY', help: 'section.key, or section.key=value; can be repeated'},
   'eval': {
     takes: 'nothing',

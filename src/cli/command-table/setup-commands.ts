@@ -55,10 +55,11 @@ export const setupCommands: readonly CommandSpec[] = [
     summary: 'add, replace or remove a node',
     operands: ['ACTION', 'NODE', 'NODE'],
     needed: 2,
-    options: [...base, 'json', 'dry-run', 'yes', 'kw'],
+    options: [...base, 'json', 'dry-run', 'yes', 'kw', 'replica'],
     examples: [
       ['ha node add node3', 'add node3 to the cluster and to its services'],
       ['ha node add node3 --kw hb#2.address=10.0.0.3', 'also set a value for the new node'],
+      ['ha node add node3 --replica', 'add node3 as a read replica of the PostgreSQL services'],
       ['ha node replace node2 node3', 'replace node2 with node3 in all files'],
       ['ha node remove node3', 'move its services away, stop its daemon, and remove it'],
     ],

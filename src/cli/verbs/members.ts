@@ -4,7 +4,13 @@ import {isFatal} from '../../config/service/claims.ts';
 import {resolve} from 'node:path';
 import {setTimeout as delay} from 'node:timers/promises';
 import {setKey} from '../../config/edit/ini.ts';
-import {addNode, addToServices, fenceSections, listedNodes} from '../../config/edit/nodes.ts';
+import {
+  addNode,
+  addToServices,
+  fenceSections,
+  listedNodes,
+  addReadReplica,
+} from '../../config/edit/nodes.ts';
 import {removeNode, replaceNode} from '../../config/edit/nodes.ts';
 import type {Refusal} from '../../config/edit/services.ts';
 import {readConfigDirectory, reparse, type ConfigReading} from '../../config/io/read-directory.ts';
@@ -35,6 +41,8 @@ interface Exchange {
   readonly added: string | null;
   /** True if the daemon of the new node is heard already. */
   readonly hasJoined: boolean;
+  /** True if the new node only gets read replicas of the databases. */
+  readonly isReplica: boolean;
 }
 
 interface Outlook {
@@ -65,6 +73,8 @@ export async function node(invocation: Invocation): Promise<number> {
   if (added === null && flags['kw'] !== undefined) {
     return misuse(world, command, '--kw is only for a new node');
   }
+  const isReplica = flags['replica'] === true;
+  if (isReplica && action !== 'add') return misuse(world, command, '--replica is only for "add"');
   const view = await liveView(invocation);
   if (typeof view === 'number') return view;
   const reading = await readConfigDirectory({directory: resolve(paths.conf), nodeName: view.node});
@@ -75,7 +85,7 @@ export async function node(invocation: Invocation): Promise<number> {
     return refuse(invocation, unknown, exitCodes.noSuch);
   }
   const hasJoined = view.nodes.some((one) => one.name === added && isPresent(one));
-  const exchange = {gone, added, hasJoined};
+  const exchange = {gone, added, hasJoined, isReplica};
   const misfit = misfitOf(exchange, nodes, view.node);
   if (misfit !== null) return refuse(invocation, misfit, exitCodes.usage);
   const doubt = doubtOf(view, gone);
@@ -141,7 +151,10 @@ function edited(
   const listed = addNode(keyed.value, added);
   if (!listed.ok) return listed;
   const texts = over(keyed.value, listed.value);
-  return ok(over(texts, addToServices(texts, added)));
+  const served = exchange.isReplica
+    ? addReadReplica(texts, added)
+    : ok(addToServices(texts, added));
+  return served.ok ? ok(over(texts, served.value)) : served;
 }
 
 /** Writes `--kw` into cluster.conf. Outside a fence section a value is for the new node alone. */
@@ -212,7 +225,7 @@ function faultOf(
 
 async function carryOut(
   invocation: Invocation,
-  {gone, added, hasJoined, view, losses}: Exchange & Outlook,
+  {gone, added, hasJoined, isReplica, view, losses}: Exchange & Outlook,
   change: Change,
 ): Promise<number> {
   const isAlive = view.nodes.some((one) => one.name === gone && isPresent(one));
@@ -227,6 +240,7 @@ async function carryOut(
   if (added !== null && !hasJoined) {
     say(invocation, `Next, run "ha invite" here, and "ha join ${view.node}" on ${added}.`);
   }
+  if (isReplica) say(invocation, `To follow the clone on ${added}, run: ha monitor`);
   return exit;
 }
 

@@ -18,7 +18,7 @@ import {deadAdvice} from './dead-advice.ts';
 import type {ConfigCode} from '../findings/codes.ts';
 import type {Report} from '../findings/findings.ts';
 import {inequalityFaults} from './rule-faults.ts';
-import {isLeaseEnough} from '../service/service-class.ts';
+import {isFencedByPromotion} from '../service/service-class.ts';
 import {leavesByStore, type Inequality} from '../times/inequalities.ts';
 import {inequalities} from '../times/rules.ts';
 import {mainNodes} from '../times/sites.ts';
@@ -26,6 +26,8 @@ import {takeoverOf} from '../times/takeover.ts';
 import type {ServiceClass, ServiceConfig} from '../types.ts';
 import {isUncapped} from '../options/flex.ts';
 import {traitsOf} from '../../drivers/traits.ts';
+import {standbyRulesOf} from '../times/standbys.ts';
+import type {ClusterConfig} from '../types.ts';
 
 /**
  * Reports broken timing rules, and services whose required proof this configuration can not give.
@@ -77,7 +79,10 @@ function checkStandbys({config}: ClusterDraft, report: Report): void {
     // In a pair with strict mode, fencing the standby would not release the commits either.
     if (primary === undefined || isStrictPair(service)) continue;
     const awaitsFar = drpnodes.length > 0 && traitsOf(primary).staysOnSite?.(primary) !== true;
-    const nodes = awaitsFar ? service.nodes : mainNodes(service);
+    const {readReplicas} = standbyRulesOf(service);
+    const nodes = (awaitsFar ? service.nodes : mainNodes(service)).filter(
+      (node) => !readReplicas.includes(node),
+    );
     // Of several standbys at one site, no commit waits for a particular one.
     if (!awaitsFar && nodes.length !== 2) continue;
     if (leavesByStore(config, service)) continue;
@@ -127,27 +132,21 @@ function checkProofs({config, acceptances}: ClusterDraft, report: Report): void 
       const message =
         `${named(group)} will not fail over: ` +
         `class ${serviceClass} (${classMeanings[serviceClass]}) needs ${classNeeds[serviceClass]}`;
-      const pairs = group.filter((one) => isLeaseEnough(one, config.nodes));
-      const isPair = serviceClass === 'data' && pairs.length > 0;
-      const hasOutgrown = group.every((one) => isLeaseEnough(one, config.nodes.slice(0, 2)));
-      const hint = isPair
-        ? leaseHint(named(pairs))
-        : serviceClass === 'data' && hasOutgrown
-          ? outgrownHint
-          : undefined;
+      const protectable = serviceClass === 'data' ? group.filter(isFencedByPromotion) : [];
+      const hint = protectable.length > 0 ? leaseHint(named(protectable), config) : undefined;
       report('HA_CONF_PROOF_MISSING', group[0]!.place, message, hint);
     }
   }
 }
 
-const outgrownHint =
-  'Add fencing, or watchdogs and a lease. A lease alone protects PostgreSQL only in a cluster of ' +
-  'two nodes.';
-
-const leaseHint = (services: string): string =>
-  `Add fencing. Or add a witness, bucket or disk, and write no class for ${services}: a ` +
-  'PostgreSQL pair loses no confirmed commit with only a lease. See "PostgreSQL with a lease ' +
-  'alone" in docs/safety.md.';
+function leaseHint(services: string, {quorum}: ClusterConfig): string {
+  const isWritten = quorum?.leaseMs != null && quorum.isDefault !== true;
+  return (
+    `Add fencing. Or add a witness, bucket or disk, ${isWritten ? 'remove no_quorum, ' : ''}and ` +
+    `write no class for ${services}: its data is safe with only such a lease. See ` +
+    '"Data with a lease alone" in docs/safety.md.'
+  );
+}
 
 /**
  * True if the service has just one regular node, and at most further nodes at a disaster site. Such

@@ -22,6 +22,7 @@ import {
 } from './rewrite-ini.ts';
 import {serviceOfFile, clusterFile} from '../service/service-names.ts';
 import {slotBlocksMax} from '../findings/limits.ts';
+import {isVolumeSection} from '../../drivers/disk/drbd/config/volume-section.ts';
 
 type Texts = ReadonlyMap<string, string>;
 
@@ -39,7 +40,7 @@ const isSame = (word: string | null, node: string): boolean =>
   word?.toLowerCase() === node.toLowerCase();
 
 function listsNodes({key}: IniEntry, {name}: IniSection): boolean {
-  if (key === 'always_on') return true;
+  if (key === 'always_on' || key === 'read_replicas') return true;
   return listKeys.includes(key) && /^(?:cluster|DEFAULT|alert#.*)$/.test(name);
 }
 
@@ -83,7 +84,8 @@ export function addNode(texts: Texts, node: string): Result<Texts, Refusal> {
 export function addToServices(texts: Texts, node: string): Texts {
   const others = listedNodes(texts).filter((name) => name !== node);
   return changedTexts(texts, (file, text) => {
-    if (serviceOfFile(file) === null) return text;
+    // A DRBD volume has exactly two nodes.
+    if (serviceOfFile(file) === null || sectionsOf(text).some(isVolumeSection)) return text;
     return rewriteIni(text, {
       entry(entry, section) {
         if (section.name !== 'DEFAULT' || entry.key !== 'nodes') return {};
@@ -95,6 +97,38 @@ export function addToServices(texts: Texts, node: string): Texts {
       },
     });
   });
+}
+
+/** Adds a node as a read replica to each service that has a PostgreSQL database. */
+export function addReadReplica(texts: Texts, node: string): Result<Texts, Refusal> {
+  const edited = new Map<string, string>();
+  for (const [file, text] of texts) {
+    const databases = serviceOfFile(file) === null ? [] : sectionsOfType(text, 'postgresql');
+    if (databases.length === 0) continue;
+    const lists = [
+      {section: 'DEFAULT', key: 'nodes', scope: null},
+      ...databases.map(({name}) => ({section: name, key: 'read_replicas', scope: null})),
+    ];
+    edited.set(file, text);
+    for (const path of lists) {
+      const entry = findKey(text, path);
+      const words = entry === null ? [] : wordsOf(entry);
+      // A reference such as {clusternodes} includes the new node already.
+      if (words.some((word) => word === node || word.startsWith('{'))) continue;
+      const set = setKey(edited.get(file)!, path, [...words, node].join(' '));
+      if (!set.ok) return err({message: `${file}: ${set.error.message}`, hint: 'Run: ha check'});
+      edited.set(file, set.value);
+    }
+  }
+  if (edited.size > 0) return ok(edited);
+  const hint = `To add ${node} as an ordinary node, leave out --replica.`;
+  return err({message: 'no service has a section with type = postgresql', hint});
+}
+
+function sectionsOfType(text: string, type: string): readonly IniSection[] {
+  const namesType = ({key, raw}: IniEntry): boolean =>
+    key === 'type' && unquote(raw).toLowerCase() === type;
+  return sectionsOf(text).filter(({entries}) => entries.some(namesType));
 }
 
 /**

@@ -11,6 +11,7 @@ import {resourceTypes} from '../../drivers/types.ts';
 import type {Report} from '../findings/findings.ts';
 import type {Place} from '../findings/place.ts';
 import type {ResourceConfig, ServiceClass, ServiceConfig} from '../types.ts';
+import {volumeDevice} from '../../drivers/disk/drbd/config/volume-section.ts';
 
 /** The means of proof that cluster.conf sets up. */
 export interface ProofMeans {
@@ -41,7 +42,7 @@ export function usualClass({hasData}: Pick<ClassFacts, 'hasData'>): ServiceClass
 export function derivedClass(facts: ClassFacts, means: ProofMeans): ServiceClass {
   const {hasStore, hasQuorumLease, hasFence, hasWatchdog} = means;
   if (facts.nodes.length < 2 || hasFence) return usualClass(facts);
-  if (hasStore && !hasWatchdog && isLeaseEnough(facts, facts.clusterNodes)) return 'exclusive';
+  if (hasStore && !hasWatchdog && isLeaseEnough(facts, means)) return 'exclusive';
   return !hasStore && !hasQuorumLease && movesOnlyAddresses(facts) ? 'address' : usualClass(facts);
 }
 
@@ -54,47 +55,67 @@ function movesOnlyAddresses({resources, hasData, drpnodes, hasRoleCommand}: Clas
   return resources.every((one) => one.standby || clientAddress(one) !== null);
 }
 
+/** Returns the resources with data. The file system on a DRBD volume counts as part of that. */
 function dataResources({resources}: Pick<ServiceConfig, 'resources'>): readonly ResourceConfig[] {
-  return resources.filter(
-    (one) => resourceTypes[one.type].holdsData !== false || traitsOf(one).keepsCopy?.(one) === true,
+  const volumes = resources.flatMap((one) =>
+    one.type === 'disk.drbd' && one.volumePort !== undefined ? [volumeDevice(one.volumePort)] : [],
   );
+  return resources.filter((one) => {
+    if (one.type === 'fs' && volumes.includes(one.device)) return false;
+    return resourceTypes[one.type].holdsData !== false || traitsOf(one).keepsCopy?.(one) === true;
+  });
 }
 
 /**
- * Returns true if the service loses no confirmed write although its former primary runs on after a
- * takeover (docs/safety.md). That is so if all its data is in PostgreSQL, and the cluster has two
- * nodes. A second standby could acknowledge the commits of the former primary, and so could a third
- * node that grants the lease accept its record too late.
+ * Returns true if all data of the service is such that a former primary can confirm no write after
+ * a takeover, even if it runs on (docs/safety.md).
  */
-export function isLeaseEnough(
+export function isFencedByPromotion(
   service: Pick<ServiceConfig, 'resources' | 'drpnodes'>,
-  clusterNodes: readonly string[],
 ): boolean {
   const data = dataResources(service);
-  const isProtected = data.length > 0 && data.every((one) => traitsOf(one).isFencedByPromotion);
-  return isProtected && clusterNodes.length === 2 && service.drpnodes.length === 0;
+  const isProtected = data.every((one) => traitsOf(one).isFencedByPromotion?.(one) === true);
+  return data.length > 0 && isProtected && service.drpnodes.length === 0;
+}
+
+/**
+ * Returns true if a takeover on an expired lease loses no confirmed write. If quorum acts as the
+ * lease, a third node could accept the former primary's replication record after the takeover.
+ */
+function isLeaseEnough(facts: ClassFacts, {hasStore, hasQuorumLease}: ProofMeans): boolean {
+  const isByStore = facts.clusterNodes.length === 2 || (hasStore && !hasQuorumLease);
+  return isByStore && isFencedByPromotion(facts);
 }
 
 /** Reports what a class other than `data` means for a service with data on several nodes. */
 export function reportWeakClass(
   facts: ClassFacts,
-  {serviceClass, place}: {readonly serviceClass: ServiceClass; readonly place: Place},
+  {
+    serviceClass,
+    place,
+    means,
+  }: {readonly serviceClass: ServiceClass; readonly place: Place; readonly means: ProofMeans},
   report: Report,
 ): void {
   if (serviceClass === 'data' || !facts.hasData || facts.nodes.length < 2) return;
-  if (serviceClass === 'exclusive' && isLeaseEnough(facts, facts.clusterNodes)) {
-    const message =
+  if (serviceClass === 'exclusive' && isLeaseEnough(facts, means)) {
+    const hasDatabase = facts.resources.some(({part}) => part === 'primary');
+    const ofVolume =
+      'with class exclusive, a takeover loses no write that has reached the volume. But a node ' +
+      'that was paused for longer than its lease runs on for a moment when it wakes up. In that ' +
+      'moment it can serve stale files and hold the service address, and it is then reset';
+    const ofDatabase =
       'with class exclusive, a takeover loses no confirmed commit. But a primary whose machine ' +
       'was paused for longer than its lease runs on for a moment when it wakes up. In that ' +
       'moment it can answer with stale data, hold the service address, archive WAL and run ' +
       'tasks, and it can report commits that are lost if they do not wait for the standby ' +
       '(synchronous_commit = off or local, or a cancelled wait)';
-    return report('HA_CONF_CLASS_LEASE_ALONE', place, message);
+    return report('HA_CONF_CLASS_LEASE_ALONE', place, hasDatabase ? ofDatabase : ofVolume);
   }
   const start =
     `class ${serviceClass} allows a takeover without confirmation that the failed node is ` +
     'powered off, so';
-  const harm = serviceClass === 'exclusive' ? harmOfLease(facts) : sharedWrites;
+  const harm = serviceClass === 'exclusive' ? harmOfLease(facts, means) : sharedWrites;
   if (harm !== null) return report('HA_CONF_CLASS_UNSAFE', place, `${start} ${harm}`);
   const brief = 'a node that wakes up from a long pause can briefly accept writes that are lost';
   report('HA_CONF_CLASS_WEAK', place, `${start} ${brief}`);
@@ -106,13 +127,12 @@ const sharedWrites = "two nodes could write to the service's data at the same ti
  * Returns what a lease alone cannot protect. Returns null if each node writes only to a replica of
  * its own, or if only the operator knows what an agent does.
  */
-function harmOfLease(facts: ClassFacts): string | null {
+function harmOfLease(facts: ClassFacts, means: ProofMeans): string | null {
   const data = dataResources(facts);
-  if (data.some(usesSharedDisk)) return sharedWrites;
-  const hasDatabase = data.some((one) => traitsOf(one).isFencedByPromotion);
-  const isPair = facts.clusterNodes.length === 2 && facts.drpnodes.length === 0;
-  return hasDatabase && !isPair
-    ? 'confirmed commits could be lost. A lease alone protects them only in a cluster of two ' +
-        'nodes at one site'
+  const databases = data.filter((one) => traitsOf(one).isFencedByPromotion?.(one) === true);
+  if (data.some((one) => usesSharedDisk(one) && !databases.includes(one))) return sharedWrites;
+  return databases.length > 0 && !isLeaseEnough({...facts, resources: databases}, means)
+    ? 'confirmed commits could be lost. A lease alone protects them only at one site, and only ' +
+        'if a witness, bucket or disk grants it instead of quorum'
     : null;
 }

@@ -204,7 +204,7 @@ function topologyOf(
     return {serviceClass: written ?? (isUncapped({flex, nodes}) ? 'none' : 'exclusive'), flex};
   }
   const serviceClass = written ?? derivedClass(facts, means);
-  reportWeakClass(facts, {serviceClass, place: defaults.placeOf('class')}, report);
+  reportWeakClass(facts, {serviceClass, place: defaults.placeOf('class'), means}, report);
   const usual = usualClass(facts);
   return {serviceClass, ...(written === null && serviceClass !== usual && {usualClass: usual})};
 }

@@ -21,6 +21,7 @@ import {
   reservationBase,
   settingsIn,
 } from '../../drivers/disk/scsireserv/config/section.ts';
+import {withVolumeMount} from '../../drivers/disk/drbd/config/volume-section.ts';
 
 /** A section of a supported type. */
 export interface KnownSection {
@@ -91,7 +92,7 @@ export function sortSections(document: IniDocument, report: Report): SortedSecti
   let hasIdleCopy = false;
   let filesCopy: IniSection | null = null;
   const refused: string[] = [];
-  for (const section of document.sections) {
+  for (const section of document.sections.flatMap(withVolumeMount)) {
     const family = familyOf(section);
     if (section.name === 'DEFAULT' || section.name === 'env') continue;
     if (section.name === acceptSection) {

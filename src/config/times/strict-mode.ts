@@ -7,6 +7,7 @@ import type {NodeName} from '../../base/common/ids.ts';
 import {traitsOf} from '../../drivers/traits.ts';
 import type {ResourceConfig, ServiceConfig} from '../types.ts';
 import {mainNodes} from './sites.ts';
+import {standbyRulesOf} from './standbys.ts';
 
 /** Returns the resource that puts the service into strict mode, if there is one. */
 export function strictResource({resources}: ServiceConfig): ResourceConfig | undefined {
@@ -20,7 +21,11 @@ export function strictResource({resources}: ServiceConfig): ResourceConfig | und
 export function strictNodesOf(service: ServiceConfig): readonly NodeName[] {
   const resource = strictResource(service);
   if (resource === undefined) return [];
-  return traitsOf(resource).staysOnSite?.(resource) === true ? mainNodes(service) : service.nodes;
+  const {readReplicas} = standbyRulesOf(service);
+  const staysOnSite = traitsOf(resource).staysOnSite?.(resource) === true;
+  return (staysOnSite ? mainNodes(service) : service.nodes).filter(
+    (node) => !readReplicas.includes(node),
+  );
 }
 
 /** Returns true if clients cannot write while either of the service's two nodes is down. */

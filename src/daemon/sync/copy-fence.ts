@@ -2,7 +2,8 @@
  * Answers DRBD's fence-peer handler.
  *
  * When DRBD loses the connection to its peer, it suspends all writes and runs `ha hook drbd
- * fence-peer`. The daemon lets DRBD resume writing in either of two cases:
+ * fence-peer`. The daemon lets DRBD resume writing in these cases:
+ * - For a volume on a lease alone, the replication record has dropped the peer's replica.
  * - The peer's daemon has marked its replica as outdated.
  * - There is proof that the service no longer runs on the peer.
  */
@@ -45,6 +46,8 @@ type OutdateRequest = Extract<Request, {readonly op: 'outdate-copy'}>;
  */
 const frozenMsMax = 9 * 60_000;
 const pauseMs = 500;
+/** The pause while a new replication record is being stored, which usually takes a few ms. */
+const recordPauseMs = 50;
 /**
  * Timeouts for marking a DRBD replica as outdated. `markMs` applies on the node that marks its
  * replica. `answerMs` is how long the requesting node waits for that node's answer.
@@ -170,7 +173,7 @@ export class CopyFence {
     let isTold = false;
     exchange.onGone(() => (isGone = true));
     for (;;) {
-      const {fate, why} = await this.#ask(cut);
+      const {fate, why, isRecording = false} = await this.#ask(cut);
       if (fate !== null) {
         const isWritten = fate === 'primary';
         const what = isWritten
@@ -182,7 +185,7 @@ export class CopyFence {
         return this.#lookAgain(service);
       }
       const waitedMs = performance.now() - sinceMs;
-      const isPromotion = promoting.includes(this.#ports.stateOf(service));
+      const isPromotion = !isRecording && promoting.includes(this.#ports.stateOf(service));
       if (isPromotion || isGone || waitedMs >= frozenMsMax) {
         const resume = isPromotion
           ? ''
@@ -194,6 +197,10 @@ export class CopyFence {
           `Neither is confirmed: ${why}${resume}`;
         log.error(where, text);
         return end(exchange, null, text);
+      }
+      if (isRecording && waitedMs < 4 * pauseMs) {
+        await sleep(recordPauseMs);
+        continue;
       }
       if (!isTold) {
         const way = `If ${other} is powered off, run: ha confirm-dead ${other} --i-have-checked`;
@@ -234,12 +241,13 @@ export class CopyFence {
    * service does not run on the peer; this needs no answer from the peer. Without proof, asks the
    * peer to mark its replica as outdated, but only if this node is the writer.
    */
-  async #ask(cut: Cut): Promise<{fate: CopyFate | null; why: string}> {
+  async #ask(cut: Cut): Promise<{fate: CopyFate | null; why: string; isRecording?: boolean}> {
     const {disk, service, other} = cut;
     const writes = await this.#writes(cut);
     const question = {verb: 'vouch', service, node: other, writes} as const;
     const vouched = await this.#ports.command(question, 'hook drbd');
     if (vouched.exit === exitCodes.done) return {fate: 'off', why: vouched.text};
+    if (vouched.exit === exitCodes.busy) return {fate: null, why: vouched.text, isRecording: true};
     const client = this.#ports.peer(other);
     // Do not ask the peer to mark its replica as outdated unless we are connected to the peer and
     // this node is the one that writes the data.

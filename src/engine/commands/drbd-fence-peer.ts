@@ -1,19 +1,26 @@
 /**
  * Responds to DRBD's `fence-peer` handler. DRBD calls the handler when it has lost its peer, to ask
- * whether this node may continue writing alone. That needs proof that the peer is powered off or
- * was reset. This is what a takeover of a service of class `data` needs, and it applies here
- * whatever the service's own `class` is. A positive answer is recorded before DRBD receives it.
+ * whether this node may continue writing alone. A positive answer is recorded before DRBD receives
+ * it, and needs one of the following:
+ * - For a volume on a lease alone, the replication record has dropped the peer, exactly as it drops
+ *   the standby of a database (replica/earlier-sets.ts).
+ * - Otherwise, the peer is proven to be powered off or reset. This is what a takeover of a service
+ *   of class `data` needs, and it applies whatever the service's own `class` is.
  */
 
 import {exitCodes} from '../../base/common/exit-codes.ts';
 import {refuseUnsafePromotion} from '../../ownership/promotion.ts';
-import {answer, record, reply} from '../../state/emit.ts';
+import {answer, cause, record, reply} from '../../state/emit.ts';
 import {TurnEvidence, noteJudged} from '../../ownership/evidence.ts';
 import {cancelHandOverAndRestart} from '../service/hand-over.ts';
 import {probeAfterRunning} from '../service/plans.ts';
-import type {ServiceRuntime} from '../../state/service.ts';
-import type {Engine} from '../../state/state.ts';
+import {schemeOf, type ServiceRuntime} from '../../state/service.ts';
+import {markDirty, type Engine} from '../../state/state.ts';
 import type {Command, CommandSender} from '../../state/commands.ts';
+import {NodeLease} from '../../ownership/node-lease.ts';
+import {allOf} from '../../replica/record.ts';
+import {hasAwaitingMirror} from '../../replica/scheme.ts';
+import {dropReplica} from '../replication/record.ts';
 
 /** The handler's request. `node` is the lost peer, and `writes` is true if this node is primary. */
 export type Vouch = Command & {readonly verb: 'vouch'};
@@ -36,15 +43,17 @@ export function vouch(
     reply(engine, asked.id, answer(exitCodes.noSuch, text));
     return;
   }
+  if (command.writes && hasAwaitingMirror(schemeOf(service)))
+    return vouchByRecord(engine, service, command, asked);
   // Ask for the same verdict as before a takeover from this peer.
   const judged = new TurnEvidence(engine).judgePeer(peer, name, 'data');
   noteJudged(engine, peer, judged);
-  const {cause, decision, proof, clauses, evidence} = judged.verdict;
+  const {cause: why, decision, proof, clauses, evidence} = judged.verdict;
   // DRBD is allowed to go on writing without the peer only if there is enough proof for a takeover.
   // A verdict with the reason `manual-takeover` also has that proof: only the configuration forbids
   // the automatic takeover.
-  if (decision !== 'take' && cause.reason !== 'manual-takeover') {
-    reply(engine, asked.id, answer(exitCodes.noProof, cause.detail));
+  if (decision !== 'take' && why.reason !== 'manual-takeover') {
+    reply(engine, asked.id, answer(exitCodes.noProof, why.detail));
     return;
   }
   // Refuse if the local replica may be outdated. Skip this check if this node is already the
@@ -55,8 +64,34 @@ export function vouch(
     return;
   }
   const data = {command, actor: asked.actor, proof, clauses, evidence};
-  record(engine, {kind: 'command', service: name, cause, data});
-  reply(engine, asked.id, answer(exitCodes.done, cause.detail), {unrecorded: 'refuse'});
+  record(engine, {kind: 'command', service: name, cause: why, data});
+  reply(engine, asked.id, answer(exitCodes.done, why.detail), {unrecorded: 'refuse'});
+}
+
+/** Drops the peer from the record. Replies `busy` while the peer could still miss that. */
+function vouchByRecord(
+  engine: Engine,
+  service: ServiceRuntime,
+  command: Vouch,
+  asked: CommandSender,
+): void {
+  const {node} = command;
+  // A node without a lease is about to be replaced, and its peer must remain able to do that.
+  if (new NodeLease(engine).mustBeginStop(service))
+    return reply(engine, asked.id, answer(exitCodes.busy, "this node's lease has expired"));
+  for (const {rid, kind} of schemeOf(service)!.feeds)
+    if (kind === 'mirror') service.replication.reports.set(rid, allOf([]));
+  markDirty(engine, service);
+  if (!dropReplica(engine, service, node)) {
+    const text = `neither ${node} nor a store has confirmed that its replica is outdated`;
+    return reply(engine, asked.id, answer(exitCodes.busy, text));
+  }
+  // A probe that is running may have seen the replicas still connected, and would add the peer again.
+  service.probes.follow('discard');
+  const why = cause('copy-outdated', `the replica on ${node} is recorded as outdated`);
+  const data = {command, actor: asked.actor};
+  record(engine, {kind: 'command', service: service.config.name, cause: why, data});
+  reply(engine, asked.id, answer(exitCodes.done, why.detail), {unrecorded: 'refuse'});
 }
 
 /**

@@ -12,14 +12,18 @@ import {reportOf, type Engine} from '../../state/state.ts';
 import {bestPreparedNodes} from './ready-nodes.ts';
 import {withClients} from './with-clients.ts';
 import {lastOwner} from '../../ownership/epoch.ts';
+import {isUnnamedStandby} from '../replication/status.ts';
 
 /**
  * Returns true if the peer could start the service automatically. A node at the disaster recovery
- * site counts only once it has announced a start, because it never starts a service on its own.
+ * site counts only once it has announced a start, because it never starts a service on its own. So
+ * does a standby that is not the named one.
  */
 export function isCandidate(engine: Engine, service: ServiceRuntime, peer: PeerRuntime): boolean {
   const isReady = reportOf(service, peer)?.state === 'START_READY';
-  return (isReady || !isDisasterNode(service.config, peer.name)) && isAble(engine, service, peer);
+  const standsBack =
+    isDisasterNode(service.config, peer.name) || isUnnamedStandby(service, peer.name);
+  return (isReady || !standsBack) && isAble(engine, service, peer);
 }
 
 /**

@@ -26,6 +26,7 @@ import {markDirty, type Engine} from '../../state/state.ts';
 import {updateStandbyHealth} from './standby-health.ts';
 import {losesInCrash} from '../../replica/scheme.ts';
 import {schemeOf} from '../../state/service.ts';
+import {isReadReplica} from '../replication/status.ts';
 
 /**
  * Recomputes this node's bid, together with what is known about the local replica, and announces
@@ -173,12 +174,13 @@ function computeOwnBid(
   const {ready, sidePlan, stoppedByOperator, planCount} = service;
   const checks = [...ready.answers.values()].map(({check}) => check);
   const sum = checks.reduce((all, {score = 0}) => all + (score > 0 ? Math.floor(score) : 0), 0);
-  // A promotion is barred if the instance is down, if it was never demoted, or if a check forbids
-  // it.
+  // A promotion is barred on a read replica, if the instance is down, if it was never demoted, or
+  // if a check forbids it.
   const dead = probesOfPart(service, 'instance').find(isDead);
   const undemotedPrimary = probesOfPart(service, 'primary').find(({state}) => state === 'up');
   const barring = checks.find(({bars}) => bars);
   const bar =
+    (isReadReplica(service, engine.node) ? `${engine.node} is a read replica` : null) ??
     (dead && `${dead.rid} does not run: ${dead.detail}`) ??
     (undemotedPrimary && `${undemotedPrimary.rid} was not demoted`) ??
     (barring && `${barring.about}: ${barring.detail}`) ??

@@ -13,7 +13,7 @@ import type {ServiceConfig} from '../../config/types.ts';
 import {whyAffinityForbids, upNode} from '../placement/relations.ts';
 import {isDead} from '../resources/dead-resources.ts';
 import {standbyOf} from '../resources/resource-plans.ts';
-import {isOffSiteAsyncReplica} from '../replication/status.ts';
+import {isAsyncReplica, isReadReplica} from '../replication/status.ts';
 import {peerRunningService} from '../service/whereabouts.ts';
 import {changesOf, isFlapping, type Answered} from '../../state/readiness.ts';
 import type {ServiceRuntime} from '../../state/service.ts';
@@ -26,6 +26,15 @@ import {schemeOf} from '../../state/service.ts';
  * reads stored results, and runs nothing.
  */
 export function readinessChecksOf(engine: Engine, service: ServiceRuntime): readonly AgedCheck[] {
+  // A read replica never starts the service, so only its standby matters.
+  if (isReadReplica(service, engine.node)) {
+    const standby = standbyOf(service);
+    const ofStandby = ({about}: AgedCheck): boolean => standby.some((rid) => rid === about);
+    return [
+      ...standbyChecks(engine, service),
+      ...resourceChecks(engine, service).filter(ofStandby),
+    ];
+  }
   return [
     ...stateChecks(engine, service),
     ...standbyChecks(engine, service),
@@ -150,8 +159,8 @@ export function effectiveCheckResult(answered: Answered, isOverdue: boolean): Ch
  * service last. The owner's report decides, because it knows best whether its writes arrive here.
  */
 function replicaChecks({node}: Engine, service: ServiceRuntime): readonly AgedCheck[] {
-  // A replica at the other site, for which the primary never waits, is not expected to be current.
-  if (isOffSiteAsyncReplica(service, node)) return [];
+  // A replica for which the primary is not meant to wait is not expected to be current.
+  if (isAsyncReplica(service, node)) return [];
   const {replica} = service;
   // `ahead` names the node that has writes which the local replica lacks.
   const {ahead} = replica;

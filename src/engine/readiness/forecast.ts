@@ -30,6 +30,7 @@ import {isDamped} from '../service/propose-start.ts';
 import {forecastTakeover, isUnguarded, meansAgainst} from './proofs.ts';
 import {isActiveHere, isOnlyTakeoverHindered} from './report.ts';
 import {startReports} from './start-times.ts';
+import {isUnnamedStandby} from '../replication/status.ts';
 
 /**
  * The times from a failure until the start begins. They include `dampedMs`, the time for which
@@ -176,7 +177,7 @@ export function successorForecast(
 ): (Forecast & {readonly by: NodeName}) | null {
   const able = mainNodes(service.config).filter((node) => {
     const peer = engine.peers.get(node);
-    if (node === owner) return false;
+    if (node === owner || isUnnamedStandby(service, node)) return false;
     if (peer === undefined) return own !== null && !isActiveHere(service);
     const isUnproved = service.ready.heard.get(node)?.report.isUnproved === true;
     return !isUnproved && isCandidate(engine, service, peer);

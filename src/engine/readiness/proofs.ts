@@ -38,6 +38,7 @@ import {pingReachable} from '../../state/ping.ts';
 import {effectiveCheckResult} from './checks.ts';
 import {witnessState} from '../stores/witness-state.ts';
 import {ignoresWitnessSlots} from '../../state/peer-release.ts';
+import {isReadReplica} from '../replication/status.ts';
 
 const passes = ({word}: AgedCheck): boolean => word === 'ready' || word === 'n/a';
 
@@ -117,6 +118,7 @@ export function forecastTakeover(
 function ownerToTakeOverFrom(engine: Engine, service: ServiceRuntime): PeerRuntime | null {
   const {config} = service;
   if (config.orchestrate !== 'ha' || proofNeeded[config.serviceClass] === 'P0') return null;
+  if (isReadReplica(service, engine.node)) return null;
   const peer = [...engine.peers.values()].find((one) => reportsRunning(service, one));
   // There is no automatic takeover between the primary site and the disaster recovery site.
   if (peer === undefined || isAcross(config, engine.node, peer.name)) return null;

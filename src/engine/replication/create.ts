@@ -16,6 +16,7 @@ import type {ServiceRuntime} from '../../state/service.ts';
 import type {Engine} from '../../state/state.ts';
 import {singleNodeSyncSets} from './adopt-records.ts';
 import {losesInCrash, type ReplicationScheme, type Feed} from '../../replica/scheme.ts';
+import {standbyRulesOf} from '../../config/times/standbys.ts';
 
 /**
  * The kinds of replication: commits wait for a standby (`awaited`, as in PostgreSQL), writes are
@@ -35,11 +36,17 @@ export function schemeOf(config: ServiceConfig): ReplicationScheme | null {
     const feeds = config.resources.flatMap((one) =>
       one.disabled ? [] : (feedOf(config, one) ?? []),
     );
-    const kind = strictestFirst.find((one) => feeds.some((feed) => feed.kind === one));
+    // On a lease alone, a mirror continues without its peer by the same rules as a database.
+    const kind = feeds.some(({awaitsRecord}) => awaitsRecord)
+      ? 'awaited'
+      : strictestFirst.find((one) => feeds.some((feed) => feed.kind === one));
     // `isSynchronous` means that an up-to-date replica has every confirmed write.
     const isSynchronous = kind === 'awaited' || kind === 'mirror';
     // A clone (`flex`) runs on several nodes at once, so it has no single primary.
-    scheme = kind === undefined || config.flex !== undefined ? null : {kind, isSynchronous, feeds};
+    scheme =
+      kind === undefined || config.flex !== undefined
+        ? null
+        : {kind, isSynchronous, feeds, ...standbyRulesOf(config)};
     schemeCache.set(config, scheme);
   }
   return scheme;
@@ -51,7 +58,11 @@ function feedOf(config: ServiceConfig, resource: ResourceConfig): Feed | null {
   // written on one node arrives on the other.
   const traits = traitsOf(resource);
   const toAll = {rid: resource.rid, reaches: () => true};
-  if (traits.mirrors === true) return {...toAll, kind: 'mirror'};
+  if (traits.mirrors === true) {
+    const isByLease =
+      config.serviceClass === 'exclusive' && traits.isFencedByPromotion?.(resource) === true;
+    return {...toAll, kind: 'mirror', ...(isByLease && {awaitsRecord: true})};
+  }
   // The resource keeps a synchronous replica on the other nodes.
   if (traits.keepsCopy?.(resource) === true) {
     // `isDoubted` makes the replicas of a resource without roles, such as a script, count as

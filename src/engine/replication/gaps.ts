@@ -12,8 +12,13 @@
  * is safe, because a record that lists fewer replicas permits fewer promotions.
  */
 
-import {allOf, isSameSyncSet, type ReplicationRecord, type SyncSet} from '../../replica/record.ts';
-import type {NodeName} from '../../base/common/ids.ts';
+import {
+  allOf,
+  isSameSyncSet,
+  type ReplicationRecord,
+  type SyncSet,
+  isSameRecord,
+} from '../../replica/record.ts';
 import type {ServiceRuntime} from '../../state/service.ts';
 import {schemeOf} from '../../state/service.ts';
 
@@ -26,7 +31,9 @@ export function syncSetWithoutGaps(
   {record, reported}: {readonly record: ReplicationRecord; readonly reported: SyncSet},
 ): SyncSet {
   if (schemeOf(service)!.kind !== 'awaited' || isSameSyncSet(reported, record)) return reported;
-  const informed = reported.copies.filter((node) => knowsRecord(service, node, record));
+  const informed = reported.copies.filter((node) =>
+    isSameRecord(record, service.replication.heard.get(node)?.record),
+  );
   if (informed.length === reported.copies.length) return reported;
   // Each replica that is left out may be one of those that have acknowledged a write.
   const acks = reported.acks - (reported.copies.length - informed.length);
@@ -41,14 +48,4 @@ export function syncSetWithoutGaps(
   const {reports} = service.replication;
   for (const rid of reports.keys()) reports.set(rid, syncSet);
   return syncSet;
-}
-
-/** Returns true if the node repeats `record` in its heartbeats. */
-function knowsRecord(
-  {replication}: ServiceRuntime,
-  node: NodeName,
-  record: ReplicationRecord,
-): boolean {
-  const repeated = replication.heard.get(node)?.record;
-  return repeated?.epoch === record.epoch && repeated.version === record.version;
 }

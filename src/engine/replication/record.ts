@@ -59,6 +59,7 @@ import {dropHarmlessSyncSets} from './earlier-sets.ts';
 import type {ReplicationScheme} from '../../replica/scheme.ts';
 import {schemeOf} from '../../state/service.ts';
 import {settleDoubts} from '../../ownership/promotion.ts';
+import type {NodeName} from '../../base/common/ids.ts';
 
 /**
  * Returns the record that tells the primary's driver which replicas its commits must wait for.
@@ -168,6 +169,23 @@ export function publish(
   service.replication.earlierSyncSets = schemeOf(service)?.kind === 'mirror' ? [] : earlierSyncSets;
   persistChanged(engine, service);
   announceRecord(engine, service);
+}
+
+/**
+ * Drops the replica on `node` from this node's own record, without waiting for a probe. Returns true
+ * once no node can be promoted under a record that lists it, so that writes may continue without it.
+ */
+export function dropReplica(engine: Engine, service: ServiceRuntime, node: NodeName): boolean {
+  const {record} = service.replica;
+  // Another node may have taken over.
+  if (record?.writer !== engine.node || record.epoch < service.epoch) return false;
+  if (record.copies.includes(node)) {
+    const remaining = allOf(record.copies.filter((one) => one !== node));
+    const next = {...record, ...remaining, version: nextVersion(service)};
+    publish(engine, service, next, [...service.replication.earlierSyncSets, record]);
+  }
+  dropHarmlessSyncSets(engine, service);
+  return service.replication.earlierSyncSets.length === 0;
 }
 
 /**

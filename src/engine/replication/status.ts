@@ -17,15 +17,33 @@ import type {ServiceRuntime} from '../../state/service.ts';
 import type {Engine} from '../../state/state.ts';
 import {otherNodes, runs} from './replica-reports.ts';
 import {schemeOf} from '../../state/service.ts';
+import {isUnnamed} from '../../replica/named-standby.ts';
 
 /**
  * Returns true if the primary never waits for the replica on `node`, because that node is at the
  * other site. A start on such a node compares replication positions instead of using the record.
  */
-export function isOffSiteAsyncReplica(service: ServiceRuntime, node: NodeName): boolean {
+function isOffSiteAsyncReplica(service: ServiceRuntime, node: NodeName): boolean {
   const {writer = node} = service.replica.record ?? {};
   const staysOnSite = schemeOf(service)?.feeds.every((feed) => feed.staysOnSite) === true;
   return staysOnSite && isAcross(service.config, writer, node);
+}
+
+/** Returns true if `node` has a read replica, or a standby beside the named one. */
+export function isUnnamedStandby(service: ServiceRuntime, node: NodeName): boolean {
+  const scheme = schemeOf(service);
+  return scheme !== null && isUnnamed(scheme, service.replica.record, node);
+}
+
+/** Returns true if `node` is configured as a read replica, and has not been forced to start. */
+export function isReadReplica(service: ServiceRuntime, node: NodeName): boolean {
+  const isListed = schemeOf(service)?.readReplicas.includes(node) === true;
+  return isListed && service.replica.record?.writer !== node;
+}
+
+/** Returns true if it is no fault that the record does not list the replica on `node`. */
+export function isAsyncReplica(service: ServiceRuntime, node: NodeName): boolean {
+  return isOffSiteAsyncReplica(service, node) || isUnnamedStandby(service, node);
 }
 
 /**
@@ -39,6 +57,7 @@ export function lacksCurrentReplica(service: ServiceRuntime, to: NodeName | null
     (to !== null && isOffSiteAsyncReplica(service, to))
   )
     return false;
+  if (to !== null && runs(state) && isUnnamedStandby(service, to)) return true;
   // `isInterrupted` means that replication was just interrupted, with an effect that is not known
   // yet. On a passive node, `ahead` is the last primary if the local replica is behind it.
   return (
@@ -56,8 +75,7 @@ export function awaitsSyncReplica(engine: Engine, service: ServiceRuntime): bool
     isReachable(engine, node) && service.replica.record?.copies.includes(node) !== true;
   return otherNodes(engine, service).some(
     (node) =>
-      !isOffSiteAsyncReplica(service, node) &&
-      (lacksCurrentReplica(service) || isMissingFromRecord(node)),
+      !isAsyncReplica(service, node) && (lacksCurrentReplica(service) || isMissingFromRecord(node)),
   );
 }
 

@@ -11,20 +11,18 @@
  * 3. Once no node can be promoted under the first record, the driver gets the new one, and its
  *    commits stop waiting.
  *
- * The record does not change BEFORE the promotion. If the target then lost its power, the former
- * primary could not know that nothing had been written, and the service would stay down.
+ * The former primary is not dropped BEFORE the promotion. If it were, and the target lost its power,
+ * the former primary could not know that nothing had been written, and the service would stay down.
  *
  * The driver waits only briefly for step 3. If the former primary has become unreachable, for
  * example, the start ends first, and a later probe passes the record to the driver.
  */
 
-import {allOf} from '../../replica/record.ts';
 import type {ServiceName} from '../../base/common/ids.ts';
 import type {PlanId} from '../../failover/types.ts';
 import type {ServiceRuntime} from '../../state/service.ts';
 import type {Engine} from '../../state/state.ts';
-import {dropHarmlessSyncSets} from './earlier-sets.ts';
-import {nextVersion, publish} from './record.ts';
+import {dropReplica} from './record.ts';
 
 /** Notes that the driver has promoted the replica, and now waits for the next record. */
 export function onRecordRequested(
@@ -39,18 +37,10 @@ export function onRecordRequested(
 
 /** Takes steps 2 and 3 as far as possible. Call this whenever the service is evaluated. */
 export function dropFormerPrimary(engine: Engine, service: ServiceRuntime): void {
-  const {replication, replica, plan, state, epoch} = service;
+  const {replication, replica, plan, state} = service;
   const switchover = replication.start?.switchover;
   if (switchover?.phase !== 'requested' || state !== 'STARTING' || plan?.aborted !== false) return;
-  const {record} = replica;
-  // Another node may have taken over during the start.
-  if (record?.writer !== engine.node || record.epoch !== epoch) return;
-  if (record.copies.includes(switchover.from)) {
-    const remaining = allOf(record.copies.filter((node) => node !== switchover.from));
-    publish(engine, service, {...record, ...remaining, version: nextVersion(service)}, [record]);
-  }
-  dropHarmlessSyncSets(engine, service);
-  if (replication.earlierSyncSets.length > 0) return;
+  if (!dropReplica(engine, service, switchover.from)) return;
   switchover.phase = 'answered';
   const {name} = service.config;
   engine.out.push({type: 'give-record', plan: plan.id, service: name, record: replica.record!});

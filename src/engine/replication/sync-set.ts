@@ -132,7 +132,10 @@ export function syncSetOfFeed(
         !others.includes(node) || isNodeDown(engine, node);
       // Leave the report as it is if only some of its replicas need to have each write, because the
       // dropped node could be the only one that has it.
-      if (report.acks < report.copies.length || !report.copies.some(isGone)) return report;
+      // On a lease alone, such a report lets no replica take over (replica/named-standby.ts).
+      if (report.acks < report.copies.length)
+        return schemeOf(service)!.namesOneStandby ? emptySyncSet : report;
+      if (!report.copies.some(isGone)) return report;
       const remaining = allOf(report.copies.filter((node) => !isGone(node)));
       reports.set(feed.rid, remaining);
       return remaining;

@@ -14,11 +14,12 @@ import type {PlanOutcome, ResourceProbe} from '../../failover/types.ts';
 import type {ResourceId} from '../../base/common/ids.ts';
 import type {Cause} from '../../base/common/words.ts';
 import {cause, notice} from '../../state/emit.ts';
-import type {ServiceRuntime} from '../../state/service.ts';
+import {schemeOf, type ServiceRuntime} from '../../state/service.ts';
 import type {SidePlan} from '../../state/running-plans.ts';
 import {beginSidePlan, endSidePlan} from './resource-plans.ts';
 import {reportOf, heardAgeMs, type Engine} from '../../state/state.ts';
 import {strayPrimary} from './stray-primary.ts';
+import {hasAwaitingMirror} from '../../replica/scheme.ts';
 
 /**
  * The pause in ms after the first attempt to repair a replica. It doubles with each attempt, up to
@@ -101,7 +102,8 @@ function unconfiguredReplicas(service: ServiceRuntime): NeededStop | null {
 function outdatedReplicas(engine: Engine, service: ServiceRuntime): NeededStop | null {
   // `severed` means disconnected, and `replicaDisconnectedMs` is when a probe first found that.
   const rids = resourcesWhere(service, ({severed}) => severed === true);
-  if (rids.length === 0) {
+  // If the primary awaits the record, that says exactly whether the replica has missed a write.
+  if (rids.length === 0 || hasAwaitingMirror(schemeOf(service))) {
     service.replicaDisconnectedMs = null;
     return null;
   }

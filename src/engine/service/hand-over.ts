@@ -18,7 +18,7 @@ import {exitCodes} from '../../base/common/exit-codes.ts';
 import {siteNodes} from '../../config/times/sites.ts';
 import type {NodeName} from '../../base/common/ids.ts';
 import {announceService} from '../../state/reports.ts';
-import {lacksCurrentReplica} from '../replication/status.ts';
+import {lacksCurrentReplica, isReadReplica, isUnnamedStandby} from '../replication/status.ts';
 import {TurnEvidence} from '../../ownership/evidence.ts';
 import {isAble} from '../placement/candidates.ts';
 import {unprovenPeers} from '../../ownership/peers-stopped.ts';
@@ -107,6 +107,14 @@ export function chooseTarget(
       `${to} is not configured to run ${name}; the configured nodes are: ${nodes.join(' ')}`,
     );
   }
+  if (to !== null && isReadReplica(service, to)) {
+    const way = `To let it become the primary, remove it from read_replicas in ${name}.conf`;
+    return answer(exitCodes.failed, `${to} is a read replica of ${name}. ${way}`);
+  }
+  if (to !== null && isUnnamedStandby(service, to)) {
+    const what = `${to} has not become the synchronous standby of ${name}`;
+    return answer(exitCodes.unsafe, `${what}. To see its replica: ha status ${name}`);
+  }
   if (lacksCurrentReplica(service, to)) {
     const replicas = targetsOf(engine, service, to).filter(isAlive);
     const isStuck = ({name: node}: PeerRuntime): boolean =>
@@ -162,6 +170,7 @@ export function targetsOf(
   const site = siteNodes(service.config, engine.node);
   return clientsFirst(engine, service, byScore(service, placedNodes(engine, service)))
     .filter((node) => (to === null ? site.includes(node) : node === to))
+    .filter((node) => !isReadReplica(service, node))
     .flatMap((node) => engine.peers.get(node) ?? []);
 }
 
@@ -214,6 +223,8 @@ export function firstObstacle(
       if (lacksCurrentReplica(service, peer.name))
         return `${beside} has data here that ${peer.name} lacks`;
     }
+    if (isUnnamedStandby(service, peer.name))
+      return `${peer.name} is not the synchronous standby of ${name}`;
     const why =
       whyAffinityForbids(engine, service.config, peer.name, coming) ??
       whyStartRefused(engine, service, peer.name);

@@ -35,6 +35,8 @@ export interface ReplicaFacts {
   readonly nodes: readonly NodeName[];
   /** The nodes that get their data from the primary's node, rather than through a storage array. */
   readonly receivers: readonly NodeName[];
+  /** The read replicas, and the standbys beside the named one (replica/named-standby.ts). */
+  readonly unnamed: readonly NodeName[];
   /** The readiness check results of each reachable node. */
   readonly checks: ReadonlyMap<NodeName, readonly AgedCheck[]>;
   /**
@@ -164,6 +166,8 @@ function rateReplica(
   if (record === null) return {word: 'unknown', why: 'there is no record of which node wrote last'};
   const {writer, copies} = record;
   const isNamed = node === writer || copies.includes(node);
+  if (active !== null && facts.unnamed.includes(node))
+    return {word: 'asynchronous', why: `commits on ${writer} do not wait for it`};
   // With continuous replication, a replica that the record does not list has missed writes.
   if (!isNamed && kind !== 'scheduled' && !facts.isDisputed) {
     const verb = active === null ? 'continued writing' : 'is writing';

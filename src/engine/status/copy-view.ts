@@ -18,6 +18,7 @@ import type {CopyState} from '../../state/view-services.ts';
 import {compareReplicas} from './compare-replicas.ts';
 import {isRoleCheck} from './role-view.ts';
 import {schemeOf} from '../../state/service.ts';
+import {isUnnamedStandby} from '../replication/status.ts';
 
 const none: ReadonlyMap<NodeName, CopyState> = new Map();
 
@@ -68,6 +69,7 @@ export function copyStates(
     active,
     nodes: config.nodes.filter(hasCopy),
     receivers,
+    unnamed: config.nodes.filter((node) => isUnnamedStandby(service, node)),
     checks,
     positions: new Map(bids.flatMap(([node, {score}]) => (score > 0 ? [[node, score]] : []))),
     barred: bids.flatMap(([node, {isBarred}]) => (isBarred ? [node] : [])),

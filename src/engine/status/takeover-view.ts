@@ -8,7 +8,7 @@
 
 import {proofNeeded, proofRank} from '../../judge/types.ts';
 import {mainNodes} from '../../config/times/sites.ts';
-import {isOffSiteAsyncReplica, lacksCurrentReplica} from '../replication/status.ts';
+import {isAsyncReplica, lacksCurrentReplica} from '../replication/status.ts';
 import {TurnEvidence} from '../../ownership/evidence.ts';
 import {unprovenPeers} from '../../ownership/peers-stopped.ts';
 import {lastOwner} from '../../ownership/epoch.ts';
@@ -112,12 +112,12 @@ export function noTakeoverView(
 }
 
 /**
- * Returns true if no replica could take over without losing data. On a node at the other site,
- * whose own replica is never synchronous, the answer is about the replicas at the primary's site.
+ * Returns true if no replica could take over without losing data. On a node whose own replica
+ * is not meant to be synchronous, the answer is about the other replicas.
  */
 function lacksSuccessor({node}: Engine, service: ServiceRuntime): boolean {
-  return isOffSiteAsyncReplica(service, node)
-    ? service.replica.record!.acks === 0
+  return isAsyncReplica(service, node)
+    ? service.replica.record?.acks === 0
     : lacksCurrentReplica(service);
 }
 
@@ -147,7 +147,9 @@ function forecastOf(engine: Engine, service: ServiceRuntime, measured: Measured)
   const last = lastOwner(engine, service);
   // `owner` is undefined if this node is the owner, or if there is none.
   const owner = last === null ? undefined : engine.peers.get(last);
-  const peers = mainNodes(service.config).flatMap((node) => engine.peers.get(node) ?? []);
+  const peers = mainNodes(service.config)
+    .filter((node) => !isAsyncReplica(service, node))
+    .flatMap((node) => engine.peers.get(node) ?? []);
   const reported = reportedUnproved(service, peers);
   const isFrozenOrDrained = (engine.facts.frozen ?? engine.facts.drained) !== null;
   // If every passive peer reports that it lacks a proof, no takeover is possible. The active node's

@@ -19,8 +19,13 @@ const [firstSeed, endSeed] = [5_000_000, 6_000_000];
 /** From this seed on, the data and the state directories of PostgreSQL's nodes are restored. */
 const firstRestoreSeed = 5_800_000;
 
-/** From this seed on, whole machines of a PostgreSQL pair with a lease alone are paused. */
+/**
+ * From this seed on, whole machines of a cluster with a lease alone are paused. It has a PostgreSQL
+ * pair, then three or four PostgreSQL nodes, and finally a DRBD volume.
+ */
 const firstPauseSeed = 5_900_000;
+const firstStandbysSeed = 5_960_000;
+const firstVolumeSeed = 5_980_000;
 
 export const isCopySeed = (seed: number): boolean => seed >= firstSeed && seed < endSeed;
 
@@ -206,7 +211,8 @@ const stoppedPpm = -999_000;
  */
 const pausedMachine: Plot = (desk, node) => {
   const {chance} = desk;
-  const other = desk.nodes.find((one) => one !== node)!;
+  const others = desk.nodes.filter((one) => one !== node);
+  const other = others.length === 1 ? others[0]! : chance.pick(others);
   const none: Story = {now: []};
   const cut: Story = {now: links('cut', node), repair: links('heal', node)};
   const before = chance.pick([none, none, cut, cut, supply(desk, node), crash(desk, other)]);
@@ -235,7 +241,7 @@ export function drawCopies(seed: number, options: {readonly nodes: number | null
   const hasPauses = seed >= firstPauseSeed && isCopySeed(seed);
   const hasRestores = seed >= firstRestoreSeed && seed < firstPauseSeed;
   const shape = hasPauses
-    ? drawLeasedPair(chance.fork())
+    ? drawLeased(chance.fork(), seed)
     : drawShape(chance.fork(), options.nodes, hasRestores ? 'postgresql' : null);
   const nodes = nodesOf(shape);
   const desk: Desk = {chance, nodes, service: shape.services[0]!.name};
@@ -293,8 +299,7 @@ function drawShape(chance: Chance, count: number | null, only: CopyKind | null):
   return {...defaultShape, nodes, links: 1, disks: 0, dampingMs, ...proof, services: [service]};
 }
 
-/** With a third node, a paused primary can lose commits (docs/safety.md), so these are pairs. */
-function drawLeasedPair(chance: Chance): ClusterShape {
+function drawLeased(chance: Chance, seed: number): ClusterShape {
   const medium = chance.pick<Partial<ClusterShape>>([
     {disks: 1},
     {disks: 1, bucket: 'conditional'},
@@ -303,10 +308,11 @@ function drawLeasedPair(chance: Chance): ClusterShape {
   const service = {
     ...defaultService,
     name: 'db',
-    copies: 'postgresql',
+    copies: seed >= firstVolumeSeed ? 'mirror' : 'postgresql',
     serviceClass: 'exclusive',
     monitorMs: chance.pick([1_000, 2_000]),
   } as const;
-  const pair = {nodes: 2, links: 1, disks: 0, dampingMs: 0};
-  return {...defaultShape, ...pair, ...medium, services: [service]};
+  const hasStandbys = seed >= firstStandbysSeed && seed < firstVolumeSeed;
+  const nodes = hasStandbys ? chance.pick([3, 3, 3, 4]) : 2;
+  return {...defaultShape, nodes, links: 1, disks: 0, dampingMs: 0, ...medium, services: [service]};
 }

@@ -43,6 +43,12 @@ export class Mirror {
     }
   }
 
+  /** Like DRBD, a mirror ignores an answer about a peer that has reconnected since the question. */
+  forgetReconnected(): void {
+    for (const [id, {writer, node}] of this.#asked)
+      if (writer.streams.has(node)) this.#asked.delete(id);
+  }
+
   onReply(id: number, exit: number): void {
     const asked = this.#asked.get(id);
     this.#asked.delete(id);

@@ -196,6 +196,7 @@ export class Replication implements Observer {
     for (const writer of this.#writers) {
       for (const copy of this.copies) this.#replicate(writer, copy);
       if (writer.kind === 'agent') writer.await(allOf(this.#present(writer)));
+      this.#mirror.forgetReconnected();
       if (writer.kind === 'mirror' && this.#steps % askSteps === 0) this.#mirror.tend(writer);
       this.#write(writer);
     }

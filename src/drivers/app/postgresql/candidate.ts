@@ -29,7 +29,12 @@ const fetchMs = 3_000;
  */
 export async function candidateOf(server: Server, here: Postmaster | null): Promise<Candidate> {
   const {node, context, lastRun} = server;
-  const living = (context.roles?.living ?? []).filter((one) => one !== node);
+  // A running standby that has every commit need not wait for the answer of one that is not named.
+  // A forced start asks all nodes, because it must choose a timeline that none of them has used.
+  const isNamed = here !== null && context.roles?.record?.copies.includes(node) === true;
+  const isNeeded = (name: NodeName): boolean =>
+    !isNamed || context.forced === true || !server.isUnnamed(name);
+  const living = (context.roles?.living ?? []).filter((one) => one !== node && isNeeded(one));
   const answers = living.map(async (name) => {
     const look = await server.look(name).catch(asPgFailure);
     return look instanceof PgFailure ? [] : [[name, look] as const];

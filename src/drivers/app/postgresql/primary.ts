@@ -63,6 +63,7 @@ import {asPgFailure, PgFailure, type Server} from './server.ts';
 import {foreignText} from './start.ts';
 import {maintainPrimary} from './upkeep.ts';
 import {watchPrimary} from './watch.ts';
+import {namedSyncSet} from '../../../replica/named-standby.ts';
 
 /**
  * How long a probe waits for a checkpoint or a standby. If that is not enough, the next one
@@ -222,7 +223,9 @@ async function adjustSyncStandbys(
   const {context, strictFallback} = server;
   const {run} = server.memory;
   const before = awaitedIn(readSettings(server));
-  const wanted = desiredSyncSet(server, first, before);
+  const working = workingStandbys(server, first, before);
+  const naming = context.roles?.naming;
+  const wanted = naming === undefined ? working : namedSyncSet(working.copies, naming);
   const isApplied = overriddenSyncSetting(first, before, strictFallback) === null;
   // `shown` is the quorum that is known to have every commit. Nothing is known if one of the user's
   // settings overrides ha's.
@@ -234,8 +237,9 @@ async function adjustSyncStandbys(
   // Commits are not waiting for any standby, so `awaitSyncCheckpoint` will need a new checkpoint
   // (`run.barrier`).
   if (!isApplied || before.acks === 0) run.barrier = null;
-  // Each removal is counted, so that a flapping standby is not added back at once.
-  for (const node of before.copies.filter((one) => !awaited.copies.includes(one))) {
+  // Each loss is counted, so that a flapping standby is not added back at once.
+  const kept = [...awaited.copies, ...working.copies];
+  for (const node of before.copies.filter((one) => !kept.includes(one))) {
     const pace = run.paces?.get(node);
     if (pace !== undefined) run.paces!.set(node, withLoss(pace, performance.now()));
   }
@@ -305,11 +309,10 @@ async function manageReplication(
     : 'commits wait for any standby';
 }
 
-/** Returns the quorum that commits should wait for, leaving out stuck and flapping standbys. */
-function desiredSyncSet(server: Server, own: SyncRepStatus, awaited: SyncSet): SyncSet {
+/** Returns the quorum of all standbys that commits can wait for, without stuck or flapping ones. */
+function workingStandbys(server: Server, own: SyncRepStatus, awaited: SyncSet): SyncSet {
   const {service, roles} = server.context;
-
-  const others = server.others.filter((node) => server.allowsSyncWith(node));
+  const others = server.awaitable;
   // If clients cannot reach this primary, dropping a stuck standby would help nobody, and would
   // prevent the service from moving to that standby.
   const isUrgent = own.waits && roles?.isCutOff !== true;

@@ -27,6 +27,8 @@ import {Route} from './route.ts';
 import {stateOf} from './session.ts';
 import {Sessions, type Place, type Question} from './sessions.ts';
 import type {PostgresqlResource} from './type.ts';
+import {standbyRulesOf} from '../../../config/times/standbys.ts';
+import {isUnnamed} from '../../../replica/named-standby.ts';
 
 /** An expected failure that aborts an action or a probe. driver.ts converts it to an outcome. */
 export class PgFailure extends Error {
@@ -130,16 +132,32 @@ export class Server implements Site {
     return node === this.node ? null : node;
   }
 
-  /** Returns false if replication between this node and `other` is always asynchronous. */
-  allowsSyncWith(other: NodeName): boolean {
-    return this.resource.staysOnSite !== true || !isAcross(this.context.service, this.node, other);
+  /** Returns true if the sites of this node and of `other` replicate asynchronously. */
+  isAsyncSite(other: NodeName): boolean {
+    return this.resource.staysOnSite === true && isAcross(this.context.service, this.node, other);
+  }
+
+  /** The other nodes for which a primary on this node may wait. */
+  get awaitable(): readonly NodeName[] {
+    const {readReplicas} = standbyRulesOf(this.context.service);
+    return this.others.filter((node) => !this.isAsyncSite(node) && !readReplicas.includes(node));
+  }
+
+  /** Returns true if `node` has a read replica, or a standby beside the named one. */
+  isUnnamed(node: NodeName): boolean {
+    return isUnnamed(standbyRulesOf(this.context.service), this.context.roles?.record, node);
+  }
+
+  /** True if the primary on another node is not meant to wait for the local standby. */
+  get isAsyncStandby(): boolean {
+    return this.isAsyncSite(this.remotePrimary!) || this.isUnnamed(this.node);
   }
 
   /** The nodes that commits wait for in strict mode while there is no synchronous standby. */
   get strictFallback(): StrictFallback {
     if (this.resource.synchronousStrict !== true) return null;
     const {impersonated = []} = this.memory.run;
-    return this.others.filter((node) => this.allowsSyncWith(node) && !impersonated.includes(node));
+    return this.awaitable.filter((node) => !impersonated.includes(node));
   }
 
   /**

@@ -148,7 +148,7 @@ async function collectCandidate(server: Server, here: Postmaster | null): Promis
   await server.until(Math.min(rejoinMs, server.remainingMs / 2), async () => {
     candidate = await candidateOf(server, here);
     const writer = candidate.record?.writer;
-    if (writer === undefined || server.allowsSyncWith(writer)) return true;
+    if (writer === undefined || !server.isAsyncSite(writer)) return true;
     return !server.context.roles?.living.includes(writer) || promotionObstacle(candidate) === null;
   });
   return candidate!;
@@ -224,12 +224,12 @@ async function readinessWithPrimary(server: Server, here: Postmaster): Promise<R
       copy,
     };
   if (clientFault !== null) return {...clientFault, copy};
-  const found = server.allowsSyncWith(leader)
-    ? copyReadiness(copy, 'flowing')
-    : {
+  const found = server.isAsyncStandby
+    ? {
         ...ready(`its standby follows ${leader} asynchronously, so commits do not wait for it`),
         copy,
-      };
+      }
+    : copyReadiness(copy, 'flowing');
   const loses = await Promise.all([
     lostSlots(server, here, primary),
     interruptedConsumers(server, here, primary),

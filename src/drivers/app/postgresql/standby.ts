@@ -129,7 +129,7 @@ function repairIfStuck(
 
 /**
  * Records the replication lag. Returns true if this standby has caught up and is synchronous. A
- * standby that is configured as asynchronous only needs to have caught up. If the result is true
+ * standby that is meant to be asynchronous only needs to have caught up. If the result is true
  * for a standby that was set up without ha, this also completes its adoption (adopt.ts).
  */
 export async function recordLagAndCheckSync(
@@ -138,9 +138,8 @@ export async function recordLagAndCheckSync(
   primary: PgStatus,
 ): Promise<boolean> {
   const {memory, node} = server;
-  const isAwaitable = server.allowsSyncWith(server.remotePrimary!);
   const follows = (look: PgStatus, position = 0): boolean =>
-    isAwaitable ? isSyncStandby(look, node, position) : streamsTo(look, node, position);
+    server.isAsyncStandby ? streamsTo(look, node, position) : isSyncStandby(look, node, position);
   // The primary keeps writing, so the test is whether the standby soon reaches this position.
   const hasAll = (look: PgStatus): boolean => look.writes && follows(look, primary.position);
   const isInSync =

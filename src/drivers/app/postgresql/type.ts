@@ -9,12 +9,15 @@ import {
   mustBe,
   type Resource,
   type ResourceKind,
+  type ReadOptions,
 } from '../../../config/declare/kind.ts';
 import type {Carried} from './config/carried.ts';
 import {checkDatabases, unitsOf} from './config/check-host.ts';
 import {slotNameFault} from './config/slot-names.ts';
 import {noPoolerPassword, poolerKeys, withPoolerSettings} from './poolers/config/keys.ts';
 import type {PoolerSettings} from './poolers/config/keys.ts';
+import {quote} from '../../../config/findings/findings.ts';
+import type {Fault} from '../../../config/read/key-spec.ts';
 
 const keys = {
   data: key.path('The data directory.', {required: '/var/lib/postgresql/15/main', scoped: true}),
@@ -68,6 +71,10 @@ const keys = {
       'while no standby is available.',
     {default: false},
   ),
+  read_replicas: key.text(
+    'The nodes whose standbys serve only readers. Commits never wait for them, and only ' +
+      '`ha start --force` promotes them. They must also be listed in `nodes`.',
+  ),
   physical_slots: key.text(
     'The names of physical replication slots that survive a failover, separated by spaces. They ' +
       'are meant for consumers such as Barman and `pg_receivewal`.',
@@ -98,7 +105,8 @@ const keys = {
   ...poolerKeys,
 };
 
-type ReplicationKey = 'slot_limit' | 'await_other_site' | 'synchronous_strict' | 'physical_slots';
+type ReplicationKey =
+  'slot_limit' | 'await_other_site' | 'synchronous_strict' | 'physical_slots' | 'read_replicas';
 
 interface Layout {
   readonly programs: string;
@@ -125,6 +133,8 @@ export type PostgresqlResource = Resource<
     readonly carried?: Carried;
     /** Set if commits wait only for the standbys at the primary's site. */
     readonly staysOnSite?: true;
+    /** The nodes that serve only readers. Absent if there are none. */
+    readonly readReplicas?: readonly string[];
     /** Set if commits wait even while there is no synchronous standby. */
     readonly synchronousStrict?: true;
     /** The slots that are kept on every node for external consumers. Absent if there are none. */
@@ -147,7 +157,7 @@ export const postgresqlKind: ResourceKind<PostgresqlResource> = defineType({
     const {values, nodes, drpnodes = [], base, refuse} = reading;
     const pooled = withPoolerSettings(given);
     if (pooled === null) return refuse('poolers', noPoolerPassword);
-    const {awaitOtherSite, synchronousStrict, physicalSlots, ...settings} = pooled;
+    const {awaitOtherSite, synchronousStrict, physicalSlots, readReplicas, ...settings} = pooled;
     const data = settings.data.replace(/\/+$/, '');
     // The path is restricted because pg_ctl passes it through a shell, and clones are made next to
     // it.
@@ -174,7 +184,11 @@ export const postgresqlKind: ResourceKind<PostgresqlResource> = defineType({
       return refuse('address', {message: 'two nodes have the same "address"', hint});
     }
     const staysOnSite = drpnodes.length > 0 && !awaitOtherSite;
-    if (synchronousStrict && nodes.length - (staysOnSite ? drpnodes.length : 0) < 2) {
+    const replicas = [...new Set(readReplicas?.match(/\S+/g))];
+    const misnamed = readReplicaFault(replicas, reading);
+    if (misnamed !== null) return refuse('read_replicas', misnamed);
+    const asyncCount = replicas.length + (staysOnSite ? drpnodes.length : 0);
+    if (synchronousStrict && nodes.length - asyncCount < 2) {
       const message =
         'with "synchronous_strict", no commit would ever be confirmed, because the service has ' +
         'no node for a synchronous standby';
@@ -198,6 +212,7 @@ export const postgresqlKind: ResourceKind<PostgresqlResource> = defineType({
       ...settings,
       ...(staysOnSite && {staysOnSite: true as const}),
       ...(synchronousStrict && {synchronousStrict: true as const}),
+      ...(replicas.length > 0 && {readReplicas: replicas}),
       ...(slots.length > 0 && {physicalSlots: slots}),
       data,
       programs,
@@ -225,6 +240,20 @@ export const postgresqlKind: ResourceKind<PostgresqlResource> = defineType({
   checkHost: checkDatabases,
   isPromotable: () => true,
 });
+
+function readReplicaFault(
+  replicas: readonly string[],
+  {nodes, drpnodes = []}: Pick<ReadOptions, 'nodes' | 'drpnodes'>,
+): Fault | null {
+  const stranger = replicas.find((name) => !nodes.includes(name) || drpnodes.includes(name));
+  if (stranger !== undefined) {
+    const message = `"read_replicas" lists ${quote(stranger)}, which is not in "nodes"`;
+    return {message, hint: 'Add it to "nodes" in [DEFAULT], or remove it here.'};
+  }
+  if (!replicas.includes(nodes[0]!)) return null;
+  const message = `${nodes[0]} cannot be a read replica, because it is the preferred primary`;
+  return {message, hint: 'List the read replicas last in "nodes".'};
+}
 
 /** Derives the other paths from a data directory of Debian's, PGDG's or RHEL's packages. */
 function layoutOf(data: string): Partial<Layout> {

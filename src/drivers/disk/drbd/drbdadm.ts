@@ -57,7 +57,7 @@ async function ask(
  * Returns the version of the DRBD module, such as `8.4.11` or `9.2.8`. Empty if the module does not
  * report it. Null if the module is not loaded.
  */
-async function versionOf({root = ''}: DriverHost): Promise<string | null> {
+export async function versionOf({root = ''}: DriverHost): Promise<string | null> {
   const module = `${root}${moduleFolder('drbd')}`;
   try {
     await access(module);

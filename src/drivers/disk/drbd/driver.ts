@@ -5,22 +5,26 @@
  */
 
 import {setTimeout as sleep} from 'node:timers/promises';
-import type {DrbdDisk} from './type.ts';
+import {isVolume, type DrbdDisk} from './type.ts';
 import {isSameHost} from '../../../base/common/ids.ts';
 import {proofNeeded, proofRank} from '../../../base/common/proof.ts';
 import {actOf, answer, call, defineDriver, done, failed, formatDuration} from '../../kit.ts';
-import {refused, sentence, unknown} from '../../kit.ts';
+import {notReady, refused, sentence, unknown} from '../../kit.ts';
 import type {Act, DefinedDriver, DriverContext, DriverHost, ProbeOutcome} from '../../kit.ts';
-import type {Readiness, Untimed} from '../../kit.ts';
-import {lastRunOf, isDueToFollow} from '../../kit/last-run.ts';
+import type {Readiness, ServiceConfig, Untimed} from '../../kit.ts';
+import {lastRunOf} from '../../kit/last-run.ts';
 import {untilFree} from '../../kit/until-free.ts';
 import {SyncProgress} from '../sync-progress.ts';
 import {command, lookAt as lookAtAll, refusedByPeer, setUp} from './drbdadm.ts';
-import {isAlone, judgeDrbd, describeDrbd, isConnected} from './judge.ts';
-import {decidePromotion, passing, syncing, type PromotionFacts} from './promotion.ts';
+import {isAlone, judgeDrbd} from './judge.ts';
+import {decidePromotion, type PromotionFacts} from './promotion.ts';
 import {withReplicas, type DrbdPeer, type DrbdReading, type PeerPart} from './reading.ts';
 import {refusedTakeover, withTakeoverLoss} from './takeover-loss.ts';
-import {copyReadiness, type LastRun} from '../../../base/common/copy-readiness.ts';
+import {drbdReadiness} from './readiness.ts';
+import {ownReport, stageOf} from './volume/backing-device.ts';
+import {asVolumeFault, VolumeFault, type VolumeAct} from './volume/commands.ts';
+import {formatIfNew, initialize, isUninitialized} from './volume/create.ts';
+import {VolumeKeeper} from './volume/keeper.ts';
 import type {CopyFate} from '../../../base/common/copy-fate.ts';
 
 /** Pause between two checks of the state of DRBD, ms. */
@@ -45,30 +49,52 @@ export interface ReplicaFencing {
   readonly isCopyWritten: (resource: DrbdDisk, context: DriverContext) => Promise<boolean>;
 }
 
-export function createDrbdDriver(host: DriverHost): DefinedDriver<DrbdDisk> & ReplicaFencing {
-  const progress = new SyncProgress();
-  /** The resources for which DRBD has reported a split brain. Its status does not show one. */
-  const splits = new Set<string>();
+interface DrbdDriver extends DefinedDriver<DrbdDisk>, ReplicaFencing {
+  /** Reports a volume's backing device to the other node. Returns null if it is unreadable. */
+  stored(resource: DrbdDisk, service: ServiceConfig): Promise<unknown>;
+}
 
+/** What the driver remembers between its calls. */
+interface Memory {
+  readonly progress: SyncProgress;
+  /** The resources for which DRBD has reported a split brain. Its status does not show one. */
+  readonly splits: Set<string>;
+  readonly volumes: VolumeKeeper;
+}
+
+const reportMs = 5_000;
+
+const isVolumeAct = (act: Act<DrbdDisk>): act is VolumeAct => isVolume(act.resource);
+
+export function createDrbdDriver(host: DriverHost): DrbdDriver {
+  const splits = new Set<string>();
+  const memory = {progress: new SyncProgress(), splits, volumes: new VolumeKeeper()};
   const driver = defineDriver<DrbdDisk>(host, {
     type: 'disk.drbd',
     label: ({name}) => `drbd ${name}`,
     describe,
-    probe: (act) => probe(act, progress, splits),
-    ready: (act) => ready(act, splits),
+    probe: (act) => probe(act, memory),
+    ready: (act) => ready(act, memory),
     heed: ({name}, {source, words}) => {
       if (source !== 'drbd' || !words.includes(name)) return false;
       if (words[0] === 'split-brain') splits.add(name);
       return true;
     },
-    start,
-    stop,
+    start: (act) => start(act, memory),
+    stop: (act) => stop(act, memory),
   });
   return {
     ...driver,
     outdateCopy: (...asked) => outdate(actOf(host, ...asked)),
     copyPart: (resource, {name, context}) => partOf(actOf(host, resource, context), name),
     isCopyWritten: (...asked) => isWritten(actOf(host, ...asked)),
+    async stored(resource, service) {
+      const {signal} = new AbortController();
+      const context = {service, epoch: 0, deadlineMs: reportMs, signal, log: () => undefined};
+      const act = actOf(host, resource, context);
+      const report = isVolumeAct(act) ? await ownReport(act).catch(asVolumeFault) : null;
+      return report instanceof VolumeFault ? null : report;
+    },
   };
 }
 
@@ -82,28 +108,49 @@ function describe({name, connectMs}: DrbdDisk, action: 'start' | 'stop'): readon
   ];
 }
 
-async function ready(act: Act<DrbdDisk>, splits: Set<string>): Promise<Readiness> {
+async function ready(act: Act<DrbdDisk>, {splits, volumes}: Memory): Promise<Readiness> {
   const {name} = act.resource;
   const reading = await lookAt(act);
   if (typeof reading === 'string') return unknown(reading);
   if (reading !== null && !isAlone(reading.peers)) splits.delete(name);
+  if (isVolumeAct(act)) {
+    volumes.tend(act, reading);
+    const fault = volumes.faultOf(act);
+    if (reading === null)
+      return fault === null ? unknown('its volume is being set up') : notReady(fault);
+    if (isUninitialized(reading) && (await isNew(act)))
+      return unknown('its volume is being created');
+  }
   const run = lastRunOf(act.host, act.context);
   return withTakeoverLoss(act, drbdReadiness(reading, {name, run, isSplit: splits.has(name)}));
 }
 
+/** Returns true if this node has never had the volume's data. */
+async function isNew(act: VolumeAct): Promise<boolean> {
+  return (await stageOf(act).catch(asVolumeFault)) === 'new';
+}
+
 async function probe(
   act: Act<DrbdDisk>,
-  progress: SyncProgress,
-  splits: Set<string>,
+  {progress, splits, volumes}: Memory,
 ): Promise<ProbeOutcome> {
   const {name} = act.resource;
   const reading = await lookAt(act);
   if (typeof reading === 'string') return answer('unknown', reading);
   if (reading !== null && !isAlone(reading.peers)) splits.delete(name);
   const {state, detail, impaired, adrift, severed, behind} = judgeDrbd(name, reading);
+  const fault = isVolumeAct(act) ? volumes.faultOf(act) : null;
+  if (isVolumeAct(act)) {
+    volumes.tend(act, reading);
+    // The keeper sets a new volume up. The engine does so later, because it respects a freeze.
+    if (reading === null && (await isNew(act))) return answer('down', fault ?? detail);
+  }
   return {
-    ...answer(state, `${detail}${syncText(name, reading, progress)}`),
-    ...(impaired ? {impaired: true} : {}),
+    ...answer(
+      state,
+      `${detail}${syncText(name, reading, progress)}${fault === null ? '' : `; ${fault}`}`,
+    ),
+    ...(impaired || fault !== null ? {impaired: true} : {}),
     ...(adrift ? {adrift: true} : {}),
     ...(severed ? {severed: true} : {}),
     ...(behind ? {behind: true} : {}),
@@ -151,21 +198,25 @@ function syncText(name: string, reading: DrbdReading | null, progress: SyncProgr
  * start fails before the promotion, nothing has to be undone, because up and secondary is the
  * normal state on a passive node.
  */
-async function start(act: Act<DrbdDisk>): Promise<Untimed> {
-  const {name} = act.resource;
-  const before = await lookAt(act);
-  if (typeof before === 'string') return refused(before);
-  if (before === null) {
-    const made = await setUp(act, 'start');
-    if (made.kind !== 'done') return made;
-  }
+async function start(act: Act<DrbdDisk>, {volumes}: Memory): Promise<Untimed> {
   const facts = factsOf(act);
+  if (!isVolumeAct(act)) {
+    const before = await lookAt(act);
+    if (typeof before === 'string') return refused(before);
+    const made = before === null ? await setUp(act, 'start') : null;
+    if (made !== null && made.kind !== 'done') return made;
+    return untilFinal(act, () => tryOnce(act, facts));
+  }
+  const promoted = await untilFinal(act, () => tryVolume(act, facts, volumes));
+  if (promoted.kind !== 'done') return promoted;
+  const fault = await formatIfNew(act).catch(asVolumeFault);
+  return fault === undefined ? promoted : failed(fault.message, fault.code);
+}
+
+/** Repeats an attempt to promote until its result is final, or the start must stop waiting. */
+async function untilFinal(act: Act<DrbdDisk>, attempt: () => Promise<Tried>): Promise<Untimed> {
   for (;;) {
-    const reading = await lookAt(act);
-    if (typeof reading === 'string') return refused(reading);
-    if (reading === null)
-      return refused(`the DRBD resource ${name} disappeared during the start`, 'absent');
-    const tried = await tryOnce(act, reading, facts);
+    const tried = await attempt();
     if (tried.isFinal) return tried.outcome;
     const late = hindrance(act);
     if (late !== null) return {...tried.outcome, detail: `${late}: ${tried.outcome.detail}`};
@@ -173,12 +224,34 @@ async function start(act: Act<DrbdDisk>): Promise<Untimed> {
   }
 }
 
+/** Like `tryOnce`, but first creates the volume if it does not exist yet. */
+async function tryVolume(
+  act: VolumeAct,
+  facts: PromotionFacts,
+  volumes: VolumeKeeper,
+): Promise<Tried> {
+  const prepare = async (): Promise<VolumeFault | null> => {
+    const fault = await volumes.bringUp(act);
+    const reading = fault === null ? await lookAt(act) : null;
+    if (typeof reading === 'object' && reading !== null && isUninitialized(reading))
+      await initialize(act, reading);
+    return fault;
+  };
+  const fault = await prepare().catch(asVolumeFault);
+  if (fault === null) return tryOnce(act, facts);
+  // The other node may be about to set its side up.
+  return {outcome: refused(fault.message, fault.code), isFinal: fault.code !== 'unreachable'};
+}
+
 function factsOf({resource, context, host}: Act<DrbdDisk>): PromotionFacts {
   const {proof, gone = [], forced = false, behind = false, service} = context;
   const others = service.nodes.filter((node) => node !== host.node);
+  // A volume's former primary writes nothing without its peer, so an expired lease is enough.
+  const isByLease = isVolume(resource) && service.serviceClass === 'exclusive';
+  const needed = isByLease ? proofNeeded.exclusive : proofNeeded.data;
   return {
     name: resource.name,
-    isProved: proof !== undefined && proofRank(proof) >= proofRank(proofNeeded.data),
+    isProved: proof !== undefined && proofRank(proof) >= proofRank(needed),
     isGone({name}: DrbdPeer) {
       const meant = others.filter((node) => isSameHost(node, name));
       // If the peer's name matches no node (DRBD 8.4 does not report host names), the peer could be
@@ -196,12 +269,14 @@ interface Tried {
   readonly isFinal: boolean;
 }
 
-async function tryOnce(
-  act: Act<DrbdDisk>,
-  reading: DrbdReading,
-  facts: PromotionFacts,
-): Promise<Tried> {
+async function tryOnce(act: Act<DrbdDisk>, facts: PromotionFacts): Promise<Tried> {
   const {name} = facts;
+  const reading = await lookAt(act);
+  if (typeof reading === 'string') return {outcome: refused(reading), isFinal: true};
+  if (reading === null) {
+    const why = `the DRBD resource ${name} disappeared during the start`;
+    return {outcome: refused(why, 'absent'), isFinal: true};
+  }
   if (reading.role === 'Primary') {
     const {state, detail} = judgeDrbd(name, reading);
     return {outcome: state === 'up' ? done(detail) : refused(detail), isFinal: true};
@@ -235,10 +310,14 @@ function hindrance({resource, context}: Act<DrbdDisk>): string | null {
   return waitedMs < mostMs ? null : `gave up after ${formatDuration(waitedMs)}`;
 }
 
-async function stop(act: Act<DrbdDisk>): Promise<Untimed> {
+async function stop(act: Act<DrbdDisk>, {volumes}: Memory): Promise<Untimed> {
   const {name} = act.resource;
   const reading = await lookAt(act);
   if (typeof reading === 'string') return failed(reading);
+  if (reading === null && isVolumeAct(act)) {
+    const fault = await volumes.bringUp(act);
+    return fault === null ? done(`${name} is set up`) : failed(fault.message, fault.code);
+  }
   if (reading === null) return setUp(act, 'stop');
   if (reading.role !== 'Secondary') {
     return untilFree(act.context, () => command(act, 'stop', ['secondary', name]));
@@ -246,57 +325,6 @@ async function stop(act: Act<DrbdDisk>): Promise<Untimed> {
   if (act.context.stale === true) return command(act, 'stop', ['outdate', name]);
   return done(judgeDrbd(name, reading).detail);
 }
-
-// Says whether the local DRBD replica could be started on, and what it lacks.
-
-interface Facts {
-  readonly name: string;
-  readonly run: LastRun | null;
-  /** True if DRBD has reported a split brain, and has not been connected since. */
-  readonly isSplit: boolean;
-}
-
-function drbdReadiness(reading: DrbdReading | null, {name, run, isSplit}: Facts): Readiness {
-  const unsure = {writer: run?.node ?? null, isWhole: null, lacks: null};
-  // A replica that is not connected yet, or has nobody to follow, may have everything.
-  const unfed = isDueToFollow(run) ? 'cut' : 'flowing';
-  if (reading === null) {
-    return copyReadiness(unsure, unfed, {
-      why: `${name} is not set up`,
-      remedy: `drbdadm up ${name}`,
-    });
-  }
-  const why = describeDrbd(name, reading);
-  const notes = {why, remedy: `drbdadm adjust ${name}`};
-  const {volumes, peers} = reading;
-  const disks = volumes.map(({disk}) => disk);
-  const isWhole = disks.length > 0 && disks.every((disk) => usable.includes(disk));
-  const incoming = peers
-    .flatMap(({copies}) => copies)
-    .filter(({replication}) => syncing.test(replication ?? ''));
-  if (incoming.length > 0) {
-    const bytes = incoming.reduce((sum, {unsyncedBytes = 0}) => sum + unsyncedBytes, 0);
-    return copyReadiness({...unsure, isWhole: false, lacks: {bytes}}, 'flowing', {why});
-  }
-  if (disks.some((disk) => passing.includes(disk))) return copyReadiness(unsure, 'flowing', {why});
-  const origin = {...unsure, isWhole};
-  if (isSplit) return copyReadiness({...origin, isDiverged: true}, 'cut', {why});
-  const nodes = peers.filter(({part}) => part === 'node');
-  if (nodes.some(({connection}) => connection === 'StandAlone')) {
-    const cause = `${why}, by a command or because of a split brain (see dmesg)`;
-    return copyReadiness(origin, 'cut', {why: cause, remedy: `drbdadm connect ${name}`});
-  }
-  if (!isWhole || disks.includes('Outdated')) return copyReadiness(origin, 'cut', notes);
-  const missesWriter =
-    run?.upMs !== null &&
-    nodes.some((peer) => !isConnected(peer) && isSameHost(peer.name, run?.node ?? ''));
-  if (isAlone(peers) || missesWriter) return copyReadiness(origin, unfed, notes);
-  const isCurrent = disks.every((disk) => disk === 'UpToDate');
-  return copyReadiness({...origin, lacks: isCurrent ? {} : null}, 'flowing', {why});
-}
-
-/** The states of a disk that holds a complete state of the data, even if an old one. */
-const usable: readonly (string | null)[] = ['UpToDate', 'Consistent', 'Outdated'];
 
 // Marks this node's replica as outdated, because another node continues to write without it. DRBD
 // refuses this if the local replica is primary or has reconnected.

@@ -2,7 +2,7 @@
  * Checks the rules about a service with copies, by what its client is told.
  * - S23: no confirmed write is lost without `--force`.
  * - L19: when all faults are gone, writes are confirmed again without an operator.
- * - L20: a writer that has its disk or its witness goes on, whatever becomes of its only standby.
+ * - L20: a writer that has its disk or its witness goes on, whatever becomes of its standbys.
  */
 
 import {isNewer, type ReplicationRecord} from '../../../replica/record.ts';
@@ -293,11 +293,13 @@ class Writes implements Observer, Client {
     clock.at(nowMs + lookMs, () => this.#watch());
   }
 
-  /** True for the writer of a pair, if it has a daemon, its state directory and a lease. */
+  /** True for a writer that may drop any standby, if it has a daemon, its state and a lease. */
   #isFit({kind, node, isPromoted, answers}: Copy): boolean {
     const world = this.#world;
-    if (kind !== 'postgresql' && kind !== 'script') return false;
-    if (world.nodes.length > 2 || this.#isMediumLost || !isPromoted || !answers) return false;
+    const isByLease = world.config.services[0]?.serviceClass === 'exclusive';
+    if (kind === 'agent' || (kind === 'mirror' && !isByLease)) return false;
+    if (world.nodes.length > 2 && !(kind === 'postgresql' && isByLease)) return false;
+    if (this.#isMediumLost || !isPromoted || !answers) return false;
     if (world.daemon(node)?.paused !== false || world.machine(node).storage.mode === 'full') {
       return false;
     }

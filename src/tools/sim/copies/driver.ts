@@ -18,6 +18,7 @@ import type {
 } from '../../../failover/types.ts';
 import type {Copy} from './copy.ts';
 import {hasPosition, isLater, positionAt} from './history.ts';
+import {namedSyncSet} from '../../../replica/named-standby.ts';
 
 const nobody = allOf([]);
 
@@ -134,7 +135,9 @@ export class CopyDriver implements WorkDriver {
     const isWhole = near.length > 0 && near.length === all.acks;
     switch (copy.kind) {
       case 'postgresql': {
-        const wanted = near.length < 2 ? allOf(near) : {copies: near, acks: near.length - 1};
+        const naming = context.roles?.naming;
+        const quorum = near.length < 2 ? allOf(near) : {copies: near, acks: near.length - 1};
+        const wanted = naming === undefined ? quorum : namedSyncSet(near, naming);
         const syncSet = this.#stepToward(wanted, context.record);
         if (syncSet.acks > 0 && copy.keeps(syncSet)) copy.isAlone = false;
         return {quorum: syncSet, ...this.#position()};

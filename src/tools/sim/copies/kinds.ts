@@ -34,5 +34,9 @@ export function resourcesWith(
     ]),
   });
   assert(config !== null, findings.map(({message}) => message).join('; '));
-  return config.services[0]!.resources.map((one) => ({...one, startMs, stopMs, probeMs, settleMs}));
+  const limits = {startMs, stopMs, probeMs, settleMs};
+  // The mirror is a volume, so that a lease is enough for it if its class says so.
+  return config.services[0]!.resources.map((one) =>
+    one.type === 'disk.drbd' ? {...one, ...limits, volumePort: 7789} : {...one, ...limits},
+  );
 }

@@ -134,6 +134,10 @@ export function lacksStrictStandby(
 /** Returns true if enough synchronous standbys are streaming, and have the WAL up to `position`. */
 export function isSyncSetStreaming(primary: PgStatus, awaited: SyncSet, position = 0): boolean {
   if (awaited.acks === 0 || overriddenSyncSetting(primary, awaited) !== null) return false;
+  // Each WAL sender loads the setting by itself, and releases commits until it has done so.
+  const isFormer = ({node, isAwaited}: PgStatus['standbys'][number]): boolean =>
+    isAwaited && !awaited.copies.some((one) => one === node);
+  if (primary.standbys.some(isFormer)) return false;
   return (
     awaited.copies.filter((node) => isSyncStandby(primary, node, position)).length >= awaited.acks
   );
