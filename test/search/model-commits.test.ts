@@ -1,4 +1,4 @@
-/** model/commits.pml: a PostgreSQL pair with a lease alone loses no commit to a paused primary. */
+/** model/commits.pml: a cluster with a lease alone loses no commit to a paused primary. */
 
 import {beforeEach, describe, expect, test} from 'vitest';
 import {plantedNames, search, spinObstacle} from './spin.ts';
@@ -11,17 +11,20 @@ describe('the model of a paused primary', () => {
     if (obstacle !== null) skip(obstacle);
   });
 
-  test('loses no confirmed commit, and takes each of its steps', {timeout}, () => {
-    const found = search('commits', [], '-O0');
+  test.each([
+    ['two', [], '-O0'],
+    ['three', ['THREE_NODES'], '-O1'],
+  ] as const)('loses no confirmed commit with %s nodes', {timeout}, (_count, defines, level) => {
+    const found = search('commits', defines, level);
     expect(found).toMatchObject({violated: null, complete: true, untaken: []});
     expect(found.states).toBeGreaterThan(10_000);
   });
 
-  test.each(plantedNames('commits'))('notices %s', {timeout}, (name) => {
-    expect(search('commits', [name], '-O0').violated).toContain('fork');
+  test('lets the second standby take over once it has been named', {timeout}, () => {
+    expect(search('commits', ['THREE_NODES', 'REACH'], '-O0').violated).toBe('0');
   });
 
-  test('finds the known limit: a second standby that follows the old primary', {timeout}, () => {
-    expect(search('commits', ['THIRD_NODE'], '-O0').violated).toContain('fork');
+  test.each(plantedNames('commits'))('notices %s', {timeout}, (name) => {
+    expect(search('commits', ['THREE_NODES', name], '-O0').violated).toContain('confirmed');
   });
 });

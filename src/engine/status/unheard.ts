@@ -15,6 +15,7 @@ import {lastStateOn} from '../../ownership/peers-stopped.ts';
 import type {PeerRuntime} from '../../state/peer.ts';
 import type {ServiceRuntime} from '../../state/service.ts';
 import {heardAgeMs, type Engine} from '../../state/state.ts';
+import {activeStates} from '../../base/common/words.ts';
 
 /** Returns true if the peer is unreachable, but is known not to run the service. */
 export function isOut(engine: Engine, service: ServiceRuntime, peer: PeerRuntime): boolean {
@@ -34,10 +35,11 @@ export function isOut(engine: Engine, service: ServiceRuntime, peer: PeerRuntime
     service.state === 'START_FAILED' &&
     heardAgeMs(engine, peer) !== null &&
     !mayCountAsFailed(engine, service);
-  // In the second, the peer has no daemon (after `ha daemon stop --keep`) and another node owns the
-  // service.
-  if (isLeftHere || (peer.keepingUntilMs !== null && (owner ?? peer.name) !== peer.name))
-    return true;
+  // In the second, the peer has no daemon (after `ha daemon stop --keep`), did not run the service
+  // when that daemon exited, and another node owns the service.
+  const wasActive = lastState !== undefined && activeStates.includes(lastState);
+  const isKeptIdle = peer.keepingUntilMs !== null && !wasActive;
+  if (isLeftHere || (isKeptIdle && (owner ?? peer.name) !== peer.name)) return true;
   const {decision, cause, proof} = new TurnEvidence(engine).judgePeer(
     peer,
     name,

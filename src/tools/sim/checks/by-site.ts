@@ -11,6 +11,7 @@ import type {Observer, ScriptCall, Turn} from '../observer.ts';
 import {noteJudged} from './coverage.ts';
 import type {Ledger} from './ledger.ts';
 import {repair, isExcused, type Excuse, type Report} from './rule.ts';
+import {servers} from './served.ts';
 
 const startVerbs: ReadonlySet<Command['verb']> = new Set([
   'start',
@@ -47,6 +48,8 @@ export class BySite implements Observer {
   readonly #switches = new Map<number, {node: NodeName; group: ReadonlySet<ServiceName>}>();
   /** Services whose last start was at the disaster site. */
   readonly #away = new Set<ServiceName>();
+  /** Services that were started at the disaster site while they ran at the main site. */
+  readonly #doubled = new Set<ServiceName>();
   readonly #begun = new Set<string>();
 
   constructor(ledger: Ledger, report: Report) {
@@ -117,19 +120,32 @@ export class BySite implements Observer {
     }
     if (isRepair) return;
     this.#ordered.delete(service.name);
-    if (!isThere) this.#away.delete(service.name);
+    if (isThere) return;
+    this.#away.delete(service.name);
+    this.#doubled.delete(service.name);
   }
 
-  /** Records the services that have started successfully at the disaster site. */
+  /**
+   * Records the services that have left the main site. A service that was started at the disaster
+   * site while it still ran at the main site has left only once it is stopped there.
+   */
   onDecision({node, effects}: Turn): void {
+    const {world} = this.#ledger;
     for (const effect of effects) {
       if (effect.type !== 'record' || effect.entry.kind !== 'transition') continue;
       const {service: name, data} = effect.entry;
-      const service = this.#ledger.world.config.services.find((one) => one.name === name);
+      const service = world.config.services.find((one) => one.name === name);
+      if (service === undefined) continue;
+      const isThere = service.drpnodes.includes(node);
+      if (!isThere && data['to'] === 'STOPPING' && this.#doubled.delete(service.name))
+        this.#away.add(service.name);
       // Count only starts by a daemon. A service that was started outside of ha has not moved to
       // the disaster site.
-      const isStarted = data['from'] === 'STARTING' && data['to'] === 'STARTED';
-      if (isStarted && service?.drpnodes.includes(node) === true) this.#away.add(service.name);
+      if (!isThere || data['from'] !== 'STARTING' || data['to'] !== 'STARTED') continue;
+      const runsAtMainSite = servers(world, service).some(
+        (machine) => !service.drpnodes.includes(machine.node),
+      );
+      (runsAtMainSite ? this.#doubled : this.#away).add(service.name);
     }
   }
 }

@@ -109,12 +109,21 @@ export class Restraint implements Observer {
     } else if (kind === 'alarm' && 'keptAs' in data) {
       this.#noteState(node, service, {to: 'STARTED', atMs});
     } else if (kind === 'transition') {
-      if (cause.reason === 'higher-epoch') this.#givenBack.set(`${node}/${service}`, atMs);
+      if (cause.reason === 'higher-epoch') this.#noteGivenBack(node, service, atMs);
       if (cause.reason === 'failback') this.#drop(`${node}/${service}`);
       // A change to STARTED that does not come from STARTING is not counted as a start. It happens,
       // for example, if a restarted daemon finds the service already running.
       const isFound = data['from'] !== 'STARTING' && data['to'] === 'STARTED';
       if (!isFound) this.#noteState(node, service, {to: String(data['to']), atMs});
+    }
+  }
+
+  /** The instance that stays has run the service without a break, so nobody ran it in between. */
+  #noteGivenBack(node: NodeName, service: ServiceName, atMs: number): void {
+    this.#givenBack.set(`${node}/${service}`, atMs);
+    for (const machine of this.#ledger.world.machines) {
+      if (machine.isActive(service))
+        this.#taken.get(`${machine.node}/${service}`)?.since.delete(node);
     }
   }
 

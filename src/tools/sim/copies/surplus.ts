@@ -16,5 +16,8 @@ export function surplusOf(copy: Copy, source: Copy): Surplus {
   // A primary continues from a point before its own last writes only if its data was restored.
   const isLost = linesAfter(head, at).some(({writer}) => writer === theirs.at(-1)?.writer);
   const isSourceForced = theirs.some(({isForced}) => isForced);
-  return copy.isAlone || isSourceForced || isLost ? 'unknown' : 'unconfirmed';
+  // A standby has no marker, so it cannot rate the writes of a promotion that the source has missed.
+  const isOfMissedLine =
+    head.line.writer !== copy.node && !linesAfter(source.head, -1).includes(head.line);
+  return copy.isAlone || isSourceForced || isLost || isOfMissedLine ? 'unknown' : 'unconfirmed';
 }

@@ -49,9 +49,11 @@ export class SimProcess implements Life {
   later(ms: number, run: () => void): () => void {
     let isCancelled = false;
     const due = (): void => (isCancelled ? undefined : run());
-    const cancel = this.#clock.at(this.#clock.nowMs() + ms / this.#machine.rate, () =>
-      this.event(due),
-    );
+    // A timer keeps its simulated time when the speed of the clock changes. So the speed of a clock
+    // that stands still must not count, or the timer would be late by hours once the clock runs.
+    const {rate} = this.#machine;
+    const waitMs = rate < 0.5 ? ms : ms / rate;
+    const cancel = this.#clock.at(this.#clock.nowMs() + waitMs, () => this.event(due));
     return () => {
       isCancelled = true;
       cancel();
