@@ -94,6 +94,8 @@ export const machinePackages = {
   'mmdebstrap': 'the systems of those that do not use the files of the host',
   'binutils-aarch64-linux-gnu': 'strip: the package for ARM as users get it',
   'cpio': 'packs their first file system',
+  'nginx-light': 'the web server of the recipe for a whole application',
+  'pgbouncer': 'the pooler of that recipe',
   'open-iscsi': 'how they reach a disk of two nodes',
   'python3-rtslib-fb': 'what targetcli would save of the disks that the kernel serves',
 };

@@ -23,7 +23,7 @@ export const extended = {
   recipes: ['recipes/!(postgresql-replication)', 'replicas/switchovers'],
   replication: [
     'replicas/{clone-*,mariadb,order,pgsqlms,redis,role-screens}',
-    'replicas/postgresql/!(hung-daemon|lost-standby|primary|three-nodes)',
+    'replicas/postgresql/!(hung-daemon|lost-standby|primary|three-nodes|three-on-a-lease)',
     'cluster/{clones,disaster-site,drbd,drill}',
     'cli/drill',
   ],

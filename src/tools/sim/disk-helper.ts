@@ -20,8 +20,9 @@ export interface SlotNews {
   readonly sentMs: number;
   readonly order: number;
   /**
-   * True if the heartbeat is known to be recent, because the slot has changed since an earlier
-   * read. False for the first heartbeat read from a slot, which could have been written long ago.
+   * True if the heartbeat is known to be recent, because the slot has changed since a recent
+   * read. False for the first heartbeat read from a slot, and for the first after the store has
+   * failed for its dead time, because either could have been written long ago.
    */
   readonly isNews: boolean;
 }
@@ -42,6 +43,8 @@ export class Helper {
   readonly #open: OpenDisk;
   readonly #queue: RoundQueue;
   readonly #seenMs = new Map<NodeName, number>();
+  /** When each slot was last read, on the local clock. */
+  readonly #readMs = new Map<NodeName, number>();
   #rounds: Rounds;
   /** The volume that `#rounds` has written to. */
   #volume: number;
@@ -101,12 +104,14 @@ export class Helper {
 
   #handOver(from: NodeName, bytes: Uint8Array): void {
     const writtenMs = this.#open.writtenMs.get(from) ?? null;
-    const {give, onHeard, disk} = this.#ports;
+    const {give, onHeard, disk, life} = this.#ports;
+    const isWatched = life.nowMs() - (this.#readMs.get(from) ?? -Infinity) < disk.config.deadMs;
+    this.#readMs.set(from, life.nowMs());
     const seenMs = this.#seenMs.get(from);
     if (writtenMs !== null) this.#seenMs.set(from, writtenMs);
     if (writtenMs !== null && seenMs !== writtenMs) {
       const order = frameOrder(bytes);
-      onHeard({from, sentMs: writtenMs, order, isNews: seenMs !== undefined});
+      onHeard({from, sentMs: writtenMs, order, isNews: seenMs !== undefined && isWatched});
     }
     give({type: 'slot', disk: disk.config.id, node: from, bytes});
   }

@@ -117,13 +117,15 @@ async function playRound(run: Run, primary: Machine, chance: Chance): Promise<vo
 }
 
 /**
- * Cuts the power of both nodes, and boots either of them first. The other one follows at once, or
- * only after the first has had the time for several takeovers.
+ * Cuts the power of all nodes, and boots the primary or one standby first. The other of these two
+ * follows at once, or only after the first has had the time for several takeovers.
  */
 async function playBlackout(run: Run, primary: Machine, chance: Chance): Promise<void> {
   const {stage, database, totals, say} = run;
   const {cluster, machines, clients} = database;
-  const standby = machines.find((one) => one !== primary)!;
+  const standbys = machines.filter((one) => one !== primary);
+  const standby = standbys.length === 1 ? standbys[0]! : chance.pick(standbys);
+  const third = standbys.filter((one) => one !== standby);
   const inAnyOrder = (): readonly [Machine, Machine] =>
     chance.percent(50) ? [primary, standby] : [standby, primary];
   const roleOf = (one: Machine): string => (one === primary ? 'primary' : 'standby');
@@ -134,11 +136,11 @@ async function playBlackout(run: Run, primary: Machine, chance: Chance): Promise
   say(`blackout: the ${roleOf(firstOff)} loses power ${gapMs} ms before the other node`);
   await cutPower(cluster, firstOff);
   await delay(gapMs);
-  // The node may have reset itself in the meantime.
-  if (lastOff.node.isUp) await cutPower(cluster, lastOff);
+  // A node may have reset itself in the meantime.
+  for (const one of [lastOff, ...third]) if (one.node.isUp) await cutPower(cluster, one);
   say(`${early.name}, the ${roleOf(early)}, comes back first`);
   totals.add(`blackout, and the ${roleOf(early)} comes back first`, 1);
-  await mend(database, [early]);
+  await mend(database, [early, ...third.filter(() => chance.percent(50))]);
   const sinceMs = nowMs();
   const endMs = sinceMs + (isMuchLater ? 2 * stage.takeoverMs : chance.between(0, 3_000));
   while (nowMs() < endMs && !clients.hasOtherServed(late.node, sinceMs)) await delay(100);

@@ -59,6 +59,15 @@ export const postgresqlStages: readonly PostgresqlStage[] = [
     setUp: setUpWithLeaseAlone,
   },
   {
+    name: 'postgresql-three-lease',
+    options: {disk: 'none', nodes: ['node1', 'node2', 'node3']},
+    takeoverMs: 9_000,
+    hasWitness: true,
+    hasLeaseAlone: true,
+    hasBlackouts: true,
+    setUp: (cluster) => setUpWithLeaseAlone(cluster, withThirdNode(recipeSection('Set up'))),
+  },
+  {
     name: 'postgresql-fence-witness',
     options: equipment,
     takeoverMs: 14_000,
@@ -104,10 +113,16 @@ export async function plugWitness(cluster: Cluster): Promise<string> {
 sed -i '/^.arbitrator#1.$/a ttl = 5s' /etc/ha/cluster.conf`;
 }
 
-async function setUpWithLeaseAlone(cluster: Cluster): Promise<Database> {
-  const timed = unfenced(hurried(recipeSection('Set up'), shortLeaseDead));
-  const exclusive = replaced(timed, '[DEFAULT]\n', '$&class = exclusive\n');
-  return setUp(cluster, afterInit(exclusive, await plugWitness(cluster)));
+/** Replaces the fence devices of a set-up with a witness. The class follows from that. */
+export async function withLeaseAlone(cluster: Cluster, timed: Blocks): Promise<Blocks> {
+  return afterInit(unfenced(timed), await plugWitness(cluster));
+}
+
+async function setUpWithLeaseAlone(
+  cluster: Cluster,
+  blocks = recipeSection('Set up'),
+): Promise<Database> {
+  return setUp(cluster, await withLeaseAlone(cluster, hurried(blocks, shortLeaseDead)));
 }
 
 async function setUpWithFaultyMedium(cluster: Cluster, kind: MediumKind): Promise<Database> {

@@ -17,6 +17,9 @@ const station = 'witness';
 const number = 90;
 export const witnessAddress = `10.50.0.${number}`;
 
+/** Where the witness is plugged in, and a directory for its files. */
+type Site = Pick<Cluster, 'network' | 'shared'>;
+
 export interface HolderCounts {
   /** Nodes that hold their lease now. */
   readonly holding: number;
@@ -29,18 +32,18 @@ export interface HolderCounts {
 
 export class Witness {
   readonly folder: string;
-  readonly #cluster: Cluster;
+  readonly #cluster: Site;
   readonly #program: string;
   readonly #children = new Map<string, ChildProcess>();
 
-  private constructor(cluster: Cluster, program: string) {
+  private constructor(cluster: Site, program: string) {
     this.#program = program;
     this.#cluster = cluster;
     this.folder = join(cluster.shared, station);
   }
 
   /** Its etcd runs. Nothing is set up yet. `program` is its `ha`. */
-  static async plug(cluster: Cluster, program = join(projectRoot, 'bin/ha')): Promise<Witness> {
+  static async plug(cluster: Site, program = join(projectRoot, 'bin/ha')): Promise<Witness> {
     await cluster.network.plug(station, number);
     const witness = new Witness(cluster, program);
     mkdirSync(witness.folder);

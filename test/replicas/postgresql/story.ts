@@ -23,7 +23,7 @@ type Story = (title: string, body: (scene: Database & Roles) => Promise<void>) =
 export function storiesOn(
   blocks: Blocks,
   options: ClusterOptions = {},
-  change = (same: Blocks): Blocks => same,
+  change: (timed: Blocks, cluster: Cluster) => Blocks | Promise<Blocks> = (same) => same,
 ): Story {
   let cluster: Cluster | null = null;
   let database: Database | null = null;
@@ -35,7 +35,9 @@ export function storiesOn(
       await sweepDeadRuns();
       cluster ??= await startCluster({...equipment, ...options});
       try {
-        database ??= await setUp(cluster, change(hurried(blocks, '3s')), {pauseMs: 200});
+        database ??= await setUp(cluster, await change(hurried(blocks, '3s'), cluster), {
+          pauseMs: 200,
+        });
         await body({...database, ...(await untilWell(database))});
         await untilWell(database);
         expect(await faultsOf(database)).toEqual([]);

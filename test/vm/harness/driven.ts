@@ -96,6 +96,10 @@ export class DrivenMachine {
     this.#machine.tell('kill -STOP -1');
   }
 
+  get isOver(): boolean {
+    return this.#machine.isOver;
+  }
+
   pause(): Promise<void> {
     return this.#machine.pause();
   }

@@ -33,6 +33,8 @@ export interface Plan {
   readonly sharedDisks: number;
   /** How many each has alone, after those. */
   readonly ownDisks: number;
+  /** The size of a machine's own disks, one of which keeps its files. */
+  readonly ownMebibytes?: number;
 }
 
 export interface Room {
@@ -99,9 +101,23 @@ export class OperatedMachine {
     happens(`The test cuts ${this.name}'s power.`);
   }
 
+  /** Stops the whole machine, including its clocks, as a snapshot does. */
+  pause(): Promise<void> {
+    return this.#machine!.pause();
+  }
+
+  resume(): Promise<void> {
+    return this.#machine!.resume();
+  }
+
+  /** True while the machine has no power, or has reset itself, which ends its emulator. */
+  get isOff(): boolean {
+    return this.#machine?.isOver !== false;
+  }
+
   async powerOn(): Promise<void> {
     const {name, number} = this;
-    const {image, machines, sharedDisks, ownDisks} = this.#plan;
+    const {image, machines, sharedDisks, ownDisks, ownMebibytes = diskMebibytes} = this.#plan;
     const {run, network} = this.#room;
     const cables = onSwitch({tag: run.tag, name, number, links: network.links});
     const shared = sharedFiles(this.#plan, run).flatMap((file, at) => sharedDisk(file, at));
@@ -111,7 +127,7 @@ export class OperatedMachine {
       name,
       folder: run.directory,
       disks: ownDisks + 1,
-      diskMebibytes,
+      diskMebibytes: ownMebibytes,
       enter: cables.enter,
       devices: [...cables.devices, ...shared],
       setup: [
@@ -128,7 +144,7 @@ export class OperatedMachine {
 
   /** The end of the log of its daemon. */
   async lastWords(): Promise<string> {
-    if (this.#machine === null) return `${this.name} is off`;
+    if (this.isOff) return `${this.name} is off`;
     const {stdout} = await this.#run(`tail -n 40 ${log}`);
     return `---- ${this.name}\n${stdout}`;
   }

@@ -227,7 +227,8 @@ async function readinessWithPrimary(server: Server, here: Postmaster): Promise<R
   const found = server.isAsyncStandby
     ? {
         ...ready(`its standby follows ${leader} asynchronously, so commits do not wait for it`),
-        copy,
+        // The standby had caught up at this check, but may lack any commit that was made since.
+        copy: server.isUnnamed(server.node) ? {...copy, lacks: null} : copy,
       }
     : copyReadiness(copy, 'flowing');
   const loses = await Promise.all([
