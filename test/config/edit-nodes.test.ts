@@ -1,5 +1,11 @@
 import {describe, expect, test} from 'vitest';
-import {addNode, addToServices, removeNode, replaceNode} from '../../src/config/edit/nodes.ts';
+import {
+  addNode,
+  addToServices,
+  removeNode,
+  replaceNode,
+  addReadReplica,
+} from '../../src/config/edit/nodes.ts';
 import type {Result} from '../../src/base/common/result.ts';
 import {naming} from '../naming.ts';
 import {accept} from './support.ts';
@@ -153,6 +159,24 @@ describe('adding a node', () => {
     });
     const pair = {...onDisk('node1 node2'), 'db.conf': db};
     expect(addToServices(mapOf(pair), 'node2').size).toBe(0);
+  });
+
+  test('leaves a service with a DRBD volume at its two nodes', () => {
+    const volume = '[DEFAULT]\nnodes = node1 node2\n[disk#1]\ntype = drbd\nmnt = /srv\n';
+    expect(addToServices(mapOf({...onDisk('node1 node2'), 'a.conf': volume}), 'new').size).toBe(0);
+  });
+
+  test('gives a read replica only to the databases, and takes it away again', () => {
+    const database = '[DEFAULT]\nnodes = node1 node2\n[app#1]\ntype = postgresql\n';
+    const before = {...onDisk('node1 node2 new'), 'web.conf': web, 'pg.conf': database};
+    const added = after({}, addReadReplica(mapOf(before), 'new'));
+    expect(added).toEqual({
+      'pg.conf': `${database.replace('node2', '$& new')}read_replicas = new\n`,
+    });
+    const both = mapOf({...before, ...added});
+    expect(after({}, addReadReplica(both, 'new'))).toEqual(added);
+    expect(after({}, removeNode(both, 'new'))['pg.conf']).toBe(database);
+    expect(addReadReplica(mapOf({'web.conf': web}), 'new').ok).toBe(false);
   });
 
   test.each([

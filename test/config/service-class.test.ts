@@ -7,6 +7,7 @@ import {accept, filesOf, parse, twoLinks, withDisk, type Texts} from './support.
 const database = '[app#1]\ntype = postgresql\ndata = /srv/db\nprograms = /opt\n';
 const address = '[ip#1]\nipname = 10.0.0.9\nipdev = eth0\n';
 const disk = '[fs#1]\ntype = ext4\ndev = /dev/sdb\nmnt = /mnt\n';
+const volume = '[disk#1]\ntype = drbd\ndisk = /dev/vdb\nmnt = /srv/files\n';
 const script = '[app#2]\nstart = /opt/a start\nstop = /opt/a stop\ncheck = /opt/a check\n';
 const agent = (name: string): string => `[ocf#1]\ntype = ocf:heartbeat:${name}\n`;
 const pair = 'nodes = node1 node2';
@@ -21,6 +22,7 @@ const clusters = {
   'a disk and watchdogs': `${withDisk}[watchdog]\n`,
   'three nodes': three,
   'three nodes and a disk': `${three}[hb#3]\ntype = disk\ndevice = /dev/shared\n`,
+  'three nodes, a disk and quorum': `${three.replace('[hb#1]', 'no_quorum = stop\n$&')}[hb#3]\ntype = disk\ndevice = /dev/shared\n`,
   'three nodes and fencing': `${three}${fence('node1')}`,
   'three nodes and no_quorum = stop': three.replace('[hb#1]', 'no_quorum = stop\n$&'),
 } as const;
@@ -40,7 +42,13 @@ describe('without the keys class and no_quorum', () => {
     ['a disk and fencing', 'a database', database, 'data'],
     ['a disk and watchdogs', 'a database', database, 'data'],
     ['nothing', 'a database', database, 'data'],
-    ['three nodes and a disk', 'a database', database, 'data'],
+    ['three nodes and a disk', 'a database', database, 'exclusive'],
+    ['three nodes, a disk and quorum', 'a database', database, 'data, quorum'],
+    ['a disk', 'a volume', volume, 'exclusive'],
+    ['a disk', 'a volume and a database', volume + database, 'exclusive'],
+    ['a disk', 'a volume and a disk', volume + disk, 'data'],
+    ['a disk', 'a DRBD resource of the operator', '[disk#1]\ntype = drbd\nres = r0\n', 'data'],
+    ['a disk and fencing', 'a volume', volume, 'data'],
     ['three nodes', 'a database', database, 'data'],
     ['nothing', 'an address and a standby server', server, 'address'],
     ['three nodes', 'an address', address, 'address'],
@@ -77,7 +85,9 @@ describe('a written class that is weaker than data', () => {
     ['an agent that mounts a disk', 'a disk', exclusive + agent('Filesystem'), error],
     ['an unknown agent', 'a disk', exclusive + agent('anything'), warning],
     ['a network file system', 'a disk', exclusive + nfs, warning],
-    ['two standbys', 'three nodes and a disk', exclusive + database, error],
+    ['two standbys', 'three nodes and a disk', exclusive + database, note],
+    ['two standbys and quorum', 'three nodes, a disk and quorum', exclusive + database, error],
+    ['a volume', 'a disk', exclusive + volume, note],
     ['two sites', 'a disk', `nodes = node1\ndrpnodes = node2\n${exclusive}${database}`, error],
   ] as const)('is judged by the data: %s', (...[, cluster, service, expected]) => {
     const found = parse(textsOf(cluster, service))
@@ -96,10 +106,35 @@ describe('a written class that is weaker than data', () => {
   });
 });
 
-test('only for a PostgreSQL pair does a missing proof suggest a lease alone', () => {
+test('only for PostgreSQL and volumes does a missing proof suggest a lease alone', () => {
   const hintOf = (service: string): string =>
     parse(textsOf('nothing', service)).findings.find(({code}) => code === 'HA_CONF_PROOF_MISSING')!
       .hint;
   expect(hintOf(database)).toContain('a lease alone');
   expect(hintOf(disk + database)).not.toContain('a lease alone');
+});
+
+describe('volumes and read replicas', () => {
+  test('a volume also mounts a file system, with the owner and the options of that section', () => {
+    const text = `${volume}user = www-data\nmnt_opt = sync\nreplication_port = 7800`;
+    expect(accept(textsOf('a disk', text)).services[0]!.resources).toMatchObject([
+      {rid: 'disk#1', name: 'ha7800', below: '/dev/vdb', volumePort: 7800},
+      {rid: 'fs#1.drbd', device: '/dev/drbd7800', options: ['sync'], owner: {user: 'www-data'}},
+    ]);
+  });
+
+  test.each([
+    ['three nodes and a disk', volume, 'exactly two nodes'],
+    ['a disk', volume.replace('disk = /dev/vdb\n', ''), 'needs the key "disk"'],
+    ['a disk', volume.replace('/dev/vdb', '/dev/vdb};'), 'needs the key "disk"'],
+    ['a disk', `${volume}address@node1 = 10.0.0.1`, 'each node needs its own "address"'],
+    ['a disk', volume + volume.replace('#1', '#2').replace('files', 'more'), '7789'],
+    ['three nodes and a disk', `${database}read_replicas = node4`, 'not in "nodes"'],
+    ['three nodes and a disk', `${database}read_replicas = node1`, 'preferred primary'],
+  ] as const)('with %s, %j is refused', (cluster, service, why) => {
+    const errors = parse(textsOf(cluster, service)).findings.filter(
+      ({severity}) => severity === 'error',
+    );
+    expect(errors.map(({message}) => message).join()).toContain(why);
+  });
 });

@@ -2,10 +2,11 @@
 
 import {expect, test} from 'vitest';
 import {accept} from '../config/support.ts';
-import {blocksOf, page} from './pages.ts';
+import {blocksOf, sectionOf} from './pages.ts';
 
 test('the page has one service whose disks alone differ', () => {
-  const [onHast = '', disks = ''] = blocksOf(page('docs/replicated-disks.md').text);
+  const section = sectionOf('docs/replicated-disks.md', 'Disks that you set up yourself');
+  const [onHast = '', disks = ''] = blocksOf(section);
   const onDrbd = onHast.replace(/\[disk#0\][\s\S]*?(?=\[app#0\])/, disks).replace('em0', 'eth0');
   const cluster = '[cluster]\nname = test\nnodes = node1 node2\n[hb#1]\ntype = multicast\n';
   const typesOf = (text: string): readonly string[] => {

@@ -179,8 +179,8 @@ describe('the conversion', () => {
       member(3, {tags: {nofailover: true, nosync: true}}),
     ];
     const {service, named} = await converted({members});
-    expect([service.get('DEFAULT', 'nodes'), service.get('DEFAULT', 'drpnodes')]).toEqual([
-      'node1 node2',
+    expect([service.get('DEFAULT', 'nodes'), service.get('app#1', 'read_replicas')]).toEqual([
+      'node1 node2 node3',
       'node3',
     ]);
     expect(named('missing').filter((name) => name!.startsWith('tags'))).toEqual([

@@ -7,6 +7,20 @@ const restoredTest = 'test/sim/restored-data.test.ts';
 
 export const copies: readonly Defect[] = [
   {
+    name: 'on a lease alone, a commit waits for either of two standbys',
+    file: 'config/times/standbys.ts',
+    find: 'nodes.length > 2 &&',
+    replace: 'false &&',
+    by: {seeds: 100, from: 5_960_000},
+  },
+  {
+    name: 'a volume writes alone before its peer can know of that',
+    file: 'engine/commands/drbd-fence-peer.ts',
+    find: 'if (!dropReplica(engine, service, node)) {',
+    replace: 'if (!dropReplica(engine, service, node) && false) {',
+    by: {seeds: 100, from: 5_980_000},
+  },
+  {
     name: 'an old primary does not learn from a store that another node has written',
     file: 'engine/replication/adopt-records.ts',
     find: 'if (record !== null) adoptIfNewer(engine, service, record, {isLive});',

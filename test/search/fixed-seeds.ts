@@ -29,6 +29,8 @@ export const specialSeeds: readonly SeedRange[] = [
   {from: 5_000_000, count: 10, judges: ['S19', 'S23', 'L19', 'L20']},
   {from: 5_304_554, count: 1, judges: ['S23']},
   {from: 5_800_000, count: 10, judges: ['S23', 'S25', 'L25']},
+  {from: 5_960_000, count: 6, judges: ['S23', 'L20']},
+  {from: 5_980_000, count: 6, judges: ['S23', 'L20']},
   {from: 6_000_000, count: 10, judges: ['S1', 'S22', 'S23']},
   {from: 7_000_000, count: 27, judges: ['S24', 'L21', 'L22']},
   {from: 13_000_000, count: 10, judges: ['S17', 'L6']},

@@ -3,13 +3,16 @@
 import {expect, test} from 'vitest';
 import {makeSecret} from '../cluster/kit/pair.ts';
 import {prepareImage} from './harness/image.ts';
-import {withMachines, type OperatedMachine} from './harness/operated.ts';
+import {patienceMs, withMachines, type OperatedMachine} from './harness/operated.ts';
+import {waitFor} from '../cluster/harness/wait-for.ts';
 
 type Pair = readonly [OperatedMachine, OperatedMachine];
 
+/** The emulated processors are too slow for the default intervals. */
 const files = `cat >/etc/ha/cluster.conf <<'END'
 [cluster]
 nodes = node1 node2
+dead = 20s
 [hb#1]
 type = multicast
 iface = eth0
@@ -20,6 +23,9 @@ END
 cat >/etc/ha/files.conf <<'END'
 [DEFAULT]
 nodes = node1 node2
+monitor = 10s
+ready_interval = 10s
+timeout = 3m
 [disk#1]
 type = drbd
 disk = /dev/loop0
@@ -33,7 +39,7 @@ const resize = (mebibytes: number): string =>
   `truncate -s ${mebibytes}M /run/backing; losetup --set-capacity /dev/loop0`;
 const attach = 'modprobe loop; truncate -s 64M /run/backing; losetup /dev/loop0 /run/backing';
 const checksum = 'blockdev --flushbufs /dev/loop0; sha256sum </dev/loop0';
-const status = 'ha status files; ha explain files';
+const status = 'ha status files';
 const write = 'head -c 1M /dev/urandom >/srv/files/data; sync /srv/files/data';
 const read = 'sha256sum /srv/files/data';
 
@@ -41,12 +47,12 @@ const untilOk = (machine: OperatedMachine): Promise<string> =>
   machine.untilShows('ha status', /^cluster ha: OK/);
 
 async function refuseUnfitDevices([node1, node2]: Pair): Promise<void> {
-  await node1.type('mv /lib/modules/*/kernel/drivers/block/drbd/drbd.ko /run');
+  await node1.type('mkdir -p /run/modprobe.d; echo install drbd false >/run/modprobe.d/a.conf');
   await node2.type('mkfs.ext4 -q /dev/loop0');
   const before = await node2.type(checksum);
   for (const machine of [node1, node2]) await machine.startDaemon();
   await node1.untilShows(status, /kernel module is missing/);
-  await node1.type('mv /run/drbd.ko /lib/modules/*/kernel/drivers/block/drbd/');
+  await node1.type('rm /run/modprobe.d/a.conf');
   await node1.untilShows(status, /on node2 contains ext4.*wipefs --all/);
   for (const machine of [node1, node2]) {
     const forced = await machine.attempt(`ha start files --node ${machine.name} --force --yes`);
@@ -62,43 +68,61 @@ async function refuseUnfitDevices([node1, node2]: Pair): Promise<void> {
   for (const machine of [node1, node2]) expect(await machine.type('wipefs /dev/loop0')).toBe('');
 }
 
-test('a volume is created only on empty devices, grows, and survives a new disk', async () => {
-  const plan = {image: await prepareImage(), links: 1, sharedDisks: 1, ownDisks: 0};
-  await withMachines({...plan, machines: {node1: [attach], node2: [attach]}}, async (machines) => {
-    const [node1, node2] = machines as Pair;
-    for (const machine of machines) await machine.type(files);
-    await refuseUnfitDevices([node1, node2]);
+async function useVolume([first, second]: Pair): Promise<void> {
+  expect(await first.type('stat -c %U /srv/files')).toBe('www-data\n');
+  await first.type(write);
+  const data = await first.type(read);
 
-    await node1.type(resize(96));
-    await node1.attempt('ha clear files');
-    await node1.type('ha start files --node node1');
-    await untilOk(node1);
-    expect(await node1.type('stat -c %U /srv/files')).toBe('www-data\n');
-    await node1.type(write);
-    const data = await node1.type(read);
+  for (const machine of [first, second]) await machine.type(resize(160));
+  await first.untilShows('sleep 2; df -m --output=size /srv/files', / 1[3-5]\d /);
 
-    for (const machine of machines) await machine.type(resize(256));
-    await node1.untilShows('df -m --output=size /srv/files', / 2\d\d /);
+  // The passive node gets an empty device, which DRBD fills.
+  await second.type(`drbdadm down ha7789; truncate -s 0 /run/backing; ${resize(160)}`);
+  const isFilled = /^ha7789 role:Secondary disk:UpToDate/;
+  await second.untilShows('sleep 2; drbdsetup status ha7789', isFilled);
+  await untilOk(first);
+  await first.type('ha switch files');
+  expect(await second.type(read)).toBe(data);
+  await untilOk(second);
 
-    // node2 gets an empty device, which DRBD fills from node1.
-    await node2.type(
-      'drbdadm down ha7789; truncate -s 0 /run/backing; truncate -s 256M /run/backing',
+  // The primary continues without its peer only by way of the heartbeat disk.
+  await first.type('ip link set eth0 down');
+  await second.type(write);
+  await first.untilShows(status, /lacks the last writes of/);
+  await first.type('ip link set eth0 up');
+  await untilOk(second);
+
+  // A paused primary is replaced, and completes no write when it wakes up.
+  await second.type(write);
+  const later = await second.type(read);
+  await second.type(
+    'setsid sh -c "while date >/srv/files/date; do sync /srv/files/date; sleep 1; done" >/dev/null 2>&1 &',
+  );
+  await second.pause();
+  await first.untilShows(`sleep 2; ${read}`, /^\w{64} /);
+  expect(await first.type(read)).toBe(later);
+  await second.resume();
+  await waitFor(`${second.name} has reset itself`, () => second.isOff, patienceMs);
+  await first.type(write);
+}
+
+test(
+  'a volume is created only on empty devices, grows, and survives a new disk',
+  {timeout: 2_400_000},
+  async () => {
+    const plan = {image: await prepareImage(), links: 1, sharedDisks: 1, ownDisks: 0};
+    await withMachines(
+      {...plan, machines: {node1: [attach], node2: [attach]}},
+      async (machines) => {
+        for (const machine of machines) await machine.type(files);
+        await refuseUnfitDevices(machines as Pair);
+        await machines[0]!.type(resize(96));
+        // Either node may have retried its start by itself.
+        await machines[0]!.untilShows('ha start files', /STARTED/);
+        await untilOk(machines[0]!);
+        const isFirst = (await machines[0]!.attempt('mountpoint /srv/files')).code === 0;
+        await useVolume((isFirst ? machines : machines.toReversed()) as Pair);
+      },
     );
-    await node2.untilShows('drbdsetup status ha7789', /^ha7789 role:Secondary disk:UpToDate/);
-    await untilOk(node1);
-    await node1.type('ha switch files');
-    expect(await node2.type(read)).toBe(data);
-    await untilOk(node2);
-
-    // The primary continues without its peer, which may then no longer take over.
-    await node1.type('ip link set eth0 down');
-    await node2.type(write);
-    await node1.untilShows(status, /lacks the last writes of node2/);
-    await node1.type('ip link set eth0 up');
-    await untilOk(node2);
-    const later = await node2.type(read);
-    await node2.powerOff();
-    await node1.untilShows(read, /data/);
-    expect(await node1.type(read)).toBe(later);
-  });
-});
+  },
+);

@@ -144,7 +144,7 @@ function leaseHint(services: string, {quorum}: ClusterConfig): string {
   return (
     `Add fencing. Or add a witness, bucket or disk, ${isWritten ? 'remove no_quorum, ' : ''}and ` +
     `write no class for ${services}: its data is safe with only such a lease. See ` +
-    '"Data with a lease alone" in docs/safety.md.'
+    '"PostgreSQL with a lease alone" in docs/safety.md.'
   );
 }
 

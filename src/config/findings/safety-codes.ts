@@ -168,8 +168,8 @@ export const safetyCodes = {
     'If you do not want this, remove "class = none". Then the resources determine the class.',
   ),
   HA_CONF_CLASS_LEASE_ALONE: note(
-    'A PostgreSQL pair of class exclusive loses no confirmed commit, but a primary that wakes up ' +
-      'from a long pause can serve stale data for a moment.',
+    'With class exclusive, PostgreSQL and a DRBD volume lose no confirmed write, but a primary ' +
+      'that wakes up from a long pause can serve stale data for a moment.',
     'No action is needed. To rule this out too, add fencing, and use class data. See ' +
       '"PostgreSQL with a lease alone" in docs/safety.md.',
   ),

@@ -5,10 +5,14 @@
 
 import {createInterface} from 'node:readline';
 import {run} from '../../../src/base/host/run.ts';
-import {carryOut, type DriveOrder} from '../../cluster/kit/carry-out.ts';
+import type {DriveOrder} from '../../cluster/kit/carry-out.ts';
 
 async function obey(line: string): Promise<unknown> {
-  if (line.startsWith('{')) return carryOut(JSON.parse(line) as DriveOrder);
+  if (line.startsWith('{')) {
+    // Loading the drivers takes a minute here, so a machine that only needs a shell does not.
+    const {carryOut} = await import('../../cluster/kit/carry-out.ts');
+    return carryOut(JSON.parse(line) as DriveOrder);
+  }
   const environment = {PATH: process.env['PATH'] ?? ''};
   const argv = ['sh', '-c', line];
   const {code, stdout, stderr} = await run({argv, environment, deadlineMs: 540_000});

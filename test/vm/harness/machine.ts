@@ -169,7 +169,7 @@ function qemuWords(image: Image, script: string): readonly string[] {
     `virtio-9p-pci,fsdev=${id},mount_tag=${tag}`,
   ];
   const cpu = 'qemu64,+ssse3,+sse4.1,+sse4.2,+popcnt';
-  const machine = `-accel tcg,thread=multi -cpu ${cpu} -m 768 -display none -nodefaults -no-reboot`;
+  const machine = `-accel tcg,thread=multi -cpu ${cpu} -m 1536 -display none -nodefaults -no-reboot`;
   return [
     'qemu-system-x86_64',
     ...machine.split(' '),

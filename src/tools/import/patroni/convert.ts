@@ -117,8 +117,9 @@ function webSection({settings, nodes}: PatroniSource, service: string): PlannedS
   };
 }
 
+const nodeList = (nodes: readonly Node[]): string => nodes.map(({node}) => node).join(' ');
+
 function defaultSection({nodes}: PatroniSource): PlannedSection {
-  const namesOf = (some: readonly Node[]): string => some.map(({node}) => node).join(' ');
   const main = nodes
     .filter((one) => !isNeverPromoted(one))
     .toSorted(
@@ -126,27 +127,18 @@ function defaultSection({nodes}: PatroniSource): PlannedSection {
         priorityOf(other) - priorityOf(one) || Number(other.isLeader) - Number(one.isLeader),
     );
   const manual = nodes.filter(isNeverPromoted);
-  const page = '"PostgreSQL with a lease alone" in docs/safety.md';
   const failover =
-    nodes.length === 2
-      ? "The database fails over without fencing, once the primary's lease has expired. No " +
-        `confirmed commit is lost, but read ${page}.`
-      : 'The database will not fail over automatically until you add fencing or a hardware ' +
-        'watchdog to cluster.conf. With more than one standby, a lease alone can lose confirmed ' +
-        `commits if the primary's machine is paused and wakes up after a failover (see ${page}).`;
+    "The database fails over without fencing, once the primary's lease has expired. No confirmed " +
+    'commit is lost, but read "PostgreSQL with a lease alone" in docs/safety.md.';
   const remarks = [
     ...(main.length < 2 ? [] : [failover]),
     ...manual.map(
       ({node}) =>
-        `tags.nofailover: ${node} is in drpnodes, so only an operator promotes it, and ` +
+        `tags.nofailover: ${node} is in read_replicas, so only an operator promotes it, and ` +
         'commits do not wait for it.',
     ),
   ];
-  const keys: readonly Key[] = [
-    ['nodes', namesOf(main)],
-    ...(manual.length === 0 ? [] : [['drpnodes', namesOf(manual)] as const]),
-  ];
-  return {name: 'DEFAULT', keys, remarks};
+  return {name: 'DEFAULT', keys: [['nodes', nodeList([...main, ...manual])]], remarks};
 }
 
 function databaseSection({settings, nodes, database}: PatroniSource, name: string): PlannedSection {
@@ -173,7 +165,7 @@ function databaseSection({settings, nodes, database}: PatroniSource, name: strin
     ...['settings', 'hba'].map((kind): Key => [`${kind}_file`, `{etc}/${name}.${kind}`]),
     isStrict && ['synchronous_strict', 'yes'],
     slots.length > 0 && ['physical_slots', slots.join(' ')],
-    nodes.some(isNeverPromoted) && ['await_other_site', 'no'],
+    nodes.some(isNeverPromoted) && ['read_replicas', nodeList(nodes.filter(isNeverPromoted))],
   ];
   return {name: 'app#1', keys: keys.filter((one) => one !== false), hasReferences: true};
 }

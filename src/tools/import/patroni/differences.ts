@@ -45,8 +45,8 @@ const needless: Readonly<Record<string, string>> = {
 
 const tagTexts: Readonly<Record<string, string>> = {
   noloadbalance: '/replica and /read-only answer 200 on every running standby.',
-  nosync: 'every standby that can take over is synchronous.',
-  sync_priority: 'every standby that can take over is synchronous.',
+  nosync: 'every standby that can take over can become synchronous.',
+  sync_priority: 'the order of nodes decides which standby is synchronous.',
   clonefrom: 'ha clones a standby from the primary, or from a backup with fetch_command.',
   replicatefrom: 'every standby streams from the primary.',
   nostream: 'every standby streams from the primary.',

@@ -24,7 +24,7 @@ export function asVolumeFault(error: unknown): VolumeFault {
   throw error;
 }
 
-/** Runs a program that changes nothing, and returns its output. */
+/** Runs a program without logging it, and returns its output. */
 export async function query(act: VolumeAct, ...argv: readonly string[]): Promise<string> {
   const result = await runQuery(act, argv);
   if (typeof result === 'string') throw new VolumeFault('unreadable', result);

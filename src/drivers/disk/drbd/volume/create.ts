@@ -13,7 +13,7 @@ import {isConnected} from '../judge.ts';
 import type {DrbdReading} from '../reading.ts';
 import {ownReport, peerReport, saveStage, signaturesOn, stageOf} from './backing-device.ts';
 import {signatureText, whyInUse, whyUnmatched, type DeviceReport} from './backing-device.ts';
-import {asVolumeFault, change, peerOf, VolumeFault, type VolumeAct} from './commands.ts';
+import {asVolumeFault, change, peerOf, query, VolumeFault, type VolumeAct} from './commands.ts';
 import {writeResourceFile} from './resource-file.ts';
 
 /** Step 1: brings the resource up as a secondary. */
@@ -23,19 +23,22 @@ export async function bringUp(act: VolumeAct): Promise<void> {
   await writeResourceFile(act, null);
   const own = await ownReport(act);
   const isEmpty = own.signatures.length === 0;
-  if (isEmpty && (await lacksMetadata(act))) await createMetadata(act, own);
-  // DRBD does not touch a device that lacks its metadata, but leaves a resource without a disk.
+  const isUnknown = await lacksMetadata(act);
+  const foreign = new VolumeFault('mismatch', signatureText(own, host.node));
+  if (isUnknown && isEmpty) await createMetadata(act, own);
+  // The metadata lies at the end of the device. If a replica's device has grown while DRBD was down,
+  // only `drbdadm up` finds it. That command does not touch a device that has none.
+  else if (isUnknown && own.stage === 'new') throw foreign;
   const fault = await change(act, 'drbdadm', 'up', resource.name).catch(asVolumeFault);
   if (fault === undefined) return;
   await change(act, 'drbdadm', 'down', resource.name).catch(asVolumeFault);
-  const isForeign = !isEmpty && (await lacksMetadata(act));
-  throw isForeign ? new VolumeFault('mismatch', signatureText(own, host.node)) : fault;
+  throw isUnknown && !isEmpty ? foreign : fault;
 }
 
 async function loadModule(act: VolumeAct): Promise<void> {
   if ((await versionOf(act.host)) !== null) return;
-  const fault = await change(act, 'modprobe', 'drbd').catch(asVolumeFault);
-  if (fault === undefined) return;
+  const fault = await query(act, 'modprobe', 'drbd').catch(asVolumeFault);
+  if (typeof fault === 'string') return;
   const way = 'Install a kernel that has it, such as linux-image-amd64 on Debian';
   throw new VolumeFault('absent', `DRBD's kernel module is missing (${fault.message}). ${way}`);
 }

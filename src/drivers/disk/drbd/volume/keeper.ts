@@ -13,8 +13,8 @@ import {asVolumeFault, change, type VolumeAct, type VolumeFault} from './command
 import {bringUp} from './create.ts';
 import {writeResourceFile} from './resource-file.ts';
 
-/** The pauses between two rounds of upkeep, for a volume that is down and for one that is up. */
-const pausesMs = {down: 2_000, up: 10_000};
+/** The pause between two rounds of upkeep. */
+const pauseMs = 10_000;
 /** The time limit of one round, which may include growing a large file system. */
 const roundMs = 600_000;
 
@@ -67,7 +67,11 @@ export class VolumeKeeper {
     };
     void round()
       .catch((error: unknown) => (memory.fault = asVolumeFault(error)))
-      .finally(() => (memory.dueMs = performance.now() + pausesMs[reading ? 'up' : 'down']));
+      // The other node usually answers within moments, and the first start is waiting for this one.
+      .finally(() => {
+        const isAwaited = reading === null && memory.fault?.code === 'unreachable';
+        memory.dueMs = performance.now() + (isAwaited ? 0 : pauseMs);
+      });
   }
 
   #memoryOf({resource: {name}}: VolumeAct): Memory {
@@ -104,7 +108,7 @@ async function grow(act: VolumeAct, {peers}: DrbdReading, memory: Memory): Promi
   const hasRoom = isInSync && hasRoomToGrow(await sizeOf(act, below), bytes);
   if (hasRoom && hasRoomToGrow((await peerReport(act)).bytes, bytes)) {
     // The new part holds no data, so the replica stays up to date without copying it.
-    await change(act, 'drbdadm', 'resize', '--assume-clean', name);
+    await change(act, 'drbdadm', '--', '--assume-clean', 'resize', name);
     bytes = await sizeOf(act, device);
   }
   if (bytes === memory.fittedBytes) return;

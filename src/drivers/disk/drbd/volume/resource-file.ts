@@ -50,7 +50,9 @@ export function resourceText(settings: ResourceSettings): string {
       `address ${isIP(end.address) === 6 ? `ipv6 [${end.address}]` : end.address}:${port};`,
     ]);
   const resource = section(`resource ${name}`, [
-    ...(isNine ? section('options', ['auto-promote no;']) : section('disk', [fencing])),
+    ...(isNine ? section('options', ['auto-promote no;']) : []),
+    // There is no failover during a synchronization, and DRBD's defaults make that very slow.
+    ...section('disk', ['c-fill-target 1M;', 'c-min-rate 10M;', ...(isNine ? [] : [fencing])]),
     ...section('net', [
       'protocol C;',
       ...(isNine ? [fencing] : []),
