@@ -40,8 +40,8 @@ byte written, confirmed, acked[2];
 byte waits = 1;
 
 /*
- * The primary's daemon. `named` are the standbys in its record. `earlier` are those that could still
- * be promoted under an earlier record.
+ * The primary's daemon. `named` are the standbys in its record. `earlier` are those that could
+ * still be promoted under an earlier record.
  */
 byte named = 1, earlier, version;
 byte access, accessVersion, accessNamed;
