@@ -137,11 +137,11 @@ export const guard: readonly Defect[] = [
     by: {scenario: 'guard-killed'},
   },
   {
-    name: 'the daemon stands in for the guard so late that its reset has no margin',
+    name: 'the daemon stands in for the guard so late that a reset would have no margin',
     file: 'guard/supervisor.ts',
     find: 'this.#backupGuard.tick(host.nowMs() - backupMs) + backupMs',
     replace: 'this.#backupGuard.tick(host.nowMs() - backupMs - 50) + backupMs + 50',
-    by: {scenario: 'guard-paused-resets'},
+    by: {scenario: 'guard-paused-at-deadline'},
   },
   {
     name: 'the lease watcher overlooks a node that writes again',

@@ -51,7 +51,7 @@ export const memory: readonly Defect[] = [
     name: 'a failed stop is forgotten when its node falls silent',
     file: 'ownership/peers-stopped.ts',
     find: "if (last !== 'STOP_FAILED') return null;",
-    replace: "if (last !== 'STOP_FAILED' || proof !== 'P0') return null;",
+    replace: "if (last !== 'STOP_FAILED' || peer.state === 'silent') return null;",
     by: {scenario: 'stop-failed-then-silent'},
   },
   {
