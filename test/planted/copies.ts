@@ -11,14 +11,16 @@ export const copies: readonly Defect[] = [
     file: 'config/times/standbys.ts',
     find: 'nodes.length > 2 &&',
     replace: 'false &&',
-    by: {seeds: 100, from: 5_960_000, knownSeed: 5_960_028},
+    by: {seeds: 100, from: 5_960_000},
+    knownSeed: 5_960_028,
   },
   {
     name: 'a volume writes alone before its peer can know of that',
     file: 'engine/commands/drbd-fence-peer.ts',
     find: 'if (!dropReplica(engine, service, node)) {',
     replace: 'if (!dropReplica(engine, service, node) && false) {',
-    by: {seeds: 100, from: 5_980_000, knownSeed: 5_980_000},
+    by: {seeds: 100, from: 5_980_000},
+    knownSeed: 5_980_000,
   },
   {
     name: 'an old primary does not learn from a store that another node has written',
