@@ -34,7 +34,8 @@ import {
   isReportStored,
 } from '../../ownership/deadline.ts';
 import {isDown} from '../../state/reports.ts';
-import type {ServiceRuntime} from '../../state/service.ts';
+import {hasAwaitingMirror} from '../../replica/scheme.ts';
+import {schemeOf, type ServiceRuntime} from '../../state/service.ts';
 import {markDirty, type Engine} from '../../state/state.ts';
 import {recoveredEndMs} from '../guard/recovered.ts';
 import {allPeersRespectFreeze, isAnnouncementKnown} from './spared.ts';
@@ -178,9 +179,14 @@ function computeDeadline(
       recoveredEndMs(engine, service, {...nodeLease, suspends}),
     );
     const times = deadlineOf(engine, service, {nodeLease, lastMs});
-    return times.endMs === Infinity
-      ? null
-      : {scope: 'service', isStopping, ...times, ...actionAtDeadline(engine, service)};
+    if (times.endMs === Infinity) return null;
+    const action = actionAtDeadline(engine, service);
+    // After a takeover, the writes to a volume stay blocked, and prevent its unmount. A new lease
+    // does not postpone the deadline then, so that the guard ends such a stop.
+    const mayHang = action.isTaken === true && hasAwaitingMirror(schemeOf(service));
+    const endMs = Math.min(times.endMs, mayHang ? currentEndMs : Infinity);
+    const stopMs = Math.min(times.stopMs, endMs);
+    return {scope: 'service', isStopping, ...times, stopMs, endMs, ...action};
   }
   const endMs = config.serviceClass === 'address' ? addressesEndMs(engine, service) : null;
   return endMs === null ? null : {scope: 'addresses', isStopping, stopMs: endMs, endMs};
