@@ -22,7 +22,6 @@ const clusters = {
   'a disk and watchdogs': `${withDisk}[watchdog]\n`,
   'three nodes': three,
   'three nodes and a disk': `${three}[hb#3]\ntype = disk\ndevice = /dev/shared\n`,
-  'three nodes, a disk and quorum': `${three.replace('[hb#1]', 'no_quorum = stop\n$&')}[hb#3]\ntype = disk\ndevice = /dev/shared\n`,
   'three nodes and fencing': `${three}${fence('node1')}`,
   'three nodes and no_quorum = stop': three.replace('[hb#1]', 'no_quorum = stop\n$&'),
 } as const;
@@ -43,7 +42,7 @@ describe('without the keys class and no_quorum', () => {
     ['a disk and watchdogs', 'a database', database, 'data'],
     ['nothing', 'a database', database, 'data'],
     ['three nodes and a disk', 'a database', database, 'exclusive'],
-    ['three nodes, a disk and quorum', 'a database', database, 'data, quorum'],
+    ['three nodes and no_quorum = stop', 'a database', database, 'data, quorum'],
     ['a disk', 'a volume', volume, 'exclusive'],
     ['a disk', 'a volume and a database', volume + database, 'exclusive'],
     ['a disk', 'a volume and a disk', volume + disk, 'data'],
@@ -86,7 +85,7 @@ describe('a written class that is weaker than data', () => {
     ['an unknown agent', 'a disk', exclusive + agent('anything'), warning],
     ['a network file system', 'a disk', exclusive + nfs, warning],
     ['two standbys', 'three nodes and a disk', exclusive + database, note],
-    ['two standbys and quorum', 'three nodes, a disk and quorum', exclusive + database, error],
+    ['two standbys and quorum', 'three nodes and no_quorum = stop', exclusive + database, error],
     ['a volume', 'a disk', exclusive + volume, note],
     ['two sites', 'a disk', `nodes = node1\ndrpnodes = node2\n${exclusive}${database}`, error],
   ] as const)('is judged by the data: %s', (...[, cluster, service, expected]) => {

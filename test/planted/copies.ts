@@ -68,8 +68,8 @@ export const copies: readonly Defect[] = [
   {
     name: 'a new primary commits alone before the former one can know the record',
     file: 'engine/replication/switchover.ts',
-    find: 'if (replication.earlierSyncSets.length > 0) return;',
-    replace: '',
+    find: 'if (!dropReplica(engine, service, switchover.from)) return;',
+    replace: 'dropReplica(engine, service, switchover.from);',
     by: {test: 'test/sim/switchover-record.test.ts', title: 'no write is lost'},
   },
   {

@@ -11,8 +11,9 @@
  * 3. Once no node can be promoted under the first record, the driver gets the new one, and its
  *    commits stop waiting.
  *
- * The former primary is not dropped BEFORE the promotion. If it were, and the target lost its power,
- * the former primary could not know that nothing had been written, and the service would stay down.
+ * The former primary is not dropped BEFORE the promotion. If it were, and the target lost its
+ * power, the former primary could not know that nothing had been written, and the service would
+ * stay down.
  *
  * The driver waits only briefly for step 3. If the former primary has become unreachable, for
  * example, the start ends first, and a later probe passes the record to the driver.
