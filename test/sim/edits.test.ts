@@ -39,7 +39,7 @@ describe('the operator of the simulator', () => {
       return refusedKeys(files, rid, keys).map((key) => `${type} ${key}`);
     });
     // Each of these is valid only together with a second key, and an edit sets one key.
-    expect(refused).toEqual(['ip claim', 'ip holder', 'app.postgresql poolers']);
+    expect(refused).toEqual(['ip claim', 'ip holder', 'disk.drbd mnt', 'app.postgresql poolers']);
   });
 
   it('changes each key that all types have, and those that it knows of a service', () => {

@@ -67,6 +67,7 @@ const forms: Readonly<Record<string, string>> = {
   portals: '10.0.0.%',
   prkey: '0x%',
   provider: 'hetzner ip%',
+  read_replicas: 'node2',
   routes: '10.9.%.0/24 via 10.0.0.254',
   rules: 'from 10.9.%.0/24 table 7',
   retcodes: '0:up 1:down',
