@@ -55,7 +55,7 @@ _ha() {
     init) flags="--conf --state --run --nodename --help --nodes --iface --addresses --disk --bucket --yes" words="" ;;
     invite) flags="--conf --state --run --nodename --help --port --ssh --yes" words="" ;;
     join) flags="--conf --state --run --nodename --help --port --ssh" words="" ;;
-    node) flags="--conf --state --run --nodename --help --json --dry-run --yes --kw" words="add replace remove $(ha completion nodes 2>/dev/null) $(ha completion nodes 2>/dev/null)" ;;
+    node) flags="--conf --state --run --nodename --help --json --dry-run --yes --kw --replica" words="add replace remove $(ha completion nodes 2>/dev/null) $(ha completion nodes 2>/dev/null)" ;;
     key) flags="--conf --state --run --nodename --help --json --dry-run --yes" words="change" ;;
     witness) flags="--conf --state --run --nodename --help --json --yes --dry-run --force" words="" ;;
     import) flags="--conf --state --run --nodename --help --dry-run --nodes --handover --yes" words="heartbeat keepalived opensvc pacemaker patroni" ;;

@@ -417,6 +417,7 @@ complete -c ha -n '__fish_seen_subcommand_from node' -l json -d 'print JSON, for
 complete -c ha -n '__fish_seen_subcommand_from node' -l dry-run -d 'show what would be done, without doing it'
 complete -c ha -n '__fish_seen_subcommand_from node' -l yes -s y -d 'do not ask for confirmation; needed in scripts'
 complete -c ha -n '__fish_seen_subcommand_from node' -l kw -r -d 'section.key, or section.key=value; can be repeated'
+complete -c ha -n '__fish_seen_subcommand_from node' -l replica -d 'the node serves only readers, and is never promoted automatically'
 complete -c ha -f -n '__fish_seen_subcommand_from key' -a 'change'
 complete -c ha -n '__fish_seen_subcommand_from key' -l conf -r -d 'configuration directory (HA_CONF)'
 complete -c ha -n '__fish_seen_subcommand_from key' -l state -r -d 'state directory (HA_STATE)'

@@ -1,6 +1,6 @@
 /** The commands that set the owner, the group and the mode of a folder. */
 
-import type {Owner} from './config/owner.ts';
+import type {Owner} from '../../config/declare/owner.ts';
 
 export function ownerCommands(
   {user, group, mode}: Owner,

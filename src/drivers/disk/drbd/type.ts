@@ -12,7 +12,7 @@ import {
 import {key} from '../../../config/read/key.ts';
 import {checkHost} from './config/check-host.ts';
 import type {Settings} from '../../../config/read/settings.ts';
-import {ownerKeys} from '../../fs/config/owner.ts';
+import {ownerKeys} from '../../../config/declare/owner.ts';
 import {defaultPort} from './config/volume-section.ts';
 import {parseAddress} from '../../../base/common/ip-address.ts';
 

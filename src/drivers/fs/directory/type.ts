@@ -1,7 +1,7 @@
 /** `[fs#N]` with `type = directory`: a folder that must exist, with its owner and mode. */
 
 import {defineType, type Resource, type ResourceKind} from '../../../config/declare/kind.ts';
-import {ownerKeys, ownerPrograms, isMode} from '../config/owner.ts';
+import {ownerKeys, ownerPrograms, isMode} from '../../../config/declare/owner.ts';
 import {key} from '../../../config/read/key.ts';
 
 const keys = {

@@ -10,7 +10,7 @@ import {
   type Resource,
   type ResourceKind,
 } from '../../../config/declare/kind.ts';
-import {ownerKeys, ownerPrograms, isMode, type Owner} from '../config/owner.ts';
+import {ownerKeys, ownerPrograms, isMode, type Owner} from '../../../config/declare/owner.ts';
 import {reservedKeys, reservable} from '../../disk/scsireserv/type.ts';
 import {key} from '../../../config/read/key.ts';
 import type {Settings} from '../../../config/read/settings.ts';

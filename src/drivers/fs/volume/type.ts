@@ -7,7 +7,7 @@ import {quote} from '../../../config/findings/findings.ts';
 import {volumeName, volumePath} from '../../../config/language/exposed.ts';
 import type {ResourceBase} from '../../../config/declare/base.ts';
 import {defineType, type ResourceKind} from '../../../config/declare/kind.ts';
-import {isMode, ownerKeys, ownerPrograms, type Owner} from '../config/owner.ts';
+import {isMode, ownerKeys, ownerPrograms, type Owner} from '../../../config/declare/owner.ts';
 import {key} from '../../../config/read/key.ts';
 
 export interface VolumeResource extends ResourceBase, Owner {

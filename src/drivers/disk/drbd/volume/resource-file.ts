@@ -4,8 +4,6 @@
  */
 
 import {createHmac} from 'node:crypto';
-import {createSocket} from 'node:dgram';
-import {once} from 'node:events';
 import {readFile} from 'node:fs/promises';
 import {isIP} from 'node:net';
 import {hostname} from 'node:os';
@@ -15,7 +13,7 @@ import {optionIn} from '../config/dump.ts';
 import {versionOf} from '../drbdadm.ts';
 import {isAlone} from '../judge.ts';
 import type {DrbdReading} from '../reading.ts';
-import {peerOf, VolumeFault, type VolumeAct} from './commands.ts';
+import {peerOf, query, VolumeFault, type VolumeAct} from './commands.ts';
 
 interface End {
   readonly name: string;
@@ -104,23 +102,18 @@ export async function writeResourceFile(
     secret: await derivedSecret(act),
     isNine: Number.parseInt((await versionOf(host)) ?? '', 10) >= 9,
     // drbdadm recognizes the local section by the host name.
-    own: {name: hostname(), address: resource.ownAddress ?? (await sourceAddressFor(address))},
+    own: {name: hostname(), address: resource.ownAddress ?? (await sourceAddress(act, address))},
     peer: {name: peer, address},
   });
   if (text !== before) await replaceFile(path, text, {mode: 0o600});
   return text !== before;
 }
 
-/** Returns the local address from which the kernel would reach `address`. No packet is sent. */
-async function sourceAddressFor(address: string): Promise<string> {
-  const socket = createSocket(isIP(address) === 6 ? 'udp6' : 'udp4');
-  try {
-    socket.connect(9, address);
-    await once(socket, 'connect');
-    return socket.address().address;
-  } finally {
-    socket.close();
-  }
+/** Returns the local address from which the kernel would reach `address`. */
+async function sourceAddress(act: VolumeAct, address: string): Promise<string> {
+  const source = /\bsrc (\S+)/.exec(await query(act, 'ip', 'route', 'get', address))?.[1];
+  if (source !== undefined) return source;
+  throw new VolumeFault('unreachable', `this node has no address from which to reach ${address}`);
 }
 
 /** Derives the secret with which the two replicas authenticate each other from the cluster key. */

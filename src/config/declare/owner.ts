@@ -1,9 +1,9 @@
 /** The owner and mode to set on a folder when its resource starts: `user`, `group` and `perm`. */
 
-import type {Fault} from '../../../config/read/key-spec.ts';
-import {mustBe} from '../../../config/declare/kind.ts';
-import {key} from '../../../config/read/key.ts';
-import type {Settings} from '../../../config/read/settings.ts';
+import type {Fault} from '../read/key-spec.ts';
+import {mustBe} from './kind.ts';
+import {key} from '../read/key.ts';
+import type {Settings} from '../read/settings.ts';
 
 export const ownerKeys = {
   user: key.name('The owner that a start sets on the directory.', {scoped: true}),
