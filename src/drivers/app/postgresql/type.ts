@@ -149,6 +149,16 @@ const slotLimitDefault = 4 * 2 ** 30;
 /** The minimum default start timeout, because a start may have to clone the whole database. */
 const startMsMin = 3_600_000;
 
+function physicalSlotsFault(slots: readonly string[], nodes: readonly string[]): Fault | null {
+  for (const name of slots) {
+    const why = slotNameFault(name, nodes);
+    if (why === null) continue;
+    const message = `"physical_slots" cannot list ${JSON.stringify(name)}, because ${why}`;
+    return {message, hint: 'For example: physical_slots = barman'};
+  }
+  return null;
+}
+
 export const postgresqlKind: ResourceKind<PostgresqlResource> = defineType({
   type: 'app.postgresql',
   holdsData: true,
@@ -195,12 +205,8 @@ export const postgresqlKind: ResourceKind<PostgresqlResource> = defineType({
       return refuse('synchronous_strict', {message, hint: 'Add a node, or set the key to no.'});
     }
     const slots = [...new Set(physicalSlots?.match(/\S+/g))];
-    for (const name of slots) {
-      const why = slotNameFault(name, nodes);
-      if (why === null) continue;
-      const message = `"physical_slots" cannot list ${JSON.stringify(name)}, because ${why}`;
-      return refuse('physical_slots', {message, hint: 'For example: physical_slots = barman'});
-    }
+    const slotFault = physicalSlotsFault(slots, nodes);
+    if (slotFault !== null) return refuse('physical_slots', slotFault);
     const byName = nodes.filter((node) => values.on(node).get('address') === node);
     const carried = {
       ...(settingsFile && {settings: settingsFile}),
