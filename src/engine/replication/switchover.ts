@@ -11,7 +11,7 @@
  * 3. Once no node can be promoted under the first record, the driver gets the new one, and its
  *    commits stop waiting.
  *
- * The former primary is not dropped BEFORE the promotion. If it were, and the target lost its
+ * The former primary is not dropped before the promotion. If it were, and the target lost its
  * power, the former primary could not know that nothing had been written, and the service would
  * stay down.
  *

@@ -102,7 +102,7 @@ function unconfiguredReplicas(service: ServiceRuntime): NeededStop | null {
 function outdatedReplicas(engine: Engine, service: ServiceRuntime): NeededStop | null {
   // `severed` means disconnected, and `replicaDisconnectedMs` is when a probe first found that.
   const rids = resourcesWhere(service, ({severed}) => severed === true);
-  // If the primary awaits the record, that says exactly whether the replica has missed a write.
+  // If the primary awaits the record, the record shows whether the replica has missed a write.
   if (rids.length === 0 || hasAwaitingMirror(schemeOf(service))) {
     service.replicaDisconnectedMs = null;
     return null;

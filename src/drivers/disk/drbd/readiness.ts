@@ -17,7 +17,7 @@ interface Facts {
 
 export function drbdReadiness(reading: DrbdReading | null, {name, run, isSplit}: Facts): Readiness {
   const unsure = {writer: run?.node ?? null, isWhole: null, lacks: null};
-  // A replica that is not connected yet, or has nobody to follow, may have everything.
+  // A replica that is not connected yet, or has no primary, may still be up to date.
   const unfed = isDueToFollow(run) ? 'cut' : 'flowing';
   if (reading === null) {
     return copyReadiness(unsure, unfed, {

@@ -26,7 +26,7 @@ export interface ResourceSettings {
   /** The local backing device. */
   readonly disk: string;
   readonly secret: string;
-  /** True for version 9 of the kernel module, which has other sections than 8.4. */
+  /** True for version 9 of the kernel module, whose configuration syntax differs from 8.4. */
   readonly isNine: boolean;
   readonly own: End;
   readonly peer: End;
